@@ -51,13 +51,12 @@ class field_search {
 bool holds_in_attributes(const policy::field& field, message_attributes& attributes, work_budget& budget) {
   using value_type = filter_attribute::value_type;
   const auto all = attributes.all();
-  if (!budget.spend(units_per_visit + all.size() * (units_per_visit + field.path.size() / 8))) return false;
-  const auto found = std::ranges::find(all, field.path, &filter_attribute::name);
-  if (found == all.end()) return field.accepts_missing && !all.empty();
+  const filter_attribute* const found = attributes.find(field.path, budget);
+  if (found == nullptr) return field.accepts_missing && !all.empty();
   field_search search(field, budget);
   if (found->type == value_type::string) return search.test({json_kind::string, found->value});
   if (found->type == value_type::number) return search.test({json_kind::number, found->value});
-  const json_tree* const array = attributes.array_at(static_cast<std::size_t>(found - all.begin()), budget);
+  const json_tree* const array = attributes.array_at(static_cast<std::size_t>(found - all.data()), budget);
   if (array != nullptr && search.descend(*array, 0, field.path.size() + 1)) return true;
   return search.holds_as_missing() && all.size() > 1;
 }
@@ -72,6 +71,19 @@ bool clause_holds(const policy::clause& clause, const Holds& field_holds) {
 }
 
 } // namespace
+
+const filter_attribute* message_attributes::find(std::string_view key, work_budget& budget) const {
+  if (!budget.spend(units_per_visit + attributes_.size() * (units_per_visit + key.size() / 8))) return nullptr;
+  auto found = std::ranges::find(attributes_, key, &filter_attribute::name);
+  if (found == attributes_.end() && spelling_ == names::folded) {
+    const auto to_lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
+    found = std::ranges::find_if(attributes_, [&](const filter_attribute& one) {
+      return one.name.size() == key.size() && budget.spend(key.size()) &&
+             std::ranges::equal(key, one.name, {}, to_lower);
+    });
+  }
+  return found == attributes_.end() ? nullptr : &*found;
+}
 
 const json_tree* message_attributes::array_at(std::size_t index, work_budget& budget) {
   parsed_array& array = arrays_.at(index);

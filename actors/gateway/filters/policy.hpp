@@ -11,11 +11,17 @@ namespace burrow::filters {
 /// The attributes of one message. The arrays among them are parsed when a policy first names them.
 class message_attributes {
  public:
-  explicit message_attributes(std::span<const filter_attribute> attributes)
+  /// The native API converts the names of metadata to lower case, so a key also finds its lower-case form there.
+  enum class names : std::uint8_t { exact, folded };
+
+  explicit message_attributes(std::span<const filter_attribute> attributes, names spelling = names::exact)
       : attributes_(attributes)
-      , arrays_(attributes.size()) {}
+      , arrays_(attributes.size())
+      , spelling_(spelling) {}
 
   [[nodiscard]] std::span<const filter_attribute> all() const { return attributes_; }
+  /// Null if the message has no attribute for this key of a policy.
+  [[nodiscard]] const filter_attribute* find(std::string_view key, work_budget& budget) const;
   /// Null if that attribute is not a JSON array.
   [[nodiscard]] const json_tree* array_at(std::size_t index, work_budget& budget);
 
@@ -26,6 +32,7 @@ class message_attributes {
   };
   std::span<const filter_attribute> attributes_;
   std::vector<parsed_array> arrays_;
+  names spelling_;
 };
 
 class policy {

@@ -8,6 +8,8 @@
 namespace burrow::filters {
 namespace {
 
+constexpr std::uint64_t units_per_decoded_byte = 2;
+
 /// The key under which a structured message has its text for this subscription.
 std::string_view protocol_key_of(const queue::subscription_options& options) {
   if (options.url.empty()) return "sqs";
@@ -17,17 +19,22 @@ std::string_view protocol_key_of(const queue::subscription_options& options) {
 /// One item of an insert. It prepares only what a filter asks for, and only once.
 class filtered_message {
  public:
-  filtered_message(const operation& insert, std::size_t index, work_budget& budget)
+  filtered_message(const operation& insert, std::size_t index, attribute_decoder decode, work_budget& budget)
       : insert_(insert)
       , index_(index)
       , item_(std::get<queue::insert>(insert.what).items.at(index))
+      , decode_(decode)
       , budget_(budget) {}
 
   message_attributes& attributes() {
     if (attributes_) return *attributes_;
     if (index_ < insert_.filter_attributes.size()) return attributes_.emplace(insert_.filter_attributes[index_]);
-    for (const auto& [name, value] : item_.attributes.meta) meta_.push_back({.name = name, .value = value});
-    return attributes_.emplace(meta_);
+    // An imported message can have the typed attributes of SQS in their stored form.
+    meta_ = decode_(item_.attributes, insert_.bodies.at(item_.body).view());
+    for (const auto& [name, value] : item_.attributes.meta)
+      if (value.empty()) meta_.push_back({.name = name}); // which SQS does not have
+    for (const auto& one : meta_) budget_.spend(units_per_decoded_byte * (one.name.size() + one.value.size()));
+    return attributes_.emplace(meta_, message_attributes::names::folded);
   }
 
   /// Nothing if it is not JSON.
@@ -56,6 +63,7 @@ class filtered_message {
   const operation& insert_;
   std::size_t index_;
   const queue::insert_item& item_;
+  attribute_decoder decode_;
   work_budget& budget_;
   std::vector<filter_attribute> meta_;
   std::optional<message_attributes> attributes_;
@@ -77,13 +85,14 @@ struct subscription_filter {
 
 class compiled_filters final : public publishing::filter_set {
  public:
-  compiled_filters(std::vector<subscription_filter> filters, std::uint64_t unfiltered)
+  compiled_filters(std::vector<subscription_filter> filters, std::uint64_t unfiltered, attribute_decoder decode)
       : filters_(std::move(filters))
-      , unfiltered_(unfiltered) {}
+      , unfiltered_(unfiltered)
+      , decode_(decode) {}
 
   [[nodiscard]] publishing::selection select(const operation& insert, std::size_t item,
                                              work_budget& budget) const override {
-    filtered_message message(insert, item, budget);
+    filtered_message message(insert, item, decode_, budget);
     publishing::selection chosen{unfiltered_};
     for (const auto& filter : filters_) {
       if (filter.matches(message, budget)) chosen.recipients |= std::uint64_t{1} << filter.index;
@@ -101,12 +110,13 @@ class compiled_filters final : public publishing::filter_set {
  private:
   std::vector<subscription_filter> filters_;
   std::uint64_t unfiltered_;
+  attribute_decoder decode_;
 };
 
 } // namespace
 
 result<std::unique_ptr<const publishing::filter_set>>
-compile_filters(std::span<const queue::subscription_view> subscriptions) {
+compile_filters(std::span<const queue::subscription_view> subscriptions, attribute_decoder decode) {
   BURROW_ASSERT(subscriptions.size() <= queue::subscriptions_per_queue_max);
   std::vector<subscription_filter> filters;
   std::uint64_t unfiltered = 0;
@@ -123,7 +133,7 @@ compile_filters(std::span<const queue::subscription_view> subscriptions) {
     filters.push_back({i, std::move(compiled).value(), options.scope, protocol_key_of(record.options)});
   }
   return std::unique_ptr<const publishing::filter_set>{
-      std::make_unique<compiled_filters>(std::move(filters), unfiltered)};
+      std::make_unique<compiled_filters>(std::move(filters), unfiltered, decode)};
 }
 
 } // namespace burrow::filters

@@ -1,3 +1,4 @@
+#include "actors/gateway/api/aws/attributes.hpp"
 #include "actors/gateway/filters/subscription_filters.hpp"
 #include "actors/gateway/router/copy_loops.hpp"
 #include "actors/gateway/router/dispatcher_state.hpp"
@@ -17,6 +18,10 @@ constexpr unsigned router_rounds_max = 16;
 /// Values of dispatching::requester::kind.
 constexpr std::uint8_t call_handle = 0, job_handle = 1;
 
+std::vector<filter_attribute> decode_for_filters(const queue::message_attributes& stored, std::string_view body) {
+  return aws::for_filters(aws::attributes_of(stored, body).sent);
+}
+
 dispatching::options core_options(const dispatcher_options& options, const zone_id& zone, caf::actor_id actor) {
   dispatching::options out;
   if (options.forward.net) out.self = options.forward.net->table().self();
@@ -24,7 +29,9 @@ dispatching::options core_options(const dispatcher_options& options, const zone_
   out.router.zone = zone;
   out.router.partitions_max = options.partitions.partitions_max;
   out.router.seed = actor + out.self.value;
-  out.topics.compile = filters::compile_filters;
+  out.topics.compile = [](std::span<const queue::subscription_view> subscriptions) {
+    return filters::compile_filters(subscriptions, decode_for_filters);
+  };
   out.patience = options.patience;
   out.leader_wait = options.forward.leader_wait;
   std::random_device entropy;

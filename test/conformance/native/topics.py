@@ -41,6 +41,18 @@ def routing(t):
     eq(totals(t), {'published': 5, 'filtered': 4, 'dropped': 0})
 
 
+@check('a key of a filter finds metadata, whose names are in lower case')
+def case_of_names(t):
+    make_topic(t)
+    subscribe(t, queue='typed', filter={'Event-Type': ['Paid', '']})
+    subscribe(t, queue='untyped', filter={'Event-Type': [{'exists': False}]})
+    for name, value in ('Event-Type', 'Paid'), ('Event-Type', 'paid'), ('Other', 'x'):
+        want(t.post(t.q + '/~raw', value.encode(), headers={'Burrow-Meta-' + name: value}), 201)
+    publish(t, {'body': 'empty', 'meta': {'event-type': ''}})
+    eq((bodies(t, 'typed', 2), bodies(t, 'untyped', 1)), (['Paid', 'empty'], ['x']))
+    eq(totals(t)['filtered'], 5)
+
+
 @check('a copy keeps its priority, and a delay that is longer than any ttl')
 def attributes(t):
     make_topic(t)

@@ -213,6 +213,15 @@ def the_native_api_shows_no_envelope(sns):
 
 
 @rule
+def the_names_of_attributes_are_case_sensitive(sns):
+    topic = sns.topic()
+    queue = sns.raw_subscriber(topic, FilterPolicy='{"Kind": ["a"]}')
+    for name in ('kind', 'Kind'):
+        sns.publish(topic, name, MessageAttributes={name: text('a')})
+    eq(sns.bodies(queue, 1), ['Kind'])
+
+
+@rule
 def sqs_can_send_to_a_native_topic_but_not_receive(sns):
     target = sns.new_queue('-target')
     that(sns.native('PUT', f'{sns.name}/~settings', {'topic': True}).status < 300, 'a native topic')

@@ -1,3 +1,4 @@
+#include "actors/gateway/api/aws/attributes.hpp"
 #include "actors/gateway/filters/policy.hpp"
 #include "actors/gateway/filters/policy_text.hpp"
 #include "actors/gateway/filters/subscription_filters.hpp"
@@ -20,7 +21,10 @@ publishing::selection select_with(const std::vector<std::string>& policies, filt
                                   std::uint64_t units = 10'000'000) {
   std::vector<queue::subscription_view> views(policies.size());
   for (std::size_t i = 0; i < policies.size(); ++i) views[i].record.options.topic = {policies[i], scope};
-  const auto compiled = filters::compile_filters(views);
+  const auto compiled =
+      filters::compile_filters(views, [](const queue::message_attributes& stored, std::string_view body) {
+        return aws::for_filters(aws::attributes_of(stored, body).sent);
+      });
   REQUIRE_MESSAGE(compiled.ok(), policies.front());
   publishing::work_budget budget{units};
   return (*compiled)->select(insert, 0, budget);
