@@ -155,6 +155,18 @@ def deleting_a_topic_deletes_all_that_it_has(sns):
 
 
 @rule
+def a_native_insert_does_not_replace_a_deleted_topic(sns):
+    path = f'{sns.name}:topic'
+    sns.call('DeleteTopic', TopicArn=sns.topic())
+    for method, place, body in ('POST', '/~raw', 'x'), ('PUT', '/m', 'x'), ('POST', '/~messages', {'messages': [{'body': 'x'}]}):
+        refused = sns.native(method, path + place, body)
+        that(refused.status == 400 and b'was deleted' in refused.body, refused.body)
+    queue = sns.subscriber(sns.topic())
+    eq(sns.native('POST', path + '/~raw', 'published').status, 201)
+    eq(sns.bodies(queue, 1), ['published'])
+
+
+@rule
 def a_native_queue_with_the_name_of_a_topic_is_left_alone(sns):
     topic, path = sns.topic_arn(sns.name), f'{sns.name}:topic'
     eq(sns.native('PUT', path + '/m', 'mine').status, 201)

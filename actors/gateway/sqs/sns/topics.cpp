@@ -162,7 +162,8 @@ struct topic_creation {
   [[nodiscard]] http_response success() const { return r.text_result("TopicArn", r.scope().topic_arn(topic)); }
   [[nodiscard]] refusal name_is_taken() const {
     return invalid_parameter("Topic Name", "The queue " + aws::queue_of_topic(topic) +
-                                               " exists and is not a topic. Delete it through the native API");
+                                               " exists and is not a topic. Move its messages with burrow queue "
+                                               "redrive --to, and delete its settings through the native API");
   }
 };
 
@@ -229,7 +230,7 @@ step delete_topic(const request& r) {
         if (!found.value.rules.is_topic()) return r.no_result();
         queue::configure command;
         command.action = queue::configure_action::forget;
-        command.deletes_queue = true;
+        command.deletes_queue = command.applies_retention = true; // see configure::holds_copies()
         command.fallback = r.with.defaults;
         return perform<queue::settings_reply>(stored, std::move(command), [&r](const queue::settings_reply& reply) {
           return reply.problem == errc::ok ? step{r.no_result()} : step{error{reply.problem}};
