@@ -255,18 +255,39 @@ std::size_t dead_letter_hops(const std::map<std::string, apply_json>& queues, st
   return hops;
 }
 
+bool defines_topic(const apply_json& settings) {
+  return settings.is_object() && settings.value("topic", apply_json()) == true;
+}
+
+/// The topics that --prune cannot delete, because it keeps one of their SNS subscriptions to URLs.
+std::set<std::string> topics_to_keep(const definitions& current, const definitions& wanted) {
+  std::set<std::string> topics;
+  if (!current.subscriptions) return topics;
+  for (const auto& [name, subscription] : *current.subscriptions) {
+    const bool is_in_file = wanted.subscriptions && wanted.subscriptions->contains(name);
+    if (!is_in_file && subscription.at("format") == "sns" && !reason_not_to_create(subscription).empty())
+      topics.insert(subscription.at("source").get<std::string>());
+  }
+  return topics;
+}
+
 void plan_queues(const definitions& current, const definitions& wanted, const apply_options& options,
                  apply_plan& plan) {
   if (!wanted.queues || !current.queues) return;
+  const auto kept_topics = topics_to_keep(current, wanted);
   for (const auto& entry : *current.queues) {
     if (wanted.queues->contains(entry.first)) continue;
     if (options.prune && partitions_in(entry.second) > 1)
       plan.warnings.push_back(
           fmt::format("queue {} is not in the file, but its settings stay, because it has partitions", entry.first));
+    else if (options.prune && kept_topics.contains(entry.first))
+      plan.notes.push_back(fmt::format("topic {} is kept for its subscriptions to URLs", entry.first));
     else if (options.prune)
       plan.steps.push_back({"delete", "queue", entry.first,
-                            "its settings; messages are kept, but SQS clients no longer see the queue", "DELETE",
-                            settings_path(entry.first), nullptr});
+                            defines_topic(entry.second)
+                                ? "its settings; it is no longer a topic"
+                                : "its settings; messages are kept, but SQS clients no longer see the queue",
+                            "DELETE", settings_path(entry.first), nullptr});
     else
       ++plan.not_in_file;
   }
@@ -454,12 +475,9 @@ void plan_subscriptions(const definitions& current, const definitions& wanted, c
 
 /// A queue can cease to be a topic only after its filters are gone, so those steps move behind all planned so far.
 void postpone_ends_of_topics(const definitions& current, apply_plan& plan) {
-  const auto is_topic = [](const apply_json& settings) {
-    return settings.is_object() && settings.value("topic", apply_json()) == true;
-  };
   const auto keeps_its_place = [&](const apply_step& step) {
-    return step.kind != "queue" || step.action == "create" || is_topic(step.body) ||
-           !is_topic(current.queues.value().at(step.name));
+    return step.kind != "queue" || step.action == "create" || defines_topic(step.body) ||
+           !defines_topic(current.queues.value().at(step.name));
   };
   std::stable_partition(plan.steps.begin(), plan.steps.end(), keeps_its_place);
 }

@@ -99,6 +99,7 @@ def export_and_apply_name_each_url_that_they_leave_alone(_):
         hook.confirm()
         eq((apply(0, '', exported), hook.native()['expires']), ('no changes\n', None))
         apply(0, 'is kept', json.dumps({**json.loads(exported), 'subscriptions': []}), '--prune')
+        apply(0, 'is kept for its subscriptions', '{"burrow_definitions": 1, "queues": [], "subscriptions": []}', '--prune')
         sns.call('SetSubscriptionAttributes', SubscriptionArn=hook.arn, AttributeName='DeliveryPolicy',
                  AttributeValue='{"requestPolicy": {"headerContentType": "application/json"}}')
         apply(8, 'keeps its DeliveryPolicy', exported)
