@@ -71,11 +71,29 @@ def missing_targets(node):
               for name, count in (('published_messages', 3), ('filtered_copies', 5), ('dropped_copies', 4))]
     wait(lambda: set(wanted) <= set(Client(node.admin).call('GET', '/metrics').body.decode().splitlines()), 'the metrics')
     check('and create no queue', not any(messages(node, f'shop/gone{n}') for n in range(4)))
+    wait(lambda: 'create the target queue' in cli(node, 'doctor').stdout, 'the advice of doctor')
+    check('queue why names the topic', 'is a topic' in cli(node, 'queue', 'why', 'shop/events', 'm').stderr)
     call(node, 'PATCH', 'shop/kept0/~settings', {'max_ttl': 0})
     run(node, 'queue', 'redrive', 'shop/dead', '--reason', 'queue_missing', '--wait')
     redriven = wait(lambda: messages(node, 'shop/kept0'), 'the redriven copy')
     check('a redrive delivers one, with its origin', redriven[0]['topic']['id'] == letters[0]['topic']['id'], redriven)
     wait(lambda: len(messages(node, 'shop/dead')) == 3, 'the others to return')
+
+
+def imported_attributes(node):
+    """The stored form of SQS attributes differs for a plain name, another name, and a large value."""
+    filtered = {'size': [7], 'Event.Type': ['paid'], 'Note': [{'prefix': 'x'}], 'tags': ['b']}
+    attributes = {name: {'DataType': data_type, 'StringValue': value} for name, data_type, value in (
+        ('size', 'Number', '7'), ('Event.Type', 'String', 'paid'), ('Note', 'String', 'x' * 9000),
+        ('tags', 'String.Array', '["a", "b"]'))}
+    call(node, 'PATCH', 'replay/t/~settings', {'topic': True})
+    for n, (name, conditions) in enumerate(filtered.items()):
+        call(node, 'POST', 'replay/t/~subscriptions', {'queue': f'q{n}', 'filter': {name: conditions}})
+    lines = json.dumps([{'Body': 'typed', 'MessageAttributes': attributes}, {'Body': 'plain'}])
+    done = cli(node, 'queue', 'import', 'replay/t', '-', stdin=lines)
+    check('an import into a topic does not advise --skip-copies', done.returncode == 0 and 'skip' not in done.stderr, done)
+    totals = call(node, 'GET', 'replay/t/~stats')['topic']
+    check('and filters see its typed attributes', (totals['published'], totals['filtered']) == (2, len(filtered)), totals)
 
 
 def late_topics(node):
@@ -217,6 +235,7 @@ def main():
         node.start()
         manual(node, scratch)
         missing_targets(node)
+        imported_attributes(node)
         late_topics(node)
         transfers(node, scratch)
         if '--timing' in sys.argv:

@@ -48,7 +48,8 @@ std::string failure_text(const surveyed_queue& queue) {
   if (health.is_gone)
     return fmt::format("was paused at {}, because its receiver responded with 410", at_text(health.last));
   return fmt::format("has been failing since {}, most recently {}", at_text(health.since),
-                     health.status == 0 ? "without a response" : fmt::format("with status {}", health.status));
+                     health.status == 0 ? "because its URL did not respond or its queue was missing"
+                                        : fmt::format("with status {}", health.status));
 }
 
 std::vector<finding> diagnose_deliveries(const survey& all) {

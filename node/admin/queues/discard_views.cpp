@@ -27,7 +27,7 @@ std::string discard_advice(const surveyed_queue& q) {
   const auto& counts = q.discards;
   const instant last = counts.unexpected.last;
   if (counts.of(queue::discard_reason::given_up).last == last)
-    return "fix the receiver, and give the subscription a dead-letter queue";
+    return "fix the receiver or create the target queue, and give the subscription a dead-letter queue";
   if (counts.of(queue::discard_reason::subscription_expired).last == last)
     return "renew subscriptions before they expire, or create them with a ttl of 0";
   if (q.is_delivery_queue) return "fix the receiver or resume the subscription, or raise this queue's default_ttl";

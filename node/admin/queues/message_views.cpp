@@ -269,6 +269,7 @@ result<message_views::located_message> message_views::locate(const queue_partiti
       rate_allows_at[i / 2] = stats->summary.rate_due;
       minute += stats->last_minute;
       partitioning::add_summary(whole_queue, stats->summary);
+      whole_queue.topic = stats->summary.topic; // a topic has one partition
     }
   });
   if (!answered) return errc::not_leader;
@@ -281,6 +282,7 @@ result<message_views::located_message> message_views::locate(const queue_partiti
   const bool has_messages = std::ranges::any_of(found, &queue::message_answer::queue_exists);
   const errc missing = has_messages ? errc::message_not_found : errc::queue_not_found;
   auto notes = discard_notes(whole_queue.discards, {}, {});
+  if (whole_queue.topic) notes.emplace_back("The queue is a topic. Its subscriptions get copies with their own ids.");
   notes.insert(notes.end(), of_copies->begin(), of_copies->end());
   if (notes.empty()) return missing;
   return error{missing, fmt::format("The message is not in the queue. {}", fmt::join(notes, " "))};

@@ -180,6 +180,7 @@ struct import_target {
   /// A key that may only insert cannot read the layout. Its import works if the queue has one partition.
   bool is_known = false;
   std::optional<std::uint64_t> messages{};
+  bool is_topic = false;
 };
 
 std::optional<import_target> read_import_target(const cli_context& context, const std::string& path, int& code) {
@@ -194,7 +195,7 @@ std::optional<import_target> read_import_target(const cli_context& context, cons
   if (const auto stats = reply ? parse_answer(*reply) : std::nullopt) {
     std::uint64_t messages = 0;
     for (const char* const state : {"visible", "delayed", "claimed"}) messages += stats->at(state).get<std::uint64_t>();
-    return import_target{layout_in(*stats), true, messages};
+    return import_target{layout_in(*stats), true, messages, stats->contains("topic")};
   }
   code = reply ? exit_failed : client->code();
   return std::nullopt;
@@ -242,7 +243,7 @@ int import_messages(const cli_context& context) {
   client->retry(cli_client::retries::all);
   const auto target = read_import_target(context, *path, code);
   if (!target) return code;
-  if (!context.has("skip-copies")) code = warn_of_copies(context, *client, *path);
+  if (!context.has("skip-copies") && !target->is_topic) code = warn_of_copies(context, *client, *path);
   if (code != exit_done) return code;
   const auto max_ttl = read_max_ttl(*client, *path);
   if (!max_ttl) return client->code();

@@ -33,7 +33,8 @@ subscription_view view_of(work& w, const stored_subscription& x) {
   subscription shown = x.record;
   if (const auto& target = r.fanout.target; target && target->missing_since != no_instant) {
     shown.last_attempt = {target->last_refused, 0,
-                          target->skips_missing ? "the target queue does not exist, or is a topic"
+                          target->skips_missing ? "the target queue does not exist, has no settings, or is a topic; "
+                                                  "create it with CreateQueue or give it settings"
                                                 : "the target queue was deleted through SQS, or is a topic; create it "
                                                   "with CreateQueue or give it settings"};
   }
