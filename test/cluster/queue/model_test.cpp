@@ -373,4 +373,5 @@ TEST_CASE("lives that once went wrong go right") {
     for (const bool cold : {false, true}) run_lives(seed, 1, cold);
   run_lives(10'030, 1, false, true, false, true, true); // the rate ends a take from fair groups
   run_lives(11'017, 1, true, true, true, false, true);  // the deadline of an id outlives its queue's memory
+  run_lives(11'127, 1, true, true, true, false, true);  // two queues dead-letter the same name in one sweep
 }

@@ -60,8 +60,14 @@ void queue_model::deliver(const queue_ref& to, entry e, const move_terms& terms,
       wrong += "a moved message is not in " + to.queue + '\n';
       return;
     }
+    // The model does not know in which order one sweep moves the dead letters of several queues.
+    const auto may_come_first = [&](const queue_ref& other) {
+      const auto rule = rules_of(other).dead_letter;
+      return m.dead_letter && other.queue != m.dead_letter->queue && rule && queue_ref{other.tenant, rule->queue} == to;
+    };
     const auto shows = [&](const std::string& id) {
-      return ids_before_.contains({to, id}) ||
+      const auto has_it = [&](const auto& one) { return one.second == id && may_come_first(one.first); };
+      return ids_before_.contains({to, id}) || std::ranges::any_of(ids_before_, has_it) ||
              std::any_of(list.begin(), list.end(), [&](const entry& x) { return x.m.shown_id() == id; });
     };
     if (real->name != m.name && (!real->name.empty() || !shows(m.name))) wrong += "name of a moved message\n";
