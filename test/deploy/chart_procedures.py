@@ -4,6 +4,7 @@ import json
 import os
 import re
 
+from chart_upgrades import RESTART, check_refused
 from manual_pages import block_with, run
 from release import NO_PAUSES, OPERATE, QUEUE, RECOVER, ROLLOUT, UPGRADE, checks
 
@@ -31,7 +32,7 @@ def enlarge_volumes(release):
     claims = release.stateful_set()['spec']['volumeClaimTemplates'] + [
         kubelet.get(f'persistentvolumeclaims/data-{name}') for name in before]
     sizes = [claim['spec']['resources']['requests']['storage'] for claim in claims]
-    checks.check('present and future claims have the new size', sizes == ['50Gi'] * 4, sizes)
+    checks.check('present and future claims have the new size', sizes == ['50Gi'] * (len(before) + 1), sizes)
     checks.check('and no pod was stopped', kubelet.pods == before and not any(pod.deleted_at for pod in before.values()))
 
 
@@ -79,6 +80,7 @@ def cert_manager(release, sent):
         return min(re.findall(r'^burrow_certificate_expiry_seconds\S* (\S+)', page, re.M), key=float)
     kubelet.wait(lambda: len(set(map(expiry, kubelet.pods.values()))) == 1, 'all nodes to have the renewed certificate')
     checks.check('they load it without a restart', all(kubelet.pods[name] is pod and not pod.restarts for name, pod in before.items()))
+    check_refused(release, RESTART + 'smaller --set replicas=3', 'burrow-3 would be removed while burrow-2 is replaced')
     release.manual(OPERATE, 'decommission', 'the fourth node is removed')
     release.await_healthy()
 
@@ -122,9 +124,24 @@ def lost_majority(release, sent):
     release.check_messages('after the recovery', sent)
 
 
+def start_from_later_pod(release, sent):
+    """The first three pods are all empty, so they could form a cluster of their own."""
+    paste(release, 'stop=all', 'the nodes stop')
+    release.shell('kubectl -n queues delete persistentvolumeclaims data-burrow-0 data-burrow-1 data-burrow-2\n' + UPGRADE +
+                  "--set 'replicas=4,maintenance.pods={3},maintenance.args={restore,--from,/backups,--data,/volumes/3/data,--keys,keep}'",
+                  'the backup is restored into the fourth pod')
+    release.shell(UPGRADE + "--set-json 'maintenance.args=[]' --set maintenance.stop=others", 'that pod starts')
+    release.shell(UPGRADE + "--set 'maintenance.stop=none,maintenance.pods={0}' > refusal 2>&1 || grep 'second cluster' refusal\n"
+                  'test "$(kubectl -n queues get statefulset burrow -o jsonpath={.spec.replicas})" = 1', 'the others must know of it')
+    paste(release, 'stop=others', 'they start')
+    release.await_healthy(4)
+    release.check_messages('after a start from the fourth pod', sent)
+
+
 def procedures(release):
     sent = install_with_backups(release)
     cert_manager(release, sent)
     restore(release, sent)
     lost_majority(release, sent)
+    start_from_later_pod(release, sent)
     enlarge_volumes(release)

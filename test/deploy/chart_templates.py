@@ -1,17 +1,15 @@
 """What the chart renders, and where Kubernetes schedules it. No node runs."""
 import collections
 import json
-import os
-import shutil
 
 import yaml
 
 from burrow_node import BINARY, ROOT
+from chart_values import IMAGE, helm, single_values, write_parent
 from control_plane import ZONE
 from manual_pages import read, run
 from release import CHART, checks, previous_chart
 
-IMAGE = ('--set', 'image.repository=registry.example.org/burrow')
 TAGS = {'labels': {'a': 'b'}, 'annotations': {'c': 'd'}}
 EVERY_OPTION = {
     'enabled': True, 'nameOverride': 'mq', 'namespaceOverride': 'default', 'commonLabels': {'team': 'x'},
@@ -22,12 +20,13 @@ EVERY_OPTION = {
     'zaqar': {'enabled': True, 'port': 80}, 'storage': {'className': 'fast', **TAGS}, 'headlessService': TAGS, 'statefulSet': TAGS,
     'service': {'type': 'LoadBalancer', 'port': 443, 'nodePort': 30443, 'loadBalancerClass': 'example.org/lb',
                 'loadBalancerSourceRanges': ['10.0.0.0/8'], 'externalTrafficPolicy': 'Local', **TAGS},
-    'ingress': {'enabled': True, 'className': 'web', 'hosts': ['q.example.org'], 'tls': [{'secretName': 'web'}], **TAGS},
+    'ingress': {'enabled': True, 'className': 'web', 'hosts': ['q.example.org'], 'tls': [{'secretName': 'web'}], **TAGS,
+                'pathType': 'ImplementationSpecific'},
     'networkPolicy': {'clients': [{'podSelector': {}}], 'operators': [{'ipBlock': {'cidr': '10.0.0.0/8'}}],
-                      'extraIngress': [{'ports': [{'port': 9000}]}]},
-    'serviceMonitor': {'enabled': True, 'privateCa': False, 'scrapeTimeout': '5s', 'labels': {'a': 'b'}},
+                      'extraIngress': [{'ports': [{'port': 9000}]}], 'extraEgress': [{'ports': [{'port': 443}]}]},
+    'serviceMonitor': {'enabled': True, 'privateCa': False, 'scrapeTimeout': '5s', **TAGS},
     'prometheusRule': {'rules': 'groups: [{name: a, rules: []}]'}, 'podLabels': {'a': '1'}, 'podAnnotations': {'a': 'b'},
-    'serviceAccount': {'name': 'mq', 'annotations': {'a': 'b'}}, 'podDisruptionBudget': {'enabled': False},
+    'serviceAccount': {'name': 'mq', **TAGS}, 'podDisruptionBudget': {'enabled': False},
     'podSecurityContext': {'runAsUser': '', 'fsGroup': 2000}, 'securityContext': {'readOnlyRootFilesystem': False},
     'probes': {'liveness': {'failureThreshold': 12}}, 'extraEnv': [{'name': 'A', 'value': 'b'}],
     'extraEnvFrom': [{'secretRef': {'name': 'aws'}}], 'extraContainers': [{'name': 'beside', 'image': 'a'}],
@@ -38,19 +37,10 @@ POD_FIELDS = {
     'nodeSelector': {'a': 'b'}, 'tolerations': [{'operator': 'Exists'}], 'priorityClassName': 'high', 'schedulerName': 'own',
     'runtimeClassName': 'own', 'dnsPolicy': 'ClusterFirst', 'dnsConfig': {'searches': ['example.org']},
     'hostAliases': [{'ip': '10.0.0.1', 'hostnames': ['a']}], 'initContainers': [{'name': 'before', 'image': 'a'}],
-    'topologySpreadConstraints': [{'topologyKey': 'rack', 'maxSkew': 2, 'whenUnsatisfiable': 'ScheduleAnyway'}],
+    'topologySpreadConstraints': [{'topologyKey': 'rack', 'maxSkew': 2, 'whenUnsatisfiable': 'ScheduleAnyway', 'labelSelector': {}}],
     'affinity': {'nodeAffinity': {'preferredDuringSchedulingIgnoredDuringExecution': [
         {'weight': 1, 'preference': {'matchExpressions': [{'key': 'a', 'operator': 'Exists'}]}}]}}}
 MAINTENANCE = ('--set-json', 'maintenance={"stop": "all", "pods": [2, 5], "args": ["recover"]}')
-REFUSED = (('image.repository=', 'set image.repository'), ('replicas=2', 'replicas'), ('replica=3', 'replica'),
-           ('settings.join=n1:7700', 'sets join itself'), ('prometheusRule.rules=a', 'a rule file'),
-           ('zaqar.enabled=true,settings.zaqar=a:1', 'sets zaqar itself'), ('ingress.enabled=true', 'set ingress.hosts'),
-           ('maintenance.args={recover}', 'needs maintenance.stop=all'),
-           ('certManager.issuerRef.name=a,certManager.nodeIssuerRef.name=a', 'must differ'))
-
-
-def helm(release, *words):
-    return run('helm', *words, env=release.environment)
 
 
 def write_yaml(path, content):
@@ -91,9 +81,6 @@ def values(release, rendered):
     for value in ('image.tag=0.2.0', 'skipCatchUp=true'):
         probe = pod_spec(helm(release, 'template', CHART, *IMAGE, '--set', value).stdout)['containers'][0]['startupProbe']
         checks.check(f'with {value} a pod does not wait to catch up', probe['httpGet']['path'] == '/healthz/live', probe)
-    for value, message in REFUSED:
-        done = helm(release, 'template', CHART, *IMAGE, '--set', value)
-        checks.check(f'refused: {value}', done.returncode != 0 and message in done.stderr, done.stderr)
     version = run(BINARY, '--version').stdout.split()[1]
     checks.check("the chart has the program's version", yaml.safe_load(read(CHART + '/Chart.yaml'))['appVersion'] == version)
 
@@ -106,12 +93,7 @@ def dry_runs(release, rendered):
 
 
 def install_as_subchart(release):
-    parent = release.scratch + '/parent'
-    os.makedirs(parent + '/charts')
-    shutil.copytree(CHART, parent + '/charts/burrow')
-    write_yaml(parent + '/Chart.yaml', {'apiVersion': 'v2', 'name': 'parent', 'version': '1.0.0', 'dependencies': [
-        {'name': 'burrow', 'version': '*', 'alias': 'queue', 'condition': 'queue.enabled'}]})
-    write_yaml(parent + '/values.yaml', {'global': {'a': 'b'}, 'queue': {
+    write_parent(release.scratch + '/parent', ['queue'], {'global': {'a': 'b'}, 'queue': {
         'enabled': True, 'fullnameOverride': 'mq', 'replicas': 6, 'image': {'repository': 'a'}}})
     release.shell('helm install shop parent -n shop --create-namespace', 'six pods are installed as a subchart')
 
@@ -165,10 +147,22 @@ def shared_zone(release):
     checks.check('with that advice it accepts the values file of 0.2.0', done.returncode == 0, done.stderr)
 
 
+def update_strategy(release):
+    """Kubernetes has filled in a partition for the release of 0.2.0, which OnDelete does not allow."""
+    previous = release.scratch + '/burrow'
+    helm(release, 'install', 'manual', previous, '-n', 'old', *IMAGE).check_returncode()
+    for kind in ('RollingUpdate', 'OnDelete', 'RollingUpdate'):
+        done = helm(release, 'upgrade', 'manual', CHART, '-n', 'old', '--reuse-values', '--no-hooks', '--set', 'updateStrategy.type=' + kind)
+        strategy = release.api.call('GET', '/apis/apps/v1/namespaces/old/statefulsets/manual-burrow')['spec']['updateStrategy']
+        checks.check(f'the update strategy changes to {kind}', strategy['type'] == kind, done.stderr)
+
+
 def templates(release):
+    single_values(release)
     rendered = variants(release)
     values(release, rendered)
     dry_runs(release, rendered)
     shared_zone(release)
     install_as_subchart(release)
     scheduling(release)
+    update_strategy(release)

@@ -8,6 +8,7 @@ from manual_pages import read, run
 from release import NO_PAUSES, OPERATE, ROLLOUT, UPGRADE, checks, previous_chart
 
 RESTART = UPGRADE + '--set-string podAnnotations.restart='
+SAFE_TO_STOP = {'path': '/healthz/safe-to-stop', 'port': 'https', 'scheme': 'HTTPS'}
 
 
 def install_previous(release):
@@ -70,13 +71,23 @@ def mistyped_setting(release):
     checks.check('the other pods kept running', all(pod is kubelet.pods[pod.name] for pod in others))
 
 
+def pod_not_created(release):
+    kubelet = release.kubelet
+    release.shell(UPGRADE + "--set 'initContainers[0].name=a,initContainers[0].image=a,settings.log.levl=debug'",
+                  'a container that the Pod Security Standard forbids is applied')
+    kubelet.wait(lambda: release.api.request('GET', kubelet.base + '/pods/burrow-2').status == 404, 'the last pod to be gone')
+    kubelet.wait(lambda: not kubelet.pods['burrow-1'].responds(SAFE_TO_STOP), 'the others to notice')
+    release.shell(UPGRADE + "--set-json 'initContainers=[]' --set settings.log.levl=,podAnnotations.restart=corrected" + ROLLOUT,
+                  'and corrected by another upgrade')
+    release.await_healthy()
+
+
 def unreported_failure(release):
     """The pod of a lost machine stays ready for a while, so only the nodes know that the others are needed."""
     pod = release.kubelet.pods['burrow-0']
     pod.is_reported = False
     release.kubelet.broken.add(pod.name)
-    release.kubelet.wait(lambda: not release.kubelet.pods['burrow-2'].responds(
-        {'path': '/healthz/safe-to-stop', 'port': 'https', 'scheme': 'HTTPS'}), 'the others to notice')
+    release.kubelet.wait(lambda: not release.kubelet.pods['burrow-2'].responds(SAFE_TO_STOP), 'the others to notice')
     check_refused(release, RESTART + 'unreported', 'no majority without burrow-2')
     pod.is_reported = True
 
@@ -90,7 +101,8 @@ def one_pod_down(release, sent):
     check_refused(release, 'helm rollback burrow 3 -n queues', 'burrow-0 is not ready')
     release.shell(f'helm rollback burrow {running} -n queues', 'a rollback to the running revision is allowed')
     checks.check('no pod was stopped', not any(pod.deleted_at for pod in kubelet.pods.values()) and old not in kubelet.removed)
-    release.shell(RESTART + 'forced --no-hooks', '--no-hooks overrides the check')
+    release.shell(RESTART + 'none --set updateStrategy.rollingUpdate.partition=3', 'so is a partition that holds back all pods')
+    release.shell(RESTART + 'forced --set updateStrategy.rollingUpdate.partition=0 --no-hooks', '--no-hooks overrides the check')
     kubelet.wait(lambda: old in kubelet.removed and (new := kubelet.pods.get('burrow-1')) and new.ready,
                  'restarted pods to become ready without the first')
     repair_pods(release)
@@ -104,5 +116,6 @@ def upgrades(release):
     from_previous(release, sent)
     catch_up(release, sent)
     mistyped_setting(release)
+    pod_not_created(release)
     unreported_failure(release)
     one_pod_down(release, sent | {'while-mistyped'})

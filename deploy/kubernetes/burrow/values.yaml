@@ -1,5 +1,12 @@
 # deploy/manual/kubernetes.md describes the installation. FULLNAME below is the release's name, with "-burrow" added
-# unless the name contains "burrow".
+# unless the name contains "burrow". In a parent chart, the dependency's alias takes the place of "burrow".
+
+# A parent chart's defaults. The chart uses these entries, and ignores others:
+#   imageRegistry or image.registry             replaces the registry of image.repository and zone.lookupImage
+#   imagePullSecrets or image.pullSecretNames   are added to image.pullSecrets
+#   defaultStorageClass or storageClass         is the default of storage.className
+#   labels                                      are added to commonLabels
+global: {}
 
 # The chart ignores this. A parent chart can name it in the condition of its dependency.
 enabled: true
@@ -14,11 +21,14 @@ commonAnnotations: {}
 image:
   # Required. Build the image from deploy/container/Dockerfile and push it to your registry.
   repository: ""
+  # If set, this replaces the registry of the repository.
+  registry: ""
   # Default: the chart's appVersion.
   tag: ""
   # Example: sha256:4f2a...
   digest: ""
   pullPolicy: IfNotPresent
+  # Names of secrets.
   pullSecrets: []
 
 # Number of nodes. Each needs a certificate in secrets.nodes. Decommission nodes before you lower this number.
@@ -51,8 +61,11 @@ certManager:
   dnsNames: []
   # If set, cert-manager issues and renews the certificate of the nodes. The issuer's CA must sign nothing else.
   nodeIssuerRef: {}
+  # Of both certificates, such as 2160h. Default: those of cert-manager.
+  duration: ""
+  renewBefore: ""
 
-# Further node settings, as listed in deploy/manual/reference/settings.md. Example:
+# Further node settings, as listed in deploy/manual/reference/settings.md. Names may also be nested. Example:
 #   log.format: json   # one JSON object per line, on standard error
 #   log.audit: true    # the audit log on standard output
 settings: {}
@@ -65,8 +78,9 @@ zaqar:
 storage:
   # deploy/manual/kubernetes-operation.md describes how to enlarge existing volumes.
   size: 20Gi
-  # Default: the cluster's default class. Use a class with volumeBindingMode WaitForFirstConsumer.
+  # Default: the cluster's default class. Use a class with volumeBindingMode WaitForFirstConsumer. "-" means no class.
   className: ""
+  accessModes: [ReadWriteOnce]
   # Of the PersistentVolumeClaims. Set them only at installation.
   labels: {}
   annotations: {}
@@ -79,12 +93,16 @@ resources:
     memory: 1Gi
   limits:
     memory: 1Gi
+# Of the init container and the check before an upgrade. Default: requests of 10m and 32Mi, and a limit of 32Mi.
+scriptResources: {}
 
 shutdown:
   # Seconds that a terminating pod keeps serving, so that load balancers can remove it first.
   delay: 5
   # Seconds that busy connections then get to finish.
   drain: 10
+# 0 means 45 seconds more than the two values above.
+terminationGracePeriodSeconds: 0
 
 # A new pod becomes ready once it has caught up. With true, it becomes ready as soon as it can serve requests.
 skipCatchUp: false
@@ -92,12 +110,18 @@ skipCatchUp: false
 skipUpgradeCheck: false
 # Seconds that a rolling update then waits before it stops the next pod. Some versions of Kubernetes ignore this.
 minReadySeconds: 15
+updateStrategy:
+  # With OnDelete, you replace the pods yourself, and nothing checks that this is safe. Upgrade from 0.2.0 before you set it.
+  type: RollingUpdate
+  rollingUpdate:
+    # Pods with a lower number are not replaced.
+    partition: 0
 
 # For commands that need stopped nodes; see deploy/manual/kubernetes-recovery.md.
 maintenance:
   # The pods to stop: none, all, or others (all except the first of maintenance.pods).
   stop: none
-  # Numbers of the pods whose data the job gets, as /volumes/NUMBER/data.
+  # Numbers of the pods whose data the job gets, as /volumes/NUMBER/data. Pods with an empty volume join the first.
   pods: [0]
   # If set, each helm upgrade runs burrow with these arguments in the job FULLNAME-offline. This needs stop: all.
   args: []
@@ -121,6 +145,7 @@ ingress:
   enabled: false
   className: ""
   hosts: []
+  pathType: Prefix
   tls: []
   labels: {}
   annotations: {}
@@ -133,6 +158,9 @@ networkPolicy:
   operators: []
   # Further ingress rules, for example for the port of a sidecar.
   extraIngress: []
+  # If set, the pods may reach only each other, DNS, and what these rules allow. Include the targets of webhooks and
+  # backups, and the Kubernetes API if zone.source is lookup.
+  extraEgress: []
 
 # These need the Prometheus Operator.
 serviceMonitor:
@@ -140,6 +168,9 @@ serviceMonitor:
   interval: 30s
   scrapeTimeout: ""
   labels: {}
+  annotations: {}
+  # Default: the release's. Another namespace needs copies of the two secrets below.
+  namespace: ""
   # Secret whose entry "token" is a key with the role monitor. Default: FULLNAME-monitor.
   keySecret: ""
   # Name to verify in the HTTPS certificate. Default: FULLNAME.NAMESPACE.svc.
@@ -155,9 +186,12 @@ serviceAccount:
   create: true
   # Default: FULLNAME.
   name: ""
+  labels: {}
   annotations: {}
 podDisruptionBudget:
   enabled: true
+  # 0 forbids all evictions. More than 1 could cost a majority, and is refused.
+  maxUnavailable: 1
 statefulSet:
   labels: {}
   annotations: {}
@@ -189,7 +223,7 @@ podLabels: {}
 nodeSelector: {}
 tolerations: []
 affinity: {}
-# If set, these replace the chart's constraints for zones and machines.
+# If set, these replace the chart's constraints for zones and machines. The default labelSelector selects the nodes.
 topologySpreadConstraints: []
 priorityClassName: ""
 schedulerName: ""

@@ -10,8 +10,9 @@ absent: read it as (.Values.a).b, and let its absence mean the default.
 {{- .Values.fullnameOverride | default $name | replace "." "-" | trunc 52 | trimSuffix "-" -}}
 {{- end }}
 
+{{/* In a parent chart, .Chart.Name is the alias. */}}
 {{- define "burrow.name" -}}
-{{ .Values.nameOverride | default "burrow" }}
+{{ .Values.nameOverride | default (.Chart.Name | lower | replace "_" "-") }}
 {{- end }}
 
 {{- define "burrow.namespace" -}}
@@ -31,17 +32,19 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 
 {{- define "burrow.labels" -}}
 {{- $own := dict "app.kubernetes.io/version" .Chart.AppVersion "app.kubernetes.io/managed-by" .Release.Service -}}
-{{ merge (include "burrow.selector" . | fromYaml) $own (.Values.commonLabels | default dict) | toYaml }}
+{{- $global := (include "burrow.global" . | fromJson).labels | default dict -}}
+{{ merge (include "burrow.selector" . | fromYaml) $own (.Values.commonLabels | default dict) $global | toYaml }}
 {{- end }}
 
-{{/* The metadata of an object. Takes root, and optionally name, suffix, labels, annotations and clusterWide. */}}
+{{/* The metadata of an object. Takes root, and optionally name, suffix, namespace, labels, annotations and clusterWide. */}}
 {{- define "burrow.metadata" -}}
 name: {{ .name | default (print (include "burrow.fullname" .root) (.suffix | default "")) | quote }}
 {{- if not .clusterWide }}
-namespace: {{ include "burrow.namespace" .root | quote }}
+namespace: {{ .namespace | default (include "burrow.namespace" .root) | quote }}
 {{- end }}
 labels:
-  {{- merge (dict) (.labels | default dict) (include "burrow.labels" .root | fromYaml) | toYaml | nindent 2 }}
+  {{- $selector := include "burrow.selector" .root | fromYaml }}
+  {{- merge $selector (.labels | default dict) (include "burrow.labels" .root | fromYaml) | toYaml | nindent 2 }}
 {{- with merge (dict) (.annotations | default dict) (.root.Values.commonAnnotations | default dict) }}
 annotations:
   {{- toYaml . | nindent 2 }}
@@ -71,7 +74,9 @@ annotations:
 
 {{- define "burrow.image" -}}
 {{- $repository := required "set image.repository to the image that you built" .Values.image.repository -}}
-{{ $repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
+{{- $registry := .Values.image.registry | default (include "burrow.global" . | fromJson).registry -}}
+{{- $tag := include "burrow.text" (.Values.image.tag | default .Chart.AppVersion) -}}
+{{ include "burrow.inRegistry" (list $repository $registry) }}:{{ $tag }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
 {{- end }}
 
 {{- define "burrow.serviceAccount" -}}
@@ -102,7 +107,11 @@ enableServiceLinks: false
 {{- $security := dict "runAsNonRoot" true "runAsUser" 10001 "runAsGroup" 10001 "fsGroup" 10001
   "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
 securityContext: {{ include "burrow.overridden" (list $security .Values.podSecurityContext) }}
-{{- include "burrow.fields" (dict "imagePullSecrets" .Values.image.pullSecrets) }}
+{{- $pullSecrets := list }}
+{{- range concat (.Values.image.pullSecrets | default list) ((include "burrow.global" . | fromJson).pullSecrets | default list) }}
+  {{- $pullSecrets = append $pullSecrets (kindIs "string" . | ternary (dict "name" .) .) }}
+{{- end }}
+{{- include "burrow.fields" (dict "imagePullSecrets" (uniq $pullSecrets)) }}
 {{- include "burrow.fields" (pick .Values "nodeSelector" "tolerations" "priorityClassName" "schedulerName"
   "runtimeClassName" "dnsPolicy" "dnsConfig" "hostAliases") }}
 {{- end }}
@@ -132,11 +141,11 @@ annotations: {{ merge $annotations .Values.podAnnotations (.Values.commonAnnotat
 
 {{/* A container that runs one of the chart's scripts. Takes root and script. */}}
 {{- define "burrow.scriptContainer" -}}
-image: {{ .root.Values.zone.lookupImage | quote }}
+{{- $registry := (include "burrow.global" .root | fromJson).registry -}}
+image: {{ include "burrow.inRegistry" (list .root.Values.zone.lookupImage $registry) | quote }}
 command: [sh, -euc, {{ .root.Files.Get .script | replace "$" "$$" | quote }}]
-resources:
-  requests: {cpu: 10m, memory: 32Mi}
-  limits: {memory: 32Mi}
+{{- $resources := dict "requests" (dict "cpu" "10m" "memory" "32Mi") "limits" (dict "memory" "32Mi") }}
+resources: {{ .root.Values.scriptResources | default $resources | toJson }}
 securityContext: {{ include "burrow.containerSecurity" .root }}
 terminationMessagePolicy: FallbackToLogsOnError
 {{- end }}
@@ -150,9 +159,9 @@ projected:
 {{- end }}
 
 {{- define "burrow.claimSpec" -}}
-accessModes: [ReadWriteOnce]
-{{- with .Values.storage.className }}
-storageClassName: {{ quote . }}
+accessModes: {{ .Values.storage.accessModes | default (list "ReadWriteOnce") | toJson }}
+{{- with .Values.storage.className | default (include "burrow.global" . | fromJson).storageClass }}
+storageClassName: {{ eq . "-" | ternary "" . | quote }}
 {{- end }}
 resources:
   requests:
@@ -163,39 +172,45 @@ resources:
 {{- define "burrow.flags" -}}
 {{- $name := include "burrow.fullname" . }}
 {{- $domain := printf "%s-nodes.%s.svc.%s:7700" $name (include "burrow.namespace" .) .Values.clusterDomain }}
+{{- $join := list }}
+{{- range list 0 1 2 (include "burrow.firstPod" . | int) | uniq }}
+  {{- $join = append $join (printf "%s-%d.%s" $name . $domain) }}
+{{- end }}
 {{- /* The brackets allow the pod's address to be IPv6. Loopback is for kubectl exec and kubectl port-forward. */}}
 {{- $own := dict
   "node" "$(POD_NAME)"
   "http" "https://[$(POD_IP)]:8443,https://127.0.0.1:8443"
   "admin" "127.0.0.1:8081,https://[$(POD_IP)]:8444"
   "cluster" (printf "$(POD_NAME).%s" $domain)
-  "join" (printf "%s-0.%s,%s-1.%s,%s-2.%s" $name $domain $name $domain $name $domain)
-  "cluster_ca" "/etc/burrow/nodes/ca.pem"
-  "cluster_certificate" "/etc/burrow/nodes/$(POD_NAME).pem"
-  "cluster_key" "/etc/burrow/nodes/$(POD_NAME).key"
-  "secret_key_file" "/etc/burrow/nodes/secret-keys"
-  "tls.certificate" "/etc/burrow/tls/tls.crt"
-  "tls.key" "/etc/burrow/tls/tls.key"
-  "disk.failure_marker" "/run/burrow/disk-failed"
+  "join" (join "," $join)
+  "cluster-ca" "/etc/burrow/nodes/ca.pem"
+  "cluster-certificate" "/etc/burrow/nodes/$(POD_NAME).pem"
+  "cluster-key" "/etc/burrow/nodes/$(POD_NAME).key"
+  "secret-key-file" "/etc/burrow/nodes/secret-keys"
+  "tls-certificate" "/etc/burrow/tls/tls.crt"
+  "tls-key" "/etc/burrow/tls/tls.key"
+  "disk-failure-marker" "/run/burrow/disk-failed"
   "drain" (toJson .Values.shutdown.drain) }}
 {{- if .Values.certManager.nodeIssuerRef }}
-  {{- $_ := mergeOverwrite $own (dict "cluster_ca" "/etc/burrow/node-tls/ca.crt"
-    "cluster_certificate" "/etc/burrow/node-tls/tls.crt" "cluster_key" "/etc/burrow/node-tls/tls.key") }}
+  {{- $_ := mergeOverwrite $own (dict "cluster-ca" "/etc/burrow/node-tls/ca.crt"
+    "cluster-certificate" "/etc/burrow/node-tls/tls.crt" "cluster-key" "/etc/burrow/node-tls/tls.key") }}
 {{- end }}
 {{- if (.Values.zaqar).enabled }}
   {{- $_ := set $own "zaqar" "https://[$(POD_IP)]:8888" }}
 {{- end }}
-{{- $flags := dict "auth" "keys" "sqs" "127.0.0.1:9324" }}
-{{- range $key, $value := .Values.settings }}
-  {{- if or (hasKey $own $key) (has $key (list "zone" "data" "bootstrap_expect" "config")) }}
-    {{- fail (printf "settings: the chart sets %s itself; see values.yaml" $key) }}
+{{- $flags := dict }}
+{{- include "burrow.collectSettings" (dict "flags" $flags "settings" .Values.settings "prefix" "") }}
+{{- range keys $flags }}
+  {{- if or (hasKey $own .) (has . (list "zone" "data" "bootstrap-expect" "config")) }}
+    {{- fail (printf "settings: the chart sets %s itself; see values.yaml" .) }}
   {{- end }}
-  {{- $_ := set $flags $key (kindIs "string" $value | ternary $value (toJson $value) | replace "$" "$$") }}
 {{- end }}
+{{- $_ := set $flags "auth" ($flags.auth | default "keys") }}
+{{- $_ := set $flags "sqs" (dig "sqs" "127.0.0.1:9324" $flags) }}
 {{- range $key, $value := mergeOverwrite $flags $own }}
 {{- /* An empty value leaves the setting at its default. */}}
 {{- if $value }}
-- {{ printf "--%s=%s" (regexReplaceAll "[._]" $key "-") $value | quote }}
+- {{ printf "--%s=%s" $key $value | quote }}
 {{- end }}
 {{- end }}
 {{- end }}

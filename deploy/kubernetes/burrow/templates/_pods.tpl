@@ -45,7 +45,7 @@ A pod is not ready until its startup probe has passed once, so updates and evict
 That may take any time, and a restart would not help. Images before 0.3.0 lack the route.
 */}}
 {{- define "burrow.probes" -}}
-{{- $skip := or .Values.skipCatchUp (regexMatch `^v?0\.[12]\.` (.Values.image.tag | default "")) }}
+{{- $skip := or .Values.skipCatchUp (regexMatch `^v?0\.[12]\.` (.Values.image.tag | default "" | toString)) }}
 startup:
   httpGet: {path: /healthz/{{ if $skip }}live{{ else }}caught-up{{ end }}, port: https, scheme: HTTPS}
   periodSeconds: 2
@@ -63,6 +63,18 @@ readiness:
   failureThreshold: 3
 {{- end }}
 
+{{/* Takes a list of a probe and its overrides. A probe has only one handler. */}}
+{{- define "burrow.probe" -}}
+{{- $probe := first . }}
+{{- $overrides := deepCopy (last .) }}
+{{- if or $overrides.exec $overrides.tcpSocket $overrides.grpc }}
+  {{- $_ := unset $probe "httpGet" }}
+{{- else if $overrides.httpGet }}
+  {{- $_ := merge $overrides.httpGet $probe.httpGet }}
+{{- end }}
+{{- include "burrow.overridden" (list $probe $overrides) }}
+{{- end }}
+
 {{/* Tells the check before an upgrade which pods already have the new template. */}}
 {{- define "burrow.podChecksum" -}}
 {{ list (include "burrow.nodeSpec" .) (include "burrow.labels" .) .Values.podLabels .Values.podAnnotations
@@ -76,12 +88,16 @@ readiness:
 serviceAccountName: {{ include "burrow.serviceAccount" . | quote }}
 {{ include "burrow.podSpec" . }}
 # On SIGTERM a node takes up to 8 seconds to hand over its leaders, then drains, then closes its store.
-terminationGracePeriodSeconds: {{ add .Values.shutdown.delay .Values.shutdown.drain 45 }}
+terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default (add .Values.shutdown.delay .Values.shutdown.drain 45) | int }}
 {{- with .Values.affinity }}
 affinity: {{ toJson . }}
 {{- end }}
 topologySpreadConstraints:
-  {{- .Values.topologySpreadConstraints | default (include "burrow.spread" . | fromYamlArray) | toYaml | nindent 2 }}
+  {{- /* A constraint without a selector would count no pods. */}}
+  {{- $ownPods := dict "matchLabels" (include "burrow.selector" . | fromYaml) }}
+  {{- range .Values.topologySpreadConstraints | default (include "burrow.spread" . | fromYamlArray) }}
+  - {{ set (deepCopy .) "labelSelector" (dig "labelSelector" $ownPods .) | toJson }}
+  {{- end }}
 {{- if or (eq $zone "lookup") .Values.initContainers }}
 initContainers:
   {{- range .Values.initContainers }}
@@ -118,7 +134,7 @@ containers:
       - name: BURROW_ZONE
         valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
       {{- end }}
-      {{- if dig "requests" "cpu" "" .Values.resources }}
+      {{- if ((.Values.resources).requests).cpu }}
       # Without a CPU limit the node would start threads for every core of the machine.
       - name: BURROW_RESOURCES_CORES
         valueFrom: {resourceFieldRef: {resource: requests.cpu}}
@@ -141,14 +157,13 @@ containers:
       - {name: zaqar, containerPort: 8888}
       {{- end }}
     {{- range $kind, $probe := include "burrow.probes" . | fromYaml }}
-    {{ $kind }}Probe: {{ include "burrow.overridden" (list $probe (get $probes $kind | default dict)) }}
+    {{ $kind }}Probe: {{ include "burrow.probe" (list $probe (get $probes $kind | default dict)) }}
     {{- end }}
     lifecycle:
       preStop:
         sleep: {seconds: {{ .Values.shutdown.delay }}}
     terminationMessagePolicy: FallbackToLogsOnError
-    resources:
-      {{- toYaml .Values.resources | nindent 6 }}
+    resources: {{ .Values.resources | default dict | toJson }}
     securityContext: {{ include "burrow.containerSecurity" . }}
     # No subPath: Kubernetes would not update those files when a certificate is renewed.
     volumeMounts:
@@ -168,7 +183,7 @@ containers:
   {{- end }}
 volumes:
   - name: config
-    configMap: {name: {{ $name }}}
+    configMap: {name: {{ quote $name }}}
   - name: tls
     secret:
       secretName: {{ include "burrow.tlsSecret" . }}

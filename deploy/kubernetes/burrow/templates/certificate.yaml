@@ -7,6 +7,7 @@ metadata:
 spec:
   secretName: {{ include "burrow.tlsSecret" $ }}
   issuerRef: {{ toJson . }}
+  {{- include "burrow.fields" (pick $.Values.certManager "duration" "renewBefore") | trim | nindent 2 }}
   dnsNames: {{ concat (list $host (printf "%s.%s" $host $.Values.clusterDomain)) $.Values.certManager.dnsNames | toJson }}
 {{- end }}
 {{- with .Values.certManager.nodeIssuerRef }}
@@ -24,6 +25,7 @@ metadata:
 spec:
   secretName: {{ $name }}-node-tls
   issuerRef: {{ toJson . }}
+  {{- include "burrow.fields" (pick $.Values.certManager "duration" "renewBefore") | trim | nindent 2 }}
   commonName: {{ $name }}-0
   dnsNames:
     {{- range until (int $.Values.replicas) }}

@@ -1,5 +1,7 @@
 # One file per pod. The first three pods form the cluster together, and later ones join it. This difference is not in
-# the pod template, so adding a node restarts no other.
+# the pod template, so adding a node restarts no other. If a recovery starts from a later pod, the first three may all
+# be empty, and must join that one instead of forming a second cluster.
+{{- $forms := lt (include "burrow.firstPod" . | int) 3 }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -7,5 +9,5 @@ metadata:
 data:
   {{- range $i := until (int .Values.replicas) }}
   {{ include "burrow.fullname" $ }}-{{ $i }}.conf: |
-    bootstrap_expect = {{ lt $i 3 | ternary 3 0 }}
+    bootstrap_expect = {{ and $forms (lt $i 3) | ternary 3 0 }}
   {{- end }}

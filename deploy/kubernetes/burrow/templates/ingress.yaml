@@ -1,5 +1,6 @@
 {{- if (.Values.ingress).enabled }}
 {{- $ingress := .Values.ingress }}
+{{- $service := include "burrow.fullname" . | quote }}
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
@@ -10,7 +11,7 @@ spec:
     - host: {{ quote . }}
       http:
         paths:
-          - {path: /, pathType: Prefix, backend: {service: {name: {{ include "burrow.fullname" $ }}, port: {name: https}}}}
+          - {path: /, pathType: {{ $ingress.pathType | default "Prefix" }}, backend: {service: {name: {{ $service }}, port: {name: https}}}}
     {{- end }}
   {{- include "burrow.fields" (dict "ingressClassName" $ingress.className "tls" $ingress.tls) | trim | nindent 2 }}
 {{- end }}

@@ -7,7 +7,7 @@ spec:
   podSelector:
     matchLabels:
       {{- include "burrow.selector" . | nindent 6 }}
-  policyTypes: [Ingress]
+  policyTypes: [Ingress{{ if .Values.networkPolicy.extraEgress }}, Egress{{ end }}]
   ingress:
     - ports: [{port: 7700}, {port: 7701}]
       from:
@@ -26,4 +26,13 @@ spec:
     {{- range .Values.networkPolicy.extraIngress }}
     - {{ toJson . }}
     {{- end }}
+  {{- with .Values.networkPolicy.extraEgress }}
+  egress:
+    - ports: [{port: 7700}, {port: 7701}]
+      to: [{podSelector: {matchLabels: {{ include "burrow.selector" $ | fromYaml | toJson }}}}]
+    - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+    {{- range . }}
+    - {{ toJson . }}
+    {{- end }}
+  {{- end }}
 {{- end }}

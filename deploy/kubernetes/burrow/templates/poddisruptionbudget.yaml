@@ -4,7 +4,7 @@ kind: PodDisruptionBudget
 metadata:
   {{- include "burrow.metadata" (dict "root" .) | nindent 2 }}
 spec:
-  maxUnavailable: 1
+  maxUnavailable: {{ .Values.podDisruptionBudget | default dict | dig "maxUnavailable" 1 }}
   selector:
     matchLabels:
       {{- include "burrow.selector" . | nindent 6 }}

@@ -4,8 +4,9 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  {{- include "burrow.metadata" (dict "root" $ "labels" .labels) | nindent 2 }}
+  {{- include "burrow.metadata" (dict "root" $ "namespace" .namespace "labels" .labels "annotations" .annotations) | nindent 2 }}
 spec:
+  namespaceSelector: {matchNames: [{{ include "burrow.namespace" $ | quote }}]}
   selector:
     matchLabels:
       {{- include "burrow.selector" $ | nindent 6 }}

@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "burrow.metadata" (dict "root" . "name" $account.name "annotations" $account.annotations) | nindent 2 }}
+  {{- include "burrow.metadata" (dict "root" . "name" $account.name "labels" $account.labels "annotations" $account.annotations) | nindent 2 }}
 automountServiceAccountToken: false
 {{- end }}
 {{- if eq (include "burrow.zoneSource" .) "lookup" }}

@@ -1,3 +1,4 @@
+{{- include "burrow.checkValues" . }}
 {{- $name := include "burrow.fullname" . }}
 {{- $stop := (.Values.maintenance).stop | default "none" }}
 {{- if eq $stop "none" }}
@@ -12,10 +13,16 @@ spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ get (dict "none" .Values.replicas "others" 1 "all" 0) $stop }}
   {{- if eq $stop "others" }}
-  ordinals: {start: {{ .Values.maintenance.pods | default (list 0) | first }}}
+  ordinals: {start: {{ include "burrow.firstPod" . }}}
   {{- end }}
   # No node is ready without a majority, so the pods must start together. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
+  {{- if eq ((.Values.updateStrategy).type | default "") "OnDelete" }}
+  updateStrategy: {type: OnDelete}
+  {{- else }}
+  # Always written, because Helm cannot remove a default that Kubernetes has filled in, and OnDelete allows no partition.
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: {{ ((.Values.updateStrategy).rollingUpdate).partition | int }}}}
+  {{- end }}
   minReadySeconds: {{ .Values.minReadySeconds }}
   selector:
     matchLabels:

@@ -14,6 +14,7 @@ metadata:
   {{- include "burrow.metadata" $access | nindent 2 }}
 rules:
   - {apiGroups: [""], resources: [pods], verbs: [list]}
+  - {apiGroups: [apps], resources: [statefulsets], verbs: [list]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -45,6 +46,9 @@ spec:
             - {name: NAMESPACE, value: {{ include "burrow.namespace" . | quote }}}
             - {name: STATEFULSET, value: {{ include "burrow.fullname" . | quote }}}
             - {name: REPLICAS, value: {{ quote .Values.replicas }}}
+            {{- $strategy := .Values.updateStrategy | default dict }}
+            {{- $partition := eq ($strategy.type | default "") "OnDelete" | ternary .Values.replicas ($strategy.rollingUpdate).partition }}
+            - {name: PARTITION, value: {{ int $partition | quote }}}
             - {name: CHECKSUM, value: {{ include "burrow.podChecksum" . | quote }}}
             - name: SELECTOR
               value: app.kubernetes.io/name={{ include "burrow.name" . }},app.kubernetes.io/instance={{ .Release.Name }}
