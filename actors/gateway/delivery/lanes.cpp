@@ -8,7 +8,9 @@ namespace {
 /// After this many failures in a row, a lane sends one request at a time with a pause between them. A receiver that
 /// has recently accepted messages between failures gets a multiple of those failures on top.
 constexpr std::size_t slowed_after = 5, usual_failures_factor = 4, usual_failures_max = 250;
-constexpr duration slowed_pause{100};
+constexpr duration slowed_pause{100}, slowed_pause_if_responsive{20};
+/// A lane's failures are counted with these weights, so that 1000 refusals slow it down like five other failures.
+constexpr std::size_t failure_weight = 200, refusal_weight = 1;
 /// Failures that take this long slow a lane down by themselves. One at a time, each would also hold up all new
 /// messages.
 constexpr duration hanging_after{900};
@@ -19,10 +21,29 @@ bool blames_message(std::uint16_t status) {
   return std::ranges::count(statuses, status) > 0;
 }
 
+/// The receiver works, and refuses either this message or all of them. The excluded statuses are about credentials or
+/// load.
+bool is_refusal(const attempt_outcome& outcome) {
+  constexpr std::array<std::uint16_t, 4> excluded{401, 407, 408, 429};
+  return outcome.status / 100 == 4 && std::ranges::count(excluded, outcome.status) == 0 && !outcome.retry_after &&
+         outcome.elapsed < hanging_after;
+}
+
+std::size_t weight_in_fresh_lane(const queue::message& message, const attempt_outcome& outcome) {
+  if (blames_message(outcome.status)) return message.claims > 1 ? refusal_weight : 0;
+  return is_refusal(outcome) ? refusal_weight : failure_weight;
+}
+
+/// Most receivers respond with 500 to a message that their code cannot handle.
+duration pause_after(lane which, const attempt_outcome& outcome) {
+  const bool is_responsive = is_refusal(outcome) || (outcome.status == 500 && outcome.elapsed < hanging_after);
+  return which == lane::fresh && is_responsive ? slowed_pause_if_responsive : slowed_pause;
+}
+
 } // namespace
 
 bool lanes::is_slowed(lane which) const {
-  return of(which).failures >= slowed_after + usual_failures_factor * usual_failures_;
+  return of(which).failures >= (slowed_after + usual_failures_factor * usual_failures_) * failure_weight;
 }
 
 std::size_t lanes::limit(lane which, std::size_t concurrency) const {
@@ -33,16 +54,17 @@ std::size_t lanes::limit(lane which, std::size_t concurrency) const {
 
 void lanes::note_outcome(lane which, const queue::message& message, const attempt_outcome& outcome, duration now) {
   if (outcome.kind == outcome_kind::delivered) {
-    usual_failures_ = std::max(std::min(of(lane::retries).failures, usual_failures_max), usual_failures_ * 15 / 16);
+    const std::size_t in_a_row = of(lane::retries).failures / failure_weight;
+    usual_failures_ = std::max(std::min(in_a_row, usual_failures_max), usual_failures_ * 15 / 16);
     for (state& one : states_) one = {.in_flight = one.in_flight};
     if (message.claims > 1) are_split_ = false;
     return;
   }
   are_split_ = true;
   of(which).is_hanging = outcome.elapsed >= hanging_after;
-  ++of(lane::retries).failures;
-  if (which == lane::fresh && (message.claims > 1 || !blames_message(outcome.status))) ++of(lane::fresh).failures;
-  if (is_slowed(which)) of(which).not_before = now + slowed_pause;
+  of(lane::retries).failures += failure_weight;
+  if (which == lane::fresh) of(lane::fresh).failures += weight_in_fresh_lane(message, outcome);
+  if (is_slowed(which)) of(which).not_before = now + pause_after(which, outcome);
 }
 
 void lanes::forget_failures() {

@@ -6,6 +6,7 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <array>
 
 namespace burrow::webhooks {
 namespace {
@@ -258,6 +259,24 @@ TEST_CASE("webhook lanes: a receiver that accepts some messages is not slowed do
   CHECK_FALSE(paced.is_slowed(lane::fresh));
   fail(30);
   CHECK(paced.is_slowed(lane::fresh));
+}
+
+TEST_CASE("webhook lanes: prompt refusals slow down new messages only after 1000, and retries after five") {
+  const auto failures_until_slowed = [](std::uint16_t status, duration elapsed, lane which = lane::fresh) {
+    lanes paced;
+    int count = 0;
+    for (; count < 2000 && !paced.is_slowed(which); ++count)
+      paced.note_outcome(which, {}, {.kind = outcome_kind::http_error, .status = status, .elapsed = elapsed}, 0s);
+    return std::pair{count, paced.not_before(which).count()};
+  };
+  using expected = decltype(failures_until_slowed(0, 0s));
+  CHECK((failures_until_slowed(400, 5ms) == expected{2000, 0}));
+  CHECK((failures_until_slowed(404, 5ms) == expected{1000, 20}));
+  CHECK((failures_until_slowed(500, 5ms) == expected{5, 20}));
+  CHECK((failures_until_slowed(404, 2s) == expected{5, 100}));
+  CHECK((failures_until_slowed(404, 5ms, lane::retries) == expected{5, 100}));
+  for (const auto status : std::array<std::uint16_t, 6>{0, 302, 401, 408, 502, 503})
+    CHECK((failures_until_slowed(status, 5ms) == expected{5, 100}));
 }
 
 TEST_CASE("webhook sender: a message that is given up is not removed together with delivered ones") {
