@@ -158,6 +158,32 @@ def newest_after_failure(node, receiver):
         call(node, 'DELETE', hook.resource)
 
 
+def between_failures(node, receiver, status=404):
+    hook = Hook(node, receiver, f'between{status}', lambda r: 204 if b'good' in r.body else status, paused=True)
+    hook.send(300)
+    call(node, 'POST', hook.source + '/~messages', {'messages': [{'body': 'good'}]})
+    hook.send(300)
+    began = time.monotonic()
+    call(node, 'PATCH', hook.resource, {'paused': False})
+    seconds = wait(lambda: next((r for r in hook.requests() if b'good' in r.body), None), 'the good message').time - began
+    checks.check(f'a good message between 600 that get {status} is tried', seconds < latency(25, 55), seconds)
+    call(node, 'DELETE', hook.resource)
+
+
+def redrive_from_source(node, receiver):
+    hook = Hook(node, receiver, 'origin', 500, max_attempts=1, dead_letter='origin-dead')
+    Hook(node, receiver, 'unrelated', source='origin', dead_letter='other-dead')
+    hook.send()
+    wait(lambda: stored(node, 'shop/origin-dead') == 1, 'the dead letter')
+    delivery = call(node, 'PATCH', hook.resource, {'paused': True})['delivery_queue']
+    for flag in '--dry-run', '--wait':
+        done = cli(node, 'queue', 'redrive', 'shop/origin-dead', '--from', 'origin', flag)
+        checks.check(f'{flag}: --from SOURCE names the delivery queue that it leaves out',
+                     done.returncode == 0 and f'--from {delivery}' in done.stderr and done.stderr.count('origin@') == 1, done)
+    done = cli(node, 'queue', 'redrive', 'shop/origin-dead', '--from', delivery, '--wait')
+    checks.check('which selects the dead letter', '1 moved' in done.stdout and not done.stderr, done)
+
+
 def command_mistakes(node, _receiver):
     done = cli(node, 'subscription', 'create', 'shop/idle', '--queue', 'b', '--rate-period', '1m')
     checks.check('a period needs a rate', done.returncode == 2 and 'needs --rate' in done.stderr, done)
@@ -255,6 +281,8 @@ def one_node():
             case(node, receiver)
         for case in backlog_limit_in_flight, redrive_to_full_backlog, moved_receiver, newest_after_failure, command_mistakes:
             case(node, receiver)
+        between_failures(node, receiver)
+        redrive_from_source(node, receiver)
         message_headers(node, receiver, port)
 
 
@@ -401,6 +429,13 @@ def hanging_messages():
             checks.check(f'{name}: a good message passes 20 that time out', seconds < latency(limit, 50), seconds)
 
 
+def other_failures():
+    with Receiver() as receiver, Node(arguments=ALLOW_RECEIVER) as node:
+        node.start()
+        for status in 400, 403, 500:
+            between_failures(node, receiver, status)
+
+
 def retries_compete():
     with Receiver() as receiver, Node(arguments=ALLOW_RECEIVER) as node:
         node.start()
@@ -530,7 +565,8 @@ def three_nodes():
 
 def main():
     quick = [one_node, proxy_and_ca, damaged_ca]
-    full = [plain_proxy, account_owner, sealed_headers, hanging_messages, retries_compete, before_finalizing, down_for_all, three_nodes]
+    full = [plain_proxy, account_owner, sealed_headers, hanging_messages, other_failures, retries_compete, before_finalizing,
+            down_for_all, three_nodes]
     named = [case for case in quick + full if case.__name__ in sys.argv]
     for case in named or (full if '--full' in sys.argv else quick):
         case()

@@ -1,5 +1,6 @@
 // `burrow queue redrive, tasks, cancel`: messages of one queue on to another, or back to where they came from. The node
 // does it by itself; the command only starts it, looks and, if asked to, waits.
+#include "actors/gateway/text/json_document.hpp"
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
@@ -100,6 +101,27 @@ int report_outcome(const cli_json& task) {
   return exit_done; // as in earlier releases: scripts read the counts
 }
 
+/// The origin of a subscription's dead letters is its delivery queue, so `--from SOURCE` does not select them.
+/// Returns false if the node cannot be reached.
+bool warn_of_subscriptions(const cli_context& context, cli_client& client) {
+  const auto source = context.option("from");
+  if (source.empty() || context.quiet) return true;
+  const std::string& name = context.words[0];
+  const auto slash = name.find('/');
+  client.allow([](const http_reply&) { return true; }); // the redrive itself reports a refusal
+  const auto reply = client.call(
+      "GET", fmt::format("/v1.0/{}/{}/~subscriptions", url_segment(name.substr(0, slash)), url_segment(source)));
+  client.allow(nullptr);
+  if (!reply) return false;
+  const auto list = parse_json(reply->body);
+  if (!list.is_array()) return true;
+  for (const auto& one : list)
+    if (text_of(one, "dead_letter") == name.substr(slash + 1))
+      fmt::print(stderr, "note: this leaves out the dead letters of subscription {}; for those use --from {}\n",
+                 one_line(text_of(one, "id"), 40), one_line(text_of(one, "delivery_queue"), 300));
+  return true;
+}
+
 int redrive(const cli_context& context) {
   int code = exit_done;
   const auto path = queue_path(context.words[0]);
@@ -107,6 +129,7 @@ int redrive(const cli_context& context) {
   const auto body = request_of(context);
   auto client = cli_client::make(context, code);
   if (!client) return code;
+  if (!warn_of_subscriptions(context, *client)) return client->code();
   http_client::fields fields{{"Content-Type", "application/json"}};
   if (const auto key = context.option("idempotency-key"); !key.empty()) fields.emplace_back("Idempotency-Key", key);
   const auto begun = client->send_json("POST", *path + "/~redrive", body, fields);
