@@ -373,15 +373,16 @@ def bounds(_):
         t.close()
 
 
-@check('claims leave a quarter of the keys to senders', where='own')
+@check('the claims of ~settle leave a quarter of the keys to senders and to other claims', where='own')
 def claim_keys(_):
     with Node(arguments=['--limits-idempotency-keys', '8']) as node:
         node.start()
         t = Case(node)
         want(t.batch([{'body': ''}] * 10), 200)
-        claims = [t.post(t.q + '?limit=1&hide=600', None, keyed(f'c{n}')).status for n in range(8)]
-        eq(claims, [204] * 6 + [429] * 2)
-        eq([t.call('PUT', f'{t.q}/{n}', b'', keyed(f'k{n}')).status for n in range(3)], [201, 201, 429])
+        claims = [t.post(t.q + '/~settle?take=true&limit=1&hide=600', {'messages': []}, keyed(f's{n}')) for n in range(8)]
+        eq([want(one, 200).json().get('take_error', {}).get('status') for one in claims], [None] * 6 + [429] * 2)
+        want(t.call('PUT', t.q + '/m', b'', keyed('sender')), 201)
+        eq([t.post(t.q + '?limit=1&hide=600', None, keyed(f'c{n}')).status for n in range(2)], [204, 429])
         t.close()
 
 

@@ -18,14 +18,16 @@
 namespace burrow {
 namespace {
 
-/// No claim, in any dialect, may use the last quarter of a queue's idempotency keys. The keys of `~settle` may also
-/// use only a sixteenth of the account's stored bytes; other claims are specified never to be refused for those.
+/// Workers create a key with each `~settle`, and can do without it. Their keys may use neither the last quarter of a
+/// queue's idempotency keys nor more than a sixteenth of the account's stored bytes. Other claims may use the whole
+/// limit, because their clients do not expect a refusal, and a Zaqar claim always needs a key.
 void leave_keys_to_senders(const http_request& request, const queue::dedupe_bounds& node, operation& planned) {
   auto* const claim = std::get_if<queue::take>(&planned.what);
   if (claim == nullptr || claim->bounds.keys_max == 0 || node.keys_max == 0) return;
+  if (!request.path.ends_with("/~settle")) return;
   auto& keys_max = claim->bounds.keys_max;
   keys_max = std::min(keys_max, node.keys_max - node.keys_max / 4);
-  if (const auto quota = claim->fallback.tenant_bytes_max; quota > 0 && request.path.ends_with("/~settle"))
+  if (const auto quota = claim->fallback.tenant_bytes_max; quota > 0)
     keys_max = std::clamp<std::uint64_t>(quota / 16 / limits::dedupe_record_bytes, 1, keys_max);
 }
 
