@@ -108,6 +108,7 @@ def late_topics(node):
     for origin in origins:
         call(node, 'PATCH', f'late/{origin}/~settings', {'dead_letter': {'queue': 'dead', 'max_claims': 1}})
         dead_letter(origin)
+        wait(lambda: not call(node, 'GET', f'late/{origin}/~stats')['moving'], 'the move')
         call(node, 'PUT', f'late/{origin}/~settings', {'topic': True})
     for flag in ('--dry-run', '--wait'):
         done = cli(node, 'queue', 'redrive', 'late/dead', flag)
