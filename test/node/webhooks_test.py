@@ -377,7 +377,8 @@ def throttling():
         huge.reply(204)
         for paused in True, False:
             call(node, 'PATCH', huge.resource, {'paused': paused})
-        checks.check('until the subscription is changed', len(huge.wait(6)) == 6)
+        huge.wait_until_empty()
+        checks.check('until the subscription is changed', len(huge.requests()) == 1 + 6, len(huge.requests()))
 
 
 def large_backlog():
