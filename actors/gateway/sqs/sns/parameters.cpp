@@ -17,9 +17,9 @@ std::string_view parameters::name_of(const parameter& one) const {
 }
 
 std::optional<std::string_view> parameters::find(std::string_view name) const {
-  const auto same = std::ranges::equal_range(sorted_, name, {}, [this](const parameter& one) { return name_of(one); });
-  if (same.empty()) return std::nullopt;
-  return same.back().second;
+  const auto after = std::ranges::upper_bound(sorted_, name, {}, [this](const parameter& one) { return name_of(one); });
+  if (after == sorted_.begin() || name_of(*std::prev(after)) != name) return std::nullopt;
+  return std::prev(after)->second;
 }
 
 std::vector<parameters> parameters::members(std::string_view prefix) const {

@@ -40,9 +40,9 @@ checked<arn_parts> sns_arn_in(const request& r, std::string_view parameter) {
 
 std::string request::user_id() const {
   if (by.names.is_anonymous) return "anonymous";
-  auto read = sqs::read_signature(http);
-  auto* const verified = std::get_if<sqs::signature>(&read);
-  return verified != nullptr ? std::move(verified->id) : by.sender;
+  const auto read = sqs::read_signature(http);
+  const auto* const verified = std::get_if<sqs::signature>(&read);
+  return verified != nullptr ? verified->id : by.sender;
 }
 
 std::string request::user_arn() const { return "arn:aws:iam::" + by.names.account + ":user/" + user_id(); }

@@ -125,7 +125,8 @@ bool reference_holds(const reference_json& condition, const reference_json& valu
   if (!condition.is_object()) return condition == value;
   const reference_json& operand = condition.front();
   if (condition.contains("anything-but")) return !reference_holds(operand, value);
-  if (condition.contains("exists")) return operand == true && !value.is_null() && value != "";
+  const bool is_empty_text = value.is_string() && value.get<std::string>().empty();
+  if (condition.contains("exists")) return operand == true && !value.is_null() && !is_empty_text;
   if (condition.contains("numeric")) return value.is_number() && value.get<double>() > operand[1].get<double>();
   return value.is_string() && reference_wildcard(operand.get<std::string>(), value.get<std::string>());
 }
