@@ -186,6 +186,7 @@ def fill_faster_than_it_looks(checks):
             for writer in writers:
                 writer.join()
             checks.check('its log says why', 'no-space' in node.log_tail() and 'Assertion' not in node.log_tail())
+            fill_at_once(place)  # the node can free space as it exits, after the last fill
             try:
                 node.start()
                 checks.check('on a full disk it does not start', False)
