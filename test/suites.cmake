@@ -113,7 +113,6 @@ burrow_test(schedules_world PART suites
 burrow_test(partition_world PART suites
   COMMAND burrow_sim --world partitions --from 11000000000 --count 60 --each-case 2)
 burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --dry-run)
-burrow_test(sim_mutations_apply PART suites COMMAND python3 test/sim/mutations/run.py --dry-run)
 
 # Every test/node/NAME_test.py is a quick suite unless it is listed here.
 set(timing_suites fairness rates weights)
@@ -165,8 +164,7 @@ foreach(world raft replicas partitions)
 endforeach()
 burrow_test(last_long_run PART sim COST 30 COMMAND burrow_sim --sampled test/sim/last_run.json)
 
-burrow_test(planted PART mutations COST 1200 ALONE COMMAND python3 test/mutations/run.py)
-burrow_test(simulation PART mutations COST 600 ALONE COMMAND python3 test/sim/mutations/run.py)
+burrow_test(planted PART mutations COST 1800 ALONE COMMAND python3 test/mutations/run.py)
 
 foreach(suite ${timing_suites})
   burrow_test(${suite} PART timing COST 40 ALONE COMMAND python3 test/node/${suite}_test.py)

@@ -1,141 +1,158 @@
 #!/usr/bin/env python3
-"""Planted mistakes: each is put into one source, and the named test must fail.
+"""Applies each mutation of planted.txt and checks that its test fails. The test must pass without the mutation.
 
-usage: run.py [--tree release] [--jobs N] [--list] [--dry-run] [NAME...]      default: all of planted.txt
-Ends with `N passed, N failed`: a mistake that its test does not catch counts as failed, as does one that no longer
-applies. The source tree is never touched: the patched copy and what is built of it lie in build/mutations/. Only that
-source is compiled, and what is compiled together with it only if the test passes all the same (patched_build.py).
+usage: run.py [--tree release] [--jobs N] [--list | --dry-run | --search] [NAME...]      default: all mutations
+A mutation that is not caught, or no longer applies, counts as failed. The source tree is not changed: the patched copies
+are built in build/mutations/ (patched_build.py). The programs of the tree must be up to date (deploy/build release).
 """
 import argparse
 import concurrent.futures
+import functools
 import os
 import re
 import subprocess
 import sys
+import threading
+import time
 
-from patched_build import ROOT, WORK, Failed, PatchedBuild, run
+from mutation_list import read_mutations, write_test
+from patched_build import WHOLE, WORK, Failed, PatchedBuild, run
 
-LIST = os.path.join(os.path.dirname(os.path.abspath(__file__)), 'planted.txt')
+SIMULATOR = 'burrow_sim'
 TEST_SECONDS = 120
-
-
-class Mutation:
-    def __init__(self, name):
-        self.name, self.why, self.file, self.old, self.new, self.suite, self.test = name, [], None, [], [], None, None
-
-
-def planted(path):
-    """The mistakes of a list: `== name`, why, `file:`, lines with - and +, `caught: SUITE | TEST CASE`."""
-    out = []
-    with open(path, encoding='utf-8') as lines:
-        for number, line in enumerate(lines, 1):
-            line = line.rstrip('\n')
-            if line.startswith('== '):
-                out.append(Mutation(line[3:].strip()))
-            elif not line.strip() or line.startswith('#'):
-                continue
-            elif not out:
-                raise SystemExit(f'{path}:{number}: text before the first name')
-            elif line.startswith('file: '):
-                out[-1].file = line[6:].strip()
-            elif line.startswith('caught: '):
-                out[-1].suite, out[-1].test = (part.strip() for part in line[8:].split('|', 1))
-            elif line[0] in '-+':
-                (out[-1].old if line[0] == '-' else out[-1].new).append(line[1:])
-            else:
-                out[-1].why.append(line)
-    for m in out:
-        if not (m.why and m.file and m.old and m.suite and m.test):
-            raise SystemExit(f'{path}: {m.name}: needs why, file, - lines and a test')
-    return out
-
-
-def patched_text(m):
-    with open(os.path.join(ROOT, m.file), encoding='utf-8') as f:
-        text = f.read()
-    old = '\n'.join(m.old) + '\n'
-    if text.count(old) != 1:
-        raise Failed(f'{m.file} has its lines {text.count(old)} times: it no longer applies')
-    return text.replace(old, ''.join(line + '\n' for line in m.new))
+# A mutation can keep one seed busy for ever, so a search tries a few seeds at a time, and gives up on those that hang.
+SEARCH_SEEDS, SEARCH_STEP, STEP_SECONDS, SEARCH_SECONDS = 4000, 20, 30, 600
+SEED_RANGE = 10 ** 9  # each range of seeds enables other features (cluster/sim/README.md)
+LIST_LOCK = threading.Lock()
 
 
 def outcome(program, test):
-    """(passed, failed) test cases; a program that aborts in one has failed it."""
+    """(passed, failed) test cases. A program that aborts has failed one."""
     # A comma would end the pattern.
     done = run([program, '--no-colors=1', '-tc=' + test.replace(',', '?')], TEST_SECONDS)
     counts = re.search(r'^\[doctest\] test cases:\s*(\d+) \|\s*(\d+) passed \|\s*(\d+) failed', done.stdout, re.M)
     if counts is None:
         if done.returncode == 0:
-            raise Failed(f'{program} says nothing')
-        return 0, 1  # it crashed; that it can run at all, the one without the mistake has shown
-    passed, failed = int(counts[2]), int(counts[3])
-    if done.returncode != 0 and failed == 0:
-        failed = 1
-    return passed, failed
+            raise Failed(f'{program} prints no totals')
+        return 0, 1
+    return int(counts[2]), max(int(counts[3]), int(done.returncode != 0))
 
 
-def tests_of(program):
-    """The names of its test cases, a line each."""
+def failing_seed(program, world, seeds, seconds=TEST_SECONDS):
+    """The seed for which the simulator reports a failure, or None. `seeds` are its options."""
+    try:
+        done = run([program, '--world', world, *map(str, seeds)], seconds)
+    except subprocess.TimeoutExpired:
+        return None
+    found = re.search(r'replay: burrow_sim --world \w+ --seed (\d+)', done.stdout)
+    return int(found[1]) if done.returncode != 0 and found else None
+
+
+def fails(mutation, program):
+    if mutation.program != SIMULATOR:
+        return outcome(program, mutation.test)[1] > 0
+    world, seed = mutation.test.split()
+    return failing_seed(program, world, ['--seed', seed]) is not None
+
+
+@functools.cache
+def passes(program, test):
+    if os.path.basename(program) != SIMULATOR:
+        return outcome(program, test) == (1, 0)
+    world, seed = test.split()
+    return run([program, '--world', world, '--seed', seed], TEST_SECONDS).returncode == 0
+
+
+@functools.cache
+def test_names(program):
     return run([program, '--no-colors=1', '-ltc'], TEST_SECONDS).stdout
 
 
-def count_tests(tests, name):
-    """`name` may end with *."""
-    return len(re.findall('^' + re.escape(name).replace(r'\*', '.*') + '$', tests, re.M))
+def validate(builder, mutation):
+    """Checks that the mutation applies and that its test exists."""
+    mutation.patched_sources()
+    if mutation.program == SIMULATOR:
+        if not re.fullmatch(r'(raft|replicas|partitions) \d+', mutation.test):
+            raise Failed(f'"{mutation.test}" is not a world and a seed')
+        return
+    pattern = '^' + re.escape(mutation.test).replace(r'\*', '.*') + '$'
+    count = len(re.findall(pattern, test_names(os.path.join(builder.dir, 'test', mutation.program)), re.M))
+    if count != 1:
+        raise Failed(f'{mutation.program} has {count} tests "{mutation.test}", not one')
 
 
-def check(builder, m):
-    """Nothing if the mistake is caught, else what is wrong."""
-    try:
-        if outcome(os.path.join(builder.dir, 'test', m.suite), m.test) != (1, 0):
-            raise Failed(f'without it "{m.test}" is not one test that passes')
-        if not builder.catches(m.suite, {m.file: patched_text(m)}, os.path.join(WORK, m.name),
-                               lambda program: outcome(program, m.test)[1] > 0):
-            raise Failed(f'not caught by "{m.test}"')
-    except subprocess.TimeoutExpired as late:
-        return f'not done after {late.timeout} s'
-    except Failed as why:
-        return str(why)
-    return None
+def check(builder, mutation):
+    if not passes(os.path.join(builder.dir, 'test', mutation.program), mutation.test):
+        raise Failed(f'"{mutation.test}" does not pass without the mutation')
+    if not builder.catches(mutation.program, mutation.patched_sources(), os.path.join(WORK, mutation.name),
+                           functools.partial(fails, mutation)):
+        raise Failed(f'not caught by "{mutation.test}"')
+
+
+def search(builder, mutation):
+    """Finds the first seed that catches the mutation, in the world and range of its present seed, and records it."""
+    if mutation.program != SIMULATOR:
+        raise Failed(f'its test is not a seed of {SIMULATOR}')
+    world, seed = mutation.test.split()
+    start, deadline = max(1, int(seed) // SEED_RANGE * SEED_RANGE), time.monotonic() + SEARCH_SECONDS
+    program = builder.program(SIMULATOR, mutation.patched_sources(), os.path.join(WORK, mutation.name), WHOLE)
+    for first in range(start, start + SEARCH_SEEDS, SEARCH_STEP):
+        found = failing_seed(program, world, ['--from', first, '--count', SEARCH_STEP], STEP_SECONDS)
+        if found is not None or time.monotonic() > deadline:
+            break
+    os.remove(program)
+    if found is None:
+        raise Failed('no seed catches it; name a unit test instead')
+    mutation.test = f'{world} {found}'
+    with LIST_LOCK:
+        write_test(mutation, mutation.test)
+
+
+def count_failures(step, builder, mutations, jobs):
+    """Runs the step for each mutation, and prints the results."""
+    def error_of(mutation):
+        try:
+            return step(builder, mutation)
+        except subprocess.TimeoutExpired as late:
+            return f'not done after {late.timeout} s'
+        except Failed as error:
+            return str(error)
+
+    failures = 0
+    with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
+        for mutation, error in zip(mutations, pool.map(error_of, mutations)):
+            if error:
+                failures += 1
+                print(f'FAIL {mutation.name}: {error}', flush=True)
+            elif step is not validate:
+                print(f'caught {mutation.name} by "{mutation.test}"', flush=True)
+    return failures
 
 
 def main():
-    options = argparse.ArgumentParser(usage=__doc__.split('\n')[2][7:])
-    options.add_argument('--tree', default='release')
-    options.add_argument('--jobs', type=int, default=os.cpu_count())
-    options.add_argument('--list', action='store_true')
-    options.add_argument('--dry-run', action='store_true', help='only check that each applies and that its test exists')
-    options.add_argument('names', nargs='*')
-    given = options.parse_args()
-    wanted = planted(LIST)
-    if given.names:
-        unknown = set(given.names) - {m.name for m in wanted}
-        if unknown:
-            raise SystemExit(f'no such mistake: {", ".join(sorted(unknown))}')
-        wanted = [m for m in wanted if m.name in given.names]
-    if given.list:
-        for m in wanted:
-            print(f'{m.name}: {" ".join(m.why)}')
+    parser = argparse.ArgumentParser(usage=__doc__.split('\n')[2][7:])
+    parser.add_argument('--tree', default='release')
+    parser.add_argument('--jobs', type=int, default=os.cpu_count())
+    parser.add_argument('--list', action='store_true')
+    parser.add_argument('--dry-run', action='store_true', help='only check that each applies and that its test exists')
+    parser.add_argument('--search', action='store_true', help='find new seeds, and write them to planted.txt')
+    parser.add_argument('names', nargs='*')
+    options = parser.parse_args()
+    known = read_mutations()
+    if unknown := set(options.names) - set(known):
+        raise SystemExit(f'no such mutation: {", ".join(sorted(unknown))}')
+    mutations = [known[name] for name in options.names] or [
+        mutation for mutation in known.values() if mutation.program == SIMULATOR or not options.search]
+    if options.list:
+        for mutation in mutations:
+            print(f'{mutation.name}: {mutation.description}')
         return 0
-    builder, wrong = PatchedBuild(given.tree), 0
-    tests = {suite: tests_of(os.path.join(builder.dir, 'test', suite)) for suite in {m.suite for m in wanted}}
-    for m in wanted:
-        try:
-            patched_text(m)
-            if (count := count_tests(tests[m.suite], m.test)) != 1:
-                raise Failed(f'{m.suite} has {count} tests "{m.test}", not one')
-        except Failed as why:
-            print(f'FAIL {m.name}: {why}', flush=True)
-            wrong += 1
-    if wrong or given.dry_run:
-        print(f'{len(wanted) - wrong} passed, {wrong} failed')
-        return 1 if wrong else 0
-    with concurrent.futures.ThreadPoolExecutor(given.jobs) as pool:
-        for m, why in zip(wanted, pool.map(lambda m: check(builder, m), wanted)):
-            print(f'{"FAIL" if why else "caught"} {m.name}' + (f': {why}' if why else f' by "{m.test}"'), flush=True)
-            wrong += why is not None
-    print(f'{len(wanted) - wrong} passed, {wrong} failed')
-    return 1 if wrong else 0
+    builder = PatchedBuild(options.tree)
+    failures = count_failures(validate, builder, mutations, 1)
+    if not failures and not options.dry_run:
+        failures = count_failures(search if options.search else check, builder, mutations, options.jobs)
+    print(f'{len(mutations) - failures} passed, {failures} failed')
+    return 1 if failures else 0
 
 
 if __name__ == '__main__':

@@ -12,7 +12,7 @@ import sys
 import xml.etree.ElementTree as ElementTree
 
 TOTALS = re.compile(r'^(?:\[doctest\] test cases:.*?(\d+) passed \|\s*(\d+) failed|(\d+) passed, (\d+) failed)', re.M)
-FAILURE = re.compile(r'^(?:FAIL |MISSED |TEST CASE: |SUMMARY: |\S+: (?:error|ERROR|FATAL ERROR): |[\w./-]+:\d+:).*', re.M)
+FAILURE = re.compile(r'^(?:FAIL |TEST CASE: |SUMMARY: |\S+: (?:error|ERROR|FATAL ERROR): |[\w./-]+:\d+:).*', re.M)
 
 
 def count(case):
