@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Three nodes on one machine: inserts beside one node, RabbitMQ's quorum queue and NATS JetStream; what idling costs; how
 fast a node's data spread to two new ones.
 
@@ -16,16 +16,13 @@ import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, '../support')]
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, ROOT, Node  # noqa: E402
-from cluster_load import Writers, names_stored  # noqa: E402
-from floors import bench  # noqa: E402
-from rivals import Nats, Rabbit  # noqa: E402
-from run import MIB, Series, command_output, note, ratio, settings, show, try_one, verdict  # noqa: E402
-from workloads import TICKS, cpu_seconds, resident, sound  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, ROOT, Node
+from support.cluster_load import Writers, names_stored
+from floors import bench
+from rivals import Nats, Rabbit
+from run import MIB, Series, command_output, note, ratio, settings, show, try_one, verdict
+from workloads import TICKS, cpu_seconds, resident, sound
 
 LOAD = os.environ.get('BURROW_BENCH_PUBLISH', os.path.join(ROOT, 'build/release/test/bench_publish_load'))
 IN_FLIGHT, SIZE = 64, 1024
@@ -134,7 +131,6 @@ def rival(scale, kind, name):
 
 
 TURNS = {'one': one_node, 'three': three_nodes, 'rabbit': lambda s: rival(s, Rabbit, 'rabbit'), 'nats': lambda s: rival(s, Nats, 'nats')}
-NEEDED = {'rabbit': Rabbit.missing, 'nats': Nats.missing}
 
 
 def threads_cpu(process):
@@ -300,10 +296,6 @@ def run(options, scale):
     for number in range(1, options.rounds + 1) if wanted('publish') else ():
         note(f'round {number}')
         for name, turn in TURNS.items():
-            absent = NEEDED.get(name, lambda: None)()
-            if absent:
-                series.failures.setdefault(name, []).append(f'{absent} is not installed (test/packages.txt)')
-                continue
             patience.wait()
             try_one(series, name, lambda: take_turn(series, turn, scale))
     for name, workload in (('idle', idle), ('grow', grow)):

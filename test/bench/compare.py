@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Two builds of the node beside each other, or one with and without settings on its queue: rounds in turn, since a machine
 that others share tells nothing by itself. Each round starts a fresh node; the client is always this tree's `burrow bench`.
 
@@ -10,20 +10,17 @@ usage: test/bench/compare.py --other /path/to/older/burrow [--rounds 5] [--secon
 Prints CPU of the node a message and messages a second of both, as medians (min..max), and the median of the rounds' ratios.
 """
 import argparse
-import os
 import socket
 import ssl
 import statistics
 import subprocess
-import sys
 import tempfile
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-import burrow_node  # noqa: E402
-from burrow_node import Client, Node  # noqa: E402
-from floors import bench  # noqa: E402
-from workloads import cpu_seconds, sound  # noqa: E402
+from support import burrow_node
+from support.burrow_node import Client, Node
+from floors import bench
+from workloads import cpu_seconds, sound
 
 COMMON = {'connections': 64, 'size': 1024}
 MODES = {

@@ -1,20 +1,16 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S test/python --debian
 """What the dashboard costs with 100 000 queues: an answer, the page, and the node beside an open one.
 
 usage: dashboard.py [QUEUES]     Selenium is Debian's, and so is known to Debian's Python
 """
-import os
 import statistics
 import sys
 import time
 from datetime import datetime, timezone
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, '../support'), os.path.join(HERE, '../dashboard')]
-from browser import Browser  # noqa: E402
-from burrow_node import Client, Node  # noqa: E402
-from workloads import bench, cpu_seconds, resident, sound  # noqa: E402
+from support.browser import Browser
+from support.burrow_node import Client, Node
+from workloads import bench, cpu_seconds, resident, sound
 
 MIB, WATCHED_S = 2**20, 20
 QUIET_S = 65  # rates are those of the last minute

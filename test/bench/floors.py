@@ -10,8 +10,8 @@ import subprocess
 import tempfile
 import time
 
-from burrow_node import BINARY, ROOT
-from ports import free_ports
+from support.burrow_node import BINARY, ROOT
+from support.ports import free_ports
 
 FLOORS_BINARY = os.environ.get('BURROW_BENCH_FLOORS', os.path.join(ROOT, 'build/release/test/bench_floors'))
 NGINX = shutil.which('nginx') or '/usr/sbin/nginx'

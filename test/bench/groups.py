@@ -1,18 +1,15 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """What groups do to each other on one node: how long a message of a quiet group waits beside a deep one while all workers are
 busy; what a take costs after most of its group was deleted by name, and behind a deep group that is held back.
 
 usage: test/bench/groups.py [--messages 1000000] [--only quiet|deleted|blocked]
 """
 import argparse
-import os
 import statistics
-import sys
 import threading
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-from burrow_node import Client, Node  # noqa: E402
+from support.burrow_node import Client, Node
 
 QUEUE = '/v1.0/bench/groups'
 BATCH = 100

@@ -1,6 +1,5 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """What 100 000 keys cost a node: its start and its memory, without them and with them. usage: identity.py [KEYS]"""
-import os
 import re
 import signal
 import statistics
@@ -8,9 +7,7 @@ import subprocess
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import ROOT, Node  # noqa: E402
+from support.burrow_node import ROOT, Node
 
 STARTS, IDLE_S = 5, 8
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Instructions per request of two programs, counted by callgrind in all threads of one node. Needs valgrind.
 
 usage: instructions.py --other OLD_BURROW [--requests 100] [--rounds 8]     prints a Markdown table
@@ -10,12 +10,9 @@ import collections
 import os
 import re
 import subprocess
-import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-import burrow_node  # noqa: E402
-from zone_cluster import timed  # noqa: E402
+from support import burrow_node
+from support.zone_cluster import timed
 
 QUEUE, BODY = '/v1.0/bench/jobs', b'x' * 1024
 STEPS = ('insert', 'take', 'acknowledge')

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Each thread's share of a node's CPU with the defaults for many cores, and the cost of a backlog on a disk.
 
 The shares can be measured on fewer cores than the node is sized for; the rate that it would reach cannot.
@@ -8,19 +8,16 @@ usage: resources.py [threads] [cluster] [backlog] [slow_disk] [--cores N] [--sec
 import argparse
 import concurrent.futures
 import json
-import os
 import random
 import subprocess
 import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, SHIM, Node  # noqa: E402
-from resource_usage import MIB, disk_cgroup, process_figure, series  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, SHIM, Node
+from support.resource_usage import MIB, disk_cgroup, process_figure, series
+from support.waiting import wait
 
 CPU = 'burrow_thread_cpu_seconds_total'
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Burrow's benchmarks with the floors of the same run: three interleaved rounds, medians with min..max.
 
 Client and server share the machine; each workload has a fresh node. Writes a table to stdout, everything else to stderr
@@ -15,13 +15,10 @@ import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, '../support')]
-import burrow_node  # noqa: E402
-import floors  # noqa: E402
-import workloads  # noqa: E402
-from burrow_node import BINARY, ROOT  # noqa: E402
+from support import burrow_node
+from support.burrow_node import BINARY, ROOT
+import floors
+import workloads
 
 MIB = 1048576
 OTHER = 'other '  # before the name of a workload: the node was the program given by --other

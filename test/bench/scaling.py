@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """One queue's insert rate on 3, 6 and 9 nodes, with one partition and with many, when each node's disk is the limit.
 
 usage: scaling.py [--nodes 3,6,9] [--partitions 1,18] [--disk-kib 1024] [--seconds 12]     prints a Markdown table
@@ -11,15 +11,13 @@ import os
 import sys
 import time
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, '../support'), os.path.join(HERE, '../chaos')]
-import net  # noqa: E402
-from cluster_load import Writers  # noqa: E402
-from partitioned import EvenCluster, configure, stats_of  # noqa: E402
-from workloads import cpu_seconds  # noqa: E402
-from zone_cluster import metric  # noqa: E402
+from support.cluster_load import Writers
+from support.partitioned import EvenCluster, configure, stats_of
+from support.zone_cluster import metric
+from chaos import net
+from workloads import cpu_seconds
 
+HERE = os.path.dirname(os.path.abspath(__file__))
 SHARDS = 18  # each of 3, 6 and 9 nodes leads and stores an equal number
 BODY_SIZE, CLIENTS, WARM_UP_SECONDS = 4000, 72, 3
 COLUMNS = ('Nodes', 'Partitions', 'Inserts per second', 'Relative to the first row', 'Disk use: mean; busiest node',

@@ -1,22 +1,31 @@
-#!/usr/bin/env python3
-"""Burrow beside Redis, RabbitMQ and NATS, with one load generator for all: rounds in turn, each on a fresh server.
+#!/usr/bin/env test/python
+"""Compares Burrow with RabbitMQ, Redis, PostgreSQL and NATS, using one load generator and interleaved rounds.
 
-usage: test/bench/side_by_side.py [--rounds 3] [--seconds 4] [--only WORKLOAD]... [--system NAME]... [--other PROGRAM]
-       test/bench/side_by_side.py --table [--write] [--rounds 1] [--seconds 2] [--system NAME]...
---table prints the table of deploy/manual/performance.md, in about five minutes. --write also puts it into that page.
-Needs build/release/burrow, bench_publish_load, burrow_shims, and the packages of `test/check.sh --full packages`.
+usage: test/bench/side_by_side.py --table [--write] [--rounds 3] [--seconds 2] [--backlog 200000] [--system NAME]...
+       test/bench/side_by_side.py --render [--write]
+       test/bench/side_by_side.py [--rounds 3] [--seconds 4] [--only WORKLOAD]... [--system NAME]...
+
+--table measures the table of deploy/manual/performance.md, and saves all values in the file that --results names.
+--render prints the table from that file. --write also updates the page, its chart, and the figures in README.md.
+Without these options, each workload runs on a new server. --other adds a second Burrow program to either kind of run.
+
+BURROW_BINARY, BURROW_BENCH_PUBLISH and BURROW_SLOW_SYNC replace the programs in build/release.
+test/bench/README.md lists what else is needed, and describes the method.
 """
 import argparse
 import concurrent.futures
+import json
 import os
 import signal
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-import manual_table  # noqa: E402
-from run import Series, note, try_one  # noqa: E402
-from systems import RIVALS, Burrow, load  # noqa: E402
+import manual_table
+import report
+from cluster import LOAD
+from run import Series, note, try_one
+from support.burrow_node import BINARY, ROOT, SHIM
+from support.resource_usage import DETECTED
+from systems import RIVALS, Burrow, load, other_burrow
 
 STORED = 200000
 
@@ -31,8 +40,8 @@ def warm(senders, **more):
 
 
 def take(servers, _):
-    load(servers, 64, 120, messages=STORED)
-    return load(servers, 0, 120, workers=64, messages=STORED)
+    stored = load(servers, 64, 120, messages=STORED)['messages']
+    return load(servers, 0, 120, workers=64, messages=stored)
 
 
 def quiet(servers, seconds):
@@ -45,13 +54,13 @@ def flooded(servers, seconds):
         return {**quiet(servers, seconds), **{k: flood.result()[k] for k in ('rate', 'cpu_us')}}
 
 
-WITH_WORKERS, IN_THREES = ('Redis', 'RabbitMQ'), ('RabbitMQ', 'NATS')
+IN_THREES = [name for name, system in RIVALS.items() if 3 in system.sizes]
 # What it is called in the table, servers, rivals, how it runs.
 WORKLOADS = {
     'insert': ('insert, 64 in flight', 1, RIVALS, warm(64)),
-    'take': (f'take ten and acknowledge, from {STORED}', 1, WITH_WORKERS, take),
-    'flow': ('in and out, 256 undelivered', 1, WITH_WORKERS, warm(64, workers=16, undelivered=256)),
-    'paced': ('in and out, 1000 a second', 1, WITH_WORKERS, warm(8, workers=8, rate=1000)),
+    'take': (f'take ten and acknowledge, from {STORED}', 1, RIVALS, take),
+    'flow': ('in and out, 256 undelivered', 1, RIVALS, warm(64, workers=16, undelivered=256)),
+    'paced': ('in and out, 1000 a second', 1, RIVALS, warm(8, workers=8, rate=1000)),
     'queues': ('1000 queues, 64 in flight', 1, (), warm(64, queues=1000)),
     'three': ('three nodes, 64 in flight', 3, IN_THREES, warm(64)),
     'single': ('three nodes, one in flight', 3, IN_THREES, warm(1)),
@@ -65,31 +74,13 @@ def turn(system, size, workload, seconds):
         return workload(servers, seconds)
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('--rounds', type=int)
-    parser.add_argument('--seconds', type=float)
-    parser.add_argument('--table', action='store_true')
-    parser.add_argument('--write', action='store_true')
-    parser.add_argument('--only', action='append', choices=list(WORKLOADS))
-    parser.add_argument('--system', action='append', choices=['Burrow', *RIVALS])
-    parser.add_argument('--other', metavar='PROGRAM', help='also with nodes of this program')
-    options, series = parser.parse_args(), Series()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that what was started is ended
-    if options.write and (not options.table or options.system):
-        parser.error('--write needs --table, and all systems')
-    if options.table and (options.only or options.other):
-        parser.error('--table cannot be combined with --only or --other')
-    if options.table:
-        return manual_table.run(options.system, options.rounds or 1, options.seconds or 2, options.write)
-    for number in range(options.rounds or 3):
+def run_workloads(systems, options):
+    series = Series()
+    for number in range(options.rounds):
         note(f'round {number + 1}')
         for label, size, rivals, workload in map(WORKLOADS.get, options.only or WORKLOADS):
-            systems = {'Burrow': Burrow, **{name: RIVALS[name] for name in rivals}}
-            systems = {name: kind for name, kind in systems.items() if name in (options.system or systems)}
-            if options.other:
-                systems['other'] = lambda size: Burrow(size, options.other)
-            for name in list(systems)[::-1 if number % 2 else 1]:
+            names = [name for name in systems if name in rivals or name not in RIVALS]
+            for name in names[::-1 if number % 2 else 1]:
                 try_one(series, f'{label} | {name}', turn, systems[name], size, workload, options.seconds or 4)
     print('| Workload | System | messages/s | CPU us a message | p50 us | p99 us |\n|---|---|---|---|---|---|')
     for row in series.rounds:
@@ -98,6 +89,60 @@ def main():
     for row, why in series.failures.items():
         print(f'\n{row} failed: {why}')
     return 1 if series.failures else 0
+
+
+def publish(results, write):
+    print(report.manual_section(results))
+    for failure in results['failures']:
+        print(f'\nfailed: {failure}')
+    if write:
+        try:
+            note('wrote ' + ', '.join(report.write(results, ROOT)))
+        except ValueError as error:
+            sys.exit(f'nothing was written: {error}')
+    return 1 if results['failures'] else 0
+
+
+def parse_options():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter,
+                                     usage=argparse.SUPPRESS)
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument('--table', action='store_true')
+    mode.add_argument('--render', action='store_true')
+    mode.add_argument('--only', action='append', choices=list(WORKLOADS))
+    parser.add_argument('--write', action='store_true')
+    parser.add_argument('--rounds', type=int, default=report.MIN_ROUNDS)
+    parser.add_argument('--seconds', type=float)
+    parser.add_argument('--backlog', type=int, default=STORED, metavar='MESSAGES', help='for --table')
+    parser.add_argument('--nodes', type=int, choices=(1, 3), help='for --table: only the rows with this many nodes')
+    parser.add_argument('--results', default=os.path.join(ROOT, 'build/bench/side_by_side.json'), metavar='FILE')
+    parser.add_argument('--system', action='append', choices=['Burrow', *RIVALS])
+    parser.add_argument('--other', metavar='PROGRAM', help='also with nodes of this program')
+    options = parser.parse_args()
+    if options.write and not (options.table or options.render):
+        parser.error('--write needs --table or --render')
+    if options.write and (options.system or options.other or options.nodes or options.rounds < report.MIN_ROUNDS):
+        parser.error(f'--write needs the whole table, at least {report.MIN_ROUNDS} rounds, and no --other')
+    needed = [options.results] if options.render else [BINARY, LOAD, options.other, options.table and SHIM]
+    for path in filter(None, needed):
+        if not os.path.exists(path):
+            parser.error(f'{path} is missing; see test/bench/README.md')
+    return options
+
+
+def main():
+    options = parse_options()
+    if options.render:
+        with open(options.results) as f:
+            return publish(json.load(f), options.write)
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that what was started is ended
+    os.environ.update({**DETECTED, **os.environ})  # the rivals use the whole machine too
+    systems = {name: system for name, system in {'Burrow': Burrow, **RIVALS}.items() if name in (options.system or [name])}
+    if options.other:
+        systems['other'] = other_burrow(os.path.abspath(options.other))
+    if options.table:
+        return publish(manual_table.measure(systems, options), options.write)
+    return run_workloads(systems, options)
 
 
 if __name__ == '__main__':

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Publish to a topic with one queue on the same shard, beside SendMessage to that queue: 64 connections with one request
 in flight each, and messages of 1 KiB. Each run has a new node; the table has the medians of alternating rounds.
 
@@ -7,10 +7,8 @@ Needs build/release/burrow and bench_publish_load.
 """
 import argparse
 import statistics
-import sys
 
-sys.dont_write_bytecode = True
-from sqs import Client, Node, free_ports, load  # noqa: E402
+from sqs import Client, Node, free_ports, load
 
 TOPIC, QUEUE = (f'arn:aws:{service}:us-east-1:000000000000:q' for service in ('sns', 'sqs'))
 SETUP = ('CreateQueue&QueueName=q', 'CreateTopic&Name=q', f'Subscribe&TopicArn={TOPIC}&Protocol=sqs&Endpoint={QUEUE}')

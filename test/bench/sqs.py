@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The SQS dialect beside the native API on one node: 64 connections with one request in flight each, messages of 1 KiB,
 one and ten a request, and received by ten and deleted together. Rounds in turn; the table has their medians.
 
@@ -10,13 +10,10 @@ import json
 import os
 import statistics
 import subprocess
-import sys
 
-sys.dont_write_bytecode = True
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import ROOT, Client, Node  # noqa: E402
-from ports import free_ports  # noqa: E402
-from workloads import cpu_seconds  # noqa: E402
+from support.burrow_node import ROOT, Client, Node
+from support.ports import free_ports
+from workloads import cpu_seconds
 
 LOAD = os.environ.get('BURROW_BENCH_PUBLISH', os.path.join(ROOT, 'build/release/test/bench_publish_load'))
 # Messages of a request: those that take ask twice for ten.

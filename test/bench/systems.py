@@ -2,23 +2,29 @@
 import contextlib
 import json
 import subprocess
+import threading
 
-import burrow_cluster
-import burrow_node
+from support import burrow_cluster, burrow_node
 from cluster import LOAD, SIZE, settled
-from rivals import Nats, Rabbit, Redis
-from workloads import cpu_seconds
+from rivals import Nats, Postgres, Rabbit, Redis, SyncedNats, cpu_of_tree, version_of
 
-RIVALS = {'RabbitMQ': Rabbit, 'Redis': Redis, 'NATS': Nats}
+RIVALS = {'RabbitMQ': Rabbit, 'Redis': Redis, 'PostgreSQL': Postgres, 'NATS': SyncedNats, 'NATS-unsynced': Nats}
 
 
 class Burrow(contextlib.ExitStack):
     """One node or three, with what the load needs to know of a rival, too."""
     dialect, targets = 'http', ('/v1.0/bench/q',)
+    sizes = (1, 3)
+    syncs_through_libc = True
+    program = burrow_node.BINARY
 
-    def __init__(self, size, program=burrow_node.BINARY):
+    def __init__(self, size):
         super().__init__()
-        self.size, self.program = size, program
+        self.size = size
+
+    @classmethod
+    def version(cls):
+        return version_of(cls.program, 'version')
 
     def __enter__(self):
         burrow_node.BINARY = burrow_cluster.BINARY = self.program
@@ -36,19 +42,39 @@ class Burrow(contextlib.ExitStack):
         self.ports, self.processes = [node.http for node in self.nodes], [node.process for node in self.nodes]
         return self
 
+    def queue(self, name):
+        return '/v1.0/bench/' + name
+
     def cpu_seconds(self):
-        return sum(map(cpu_seconds, self.processes))
+        return sum(cpu_of_tree(process.pid) for process in self.processes)
 
 
-def load(servers, senders, seconds, target=None, window=1, size=SIZE, **more):
-    """What the generator says of one run, with the CPU of the servers for each message. Each of `senders` connections
-    has `window` requests in flight."""
-    before = servers.cpu_seconds()
-    done = subprocess.run([LOAD, servers.dialect, target or servers.targets[0], ','.join(map(str, servers.ports)),
-                           str(senders), str(window), str(seconds), str(size),
-                           *(f'{name}={value}' for name, value in {**servers.load_options, **more}.items())],
-                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=seconds + 60)
-    if done.returncode != 0:
-        raise RuntimeError(f'{done.stderr[-300:]} {done.stdout[-200:]}')
-    result = json.loads(done.stdout)
-    return {**result, 'cpu_us': (servers.cpu_seconds() - before) * 1e6 / result['messages']}
+def other_burrow(path):
+    """A system like Burrow, with another program."""
+    return type('OtherBurrow', (Burrow,), {'program': path})
+
+
+def load(servers, senders, seconds, target=None, window=1, size=SIZE, allow_refusals=False, **more):
+    """The generator's result for one run, with the servers' CPU time per message. Each of `senders` connections has
+    `window` requests in flight. A refused request is an error unless `allow_refusals`; it never counts as a message."""
+    command = [LOAD, servers.dialect, target or servers.targets[0], ','.join(map(str, servers.ports)), str(senders),
+               str(window), str(seconds), str(size), 'handshake=1',
+               *(f'{name}={value}' for name, value in {**servers.load_options, **more}.items())]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as generator:
+        watchdog = threading.Timer(seconds + 40, generator.kill)
+        watchdog.start()
+        try:
+            output = generator.stdout.readline()
+            if output:
+                before = servers.cpu_seconds()
+                print(file=generator.stdin, flush=True)
+                output = generator.stdout.readline()
+                cpu_seconds = servers.cpu_seconds() - before
+            errors = generator.communicate()[1]
+        finally:
+            watchdog.cancel()
+            generator.kill()
+    if not output or output.startswith('{"messages": 0,') or (generator.returncode != 0 and not allow_refusals):
+        raise RuntimeError(f'the load generator exited with {generator.returncode}: {errors[-300:]} {output}')
+    result = json.loads(output)
+    return {**result, 'cpu_us': cpu_seconds * 1e6 / result['messages']}

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Webhook deliveries per second: one node works off a backlog of 1 KiB messages, and nginx on loopback receives them.
 
 usage: test/bench/webhooks.py [--messages 50000] [--subscriptions 1] [--rounds 3] [--concurrency 8] [--delay-ms 0]
@@ -11,20 +11,17 @@ import contextlib
 import os
 import re
 import statistics
-import sys
 import tempfile
 import threading
 import time
 
-sys.dont_write_bytecode = True
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import Node  # noqa: E402
-from floors import NGINX, NGINX_CONFIG, server  # noqa: E402
-from ports import free_ports  # noqa: E402
-from resource_usage import series  # noqa: E402
-from waiting import wait  # noqa: E402
-from webhook_receiver import ALLOW_RECEIVER  # noqa: E402
-from workloads import cpu_seconds  # noqa: E402
+from support.burrow_node import Node
+from support.ports import free_ports
+from support.resource_usage import series
+from support.waiting import wait
+from support.webhook_receiver import ALLOW_RECEIVER
+from floors import NGINX, NGINX_CONFIG, server
+from workloads import cpu_seconds
 
 SOURCE = '/v1.0/bench/orders'
 

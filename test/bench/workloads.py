@@ -5,9 +5,9 @@ import subprocess
 import tempfile
 import time
 
-import burrow_node
-from burrow_node import Client, Node
-from ports import free_ports
+from support import burrow_node
+from support.burrow_node import Client, Node
+from support.ports import free_ports
 from floors import bench
 
 MIB = 1048576

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The Zaqar dialect beside the native API and beside Debian's Zaqar on Redis: 64 connections, messages of 1 KiB.
 The three alternate in each round, each on a new server, and the table has their medians.
 
@@ -15,16 +15,13 @@ import http.client
 import os
 import statistics
 import subprocess
-import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.append(os.path.join(HERE, '../support'))
-from burrow_node import Client, Node  # noqa: E402
-from ports import free_ports  # noqa: E402
+from support.burrow_node import Client, Node
+from support.ports import free_ports
 
+HERE = os.path.dirname(os.path.abspath(__file__))
 WORKLOADS = {'post': 'posted, one per request', 'batch': 'posted, ten per request',
              'work': 'claimed by ten and deleted together'}
 HEADERS = {'X-Project-ID': 'bench', 'Client-ID': '3381af92-2b9e-11e3-b191-71861300734c'}

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Latency and traffic between zones, with the queue's leader in the client's zone and in another one.
 
 usage: zones.py [--round-trip-ms 30] [--rounds 50]     needs root; prints a Markdown table
@@ -9,11 +9,8 @@ import os
 import statistics
 import sys
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, '../support'), os.path.join(HERE, '../chaos')]
-import net  # noqa: E402
-from zone_cluster import ZoneCluster, cycle, timed  # noqa: E402
+from support.zone_cluster import ZoneCluster, cycle, timed
+from chaos import net
 
 ROWS = ('put, take, acknowledge (1 KiB)', 'take of the only message', 'bytes across zones per 64 KiB message')
 

@@ -3,16 +3,13 @@
 Writers carry a key with each insert, in three ways, so that a repeat is never a second message; workers claim with a key
 too, so that a claim whose answer was lost is answered again.
 """
-import os
+import http.client
 import random
-import sys
 import threading
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from cluster_load import AnyNode, Writers, stored  # noqa: E402
-from partitioned import configure  # noqa: E402
-import http.client  # noqa: E402
+from support.cluster_load import AnyNode, Writers, stored
+from support.partitioned import configure
 
 # Bodies of over 512 bytes are read from the replica in the worker's zone.
 PADDING = ' ' + 'x' * 600

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """How long nobody can write when the leader of a queue is killed or frozen, or all nodes of its zone (two of six) are
 killed: clients that number every message, N rounds. Prints the distribution of the largest gap between two acknowledged
 inserts, and what was lost.
@@ -6,16 +6,14 @@ inserts, and what was lost.
 usage: leader_gap.py [--rounds 20] [--how kill|freeze|zone]     at most a minute a round; prints `N passed, N failed`
 """
 import argparse
-import os
 import signal
 import statistics
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks  # noqa: E402
-from cluster_load import Writers, names_stored  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks
+from support.cluster_load import Writers, names_stored
 
 MOST = {'kill': 3.0, 'freeze': 4.0, 'zone': 3.0}
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Breaks clusters of real processes under load and checks what the clients saw. README.md says what there is.
 
 usage: run.py [--list] [--short] [--only NAME[,NAME...]] [--seed N] [--seconds N] [--loopback] [--identity] [--table]
@@ -21,20 +21,18 @@ import subprocess
 import sys
 import time
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, '../support')]
-import matrix  # noqa: E402
-import net  # noqa: E402
-import scenarios_identity  # noqa: E402,F401
-import scenarios_machines  # noqa: E402,F401
-import scenarios_partitions  # noqa: E402,F401
-import scenarios_state  # noqa: E402,F401
-from burrow_node import BINARY, Checks  # noqa: E402
-from scenario_registry import ALL  # noqa: E402
-from scenario_run import Run  # noqa: E402
-from world import World  # noqa: E402
+from support import matrix
+from support.burrow_node import BINARY, Checks
+from chaos import net
+from chaos import scenarios_identity  # noqa: F401
+from chaos import scenarios_machines  # noqa: F401
+from chaos import scenarios_partitions  # noqa: F401
+from chaos import scenarios_state  # noqa: F401
+from chaos.scenario_registry import ALL
+from chaos.scenario_run import Run
+from chaos.world import World
 
+HERE = os.path.dirname(os.path.abspath(__file__))
 FAILED = os.path.join(os.path.dirname(os.path.dirname(HERE)), 'build/chaos/failed')
 
 

@@ -4,9 +4,9 @@ import json
 import random
 import time
 
-import clients
-import history
-from cluster_load import AnyNode
+from support.cluster_load import AnyNode
+from chaos import clients
+from chaos import history
 
 
 class Run:

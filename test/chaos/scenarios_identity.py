@@ -1,9 +1,9 @@
 """Scenarios of keys: what a node that was away knows of those that have ended."""
 import http.client
 
-import faults
-from burrow_node import Client
-from scenario_registry import scenario
+from support.burrow_node import Client
+from chaos import faults
+from chaos.scenario_registry import scenario
 
 
 def status(run, member, token):

@@ -1,8 +1,8 @@
 """Scenarios of processes and of the network between them."""
 import time
 
-import faults
-from scenario_registry import scenario
+from chaos import faults
+from chaos.scenario_registry import scenario
 
 # --- processes
 

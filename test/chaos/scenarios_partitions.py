@@ -1,7 +1,7 @@
 """Scenarios of partitioned queues on six nodes."""
-import faults
-from partitioned import configure
-from scenario_registry import scenario
+from support.partitioned import configure
+from chaos import faults
+from chaos.scenario_registry import scenario
 
 
 def partition_leader(run):

@@ -3,8 +3,8 @@ import shutil
 import signal
 import time
 
-import faults
-from scenario_registry import scenario
+from chaos import faults
+from chaos.scenario_registry import scenario
 
 MIB = 1048576
 DISK, LOW, STOP = 640 * MIB, 192 * MIB, 32 * MIB

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The tools of this folder are tried before they are trusted: each checker catches a made-up history that is wrong and
 passes one that is right; each shim does what it says to a small program. Prints `N passed, N failed`."""
 import os
@@ -9,14 +9,11 @@ import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, '../support')]
-import history  # noqa: E402
-import net  # noqa: E402
-import power  # noqa: E402
-from burrow_node import Checks  # noqa: E402
-from world import Disk  # noqa: E402
+from support.burrow_node import Checks
+from chaos import history
+from chaos import net
+from chaos import power
+from chaos.world import Disk
 
 checks = Checks()
 

@@ -7,17 +7,15 @@ import signal
 import ssl
 import struct
 import subprocess
-import sys
 import time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, '../support'))
-import matrix  # noqa: E402
-import net  # noqa: E402
-import power  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY  # noqa: E402
+from support import matrix
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY
+from chaos import net
+from chaos import power
 
+HERE = os.path.dirname(os.path.abspath(__file__))
 MIB = 1048576
 
 

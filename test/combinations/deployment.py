@@ -11,11 +11,11 @@ import threading
 import time
 import types
 
-from burrow_cluster import Cluster
-from burrow_node import BINARY, Client
-from cli_run import cli, command_line
-from ports import free_ports
-from webhook_receiver import ALLOW_RECEIVER, Receiver
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Client
+from support.cli_run import cli, command_line
+from support.ports import free_ports
+from support.webhook_receiver import ALLOW_RECEIVER, Receiver
 
 SHARDS = 6
 PATIENCE = 150  # seconds; a Zaqar claim whose response was lost holds its messages for 60

@@ -17,7 +17,7 @@ from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-import pipelined
+from support import pipelined
 
 from .deployment import BROKEN_CONNECTION, is_retryable
 from .ledger import QUEUE

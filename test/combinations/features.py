@@ -6,8 +6,8 @@ import threading
 import time
 import typing
 
-import releases
-from openstack_cloud import Cloud
+from support import releases
+from support.openstack_cloud import Cloud
 
 from . import operations
 from .deployment import SHARDS, Refusal

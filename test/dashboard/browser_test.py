@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S test/python --debian
 """The dashboard in a real browser, against real nodes: every page and state, the ways that people take through it, and
 what must not happen. Prints `N passed, N failed`.
 
@@ -7,25 +7,21 @@ usage: browser_test.py [--timing] [NAME...]     parts by name; BURROW_PICTURES=D
 """
 import contextlib
 import json
-import os
 import re
 import sys
 import time
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, '../support')]
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks, Client, Node, operator_token  # noqa: E402
-from browser import Browser  # noqa: E402
-from cluster_pages import cluster  # noqa: E402
-from large_pages import TIMING, first_look, foreign, keyboard, large, many_messages, many_tabs  # noqa: E402
-from partition_pages import partitions  # noqa: E402
-from schedule_pages import schedules  # noqa: E402
-from stand_in import StandIn  # noqa: E402
-from subscription_pages import subscriptions  # noqa: E402
-from webhook_receiver import ALLOW_RECEIVER  # noqa: E402
-from working_day import readme  # noqa: E402
+from support.browser import Browser
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks, Client, Node, operator_token
+from support.stand_in import StandIn
+from support.webhook_receiver import ALLOW_RECEIVER
+from cluster_pages import cluster
+from large_pages import TIMING, first_look, foreign, keyboard, large, many_messages, many_tabs
+from partition_pages import partitions
+from schedule_pages import schedules
+from subscription_pages import subscriptions
+from working_day import readme
 
 MERGE = {'Content-Type': 'application/merge-patch+json'}
 SCRIPT = '<img src=x onerror=document.title=1>'

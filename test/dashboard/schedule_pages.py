@@ -1,7 +1,7 @@
 """The Schedules tab of a queue."""
 from urllib.parse import quote
 
-from scheduled import define, schedule_path
+from support.scheduled import define, schedule_path
 from subscription_pages import MARKUP
 
 TABLE = 'table.schedules'

@@ -1,7 +1,7 @@
 """The Subscriptions tab of a queue. Its webhook points at a receiver that the test starts on loopback."""
 from selenium.webdriver.common.keys import Keys
 
-from webhook_receiver import Receiver
+from support.webhook_receiver import Receiver
 
 MARKUP = '<img src=x onerror=document.title=1>'
 LIST = '/v1.0/news/posts/~subscriptions'

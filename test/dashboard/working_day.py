@@ -7,7 +7,7 @@ import random
 import threading
 import time
 
-from burrow_cluster import Cluster
+from support.burrow_cluster import Cluster
 from small_png import shrink
 
 WARM_S, SPAN_S = 115, 60  # rates are those of a minute: the chart shows none of the first

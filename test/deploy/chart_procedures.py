@@ -4,8 +4,8 @@ import json
 import os
 import re
 
+from support.manual_pages import block_with, run
 from chart_upgrades import RESTART, check_refused
-from manual_pages import block_with, run
 from release import NO_PAUSES, OPERATE, QUEUE, RECOVER, ROLLOUT, UPGRADE, checks
 
 BACKUPS = {'extraVolumes': [{'name': 'backups', 'persistentVolumeClaim': {'claimName': 'backups'}}],

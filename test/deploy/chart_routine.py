@@ -8,9 +8,9 @@ import uuid
 
 import yaml
 
-from burrow_node import ROOT, Client
+from support.burrow_node import ROOT, Client
+from support.manual_pages import blocks, read
 from control_plane import ZONE
-from manual_pages import blocks, read
 from release import INSTALL, OPERATE, QUEUE, ROLLOUT, SERVICE, UPGRADE, checks
 
 CONNECTIONS = 40

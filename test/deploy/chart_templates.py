@@ -4,10 +4,10 @@ import json
 
 import yaml
 
-from burrow_node import BINARY, ROOT
+from support.burrow_node import BINARY, ROOT
+from support.manual_pages import read, run
 from chart_values import IMAGE, helm, single_values, write_parent
 from control_plane import ZONE
-from manual_pages import read, run
 from release import CHART, checks, previous_chart
 
 TAGS = {'labels': {'a': 'b'}, 'annotations': {'c': 'd'}}

@@ -2,9 +2,9 @@
 import json
 import shutil
 
-import releases
-from burrow_node import ROOT
-from manual_pages import read, run
+from support import releases
+from support.burrow_node import ROOT
+from support.manual_pages import read, run
 from release import NO_PAUSES, OPERATE, ROLLOUT, UPGRADE, checks, previous_chart
 
 RESTART = UPGRADE + '--set-string podAnnotations.restart='

@@ -4,7 +4,7 @@ import shutil
 
 import yaml
 
-from manual_pages import read, run
+from support.manual_pages import read, run
 from release import CHART, checks
 
 IMAGE = ('--set', 'image.repository=registry.example.org/burrow')

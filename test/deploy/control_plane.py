@@ -6,7 +6,7 @@ import ssl
 import subprocess
 import time
 
-from burrow_node import Client
+from support.burrow_node import Client
 
 HOST, PORT = '10.77.0.254', 6443
 TOKEN = 'administrator-of-this-test'

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Burrow on Debian 13, in a root that debootstrap creates and systemd-nspawn enters. It tests the commit HEAD. Needs root.
 
 usage: debian13_test.py [--root DIR] [STEP...]     prints `N passed, N failed`
@@ -21,12 +21,10 @@ import subprocess
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, ROOT, Checks, Client  # noqa: E402
-from manual_pages import read, run  # noqa: E402
-from ports import free_ports  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, ROOT, Checks, Client
+from support.manual_pages import read, run
+from support.ports import free_ports
 
 LOGS = ROOT + '/build/check'
 STEP_SECONDS = 3 * 3600

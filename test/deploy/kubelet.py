@@ -16,7 +16,7 @@ import tempfile
 import threading
 import time
 
-from burrow_node import Client
+from support.burrow_node import Client
 from control_plane import HOST, PORT
 
 DNS_LAG_SECONDS = 3

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The Helm chart, installed and operated with the commands of deploy/manual/kubernetes*.md.
 
 The control plane is real. No container runs: kubelet.py starts each pod's command line as a process. Everything runs in
@@ -6,22 +6,19 @@ namespaces that the test creates. Needs root and micromamba. The network policy 
 
 usage: kubernetes_test.py [templates|routine|upgrades|procedures...]     prints `N passed, N failed`
 """
-import os
 import sys
 import tempfile
 
-sys.dont_write_bytecode = True
-sys.path[1:1] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', folder) for folder in ('support', 'chaos')]
-import net  # noqa: E402
-import releases  # noqa: E402
-from burrow_node import BINARY, ROOT  # noqa: E402
-from chart_procedures import procedures  # noqa: E402
-from chart_routine import routine  # noqa: E402
-from chart_templates import templates  # noqa: E402
-from chart_upgrades import upgrades  # noqa: E402
-from conda_tools import conda_tools  # noqa: E402
-from manual_pages import run  # noqa: E402
-from release import checks, empty_cluster  # noqa: E402
+from support import releases
+from support.burrow_node import BINARY, ROOT
+from support.conda_tools import conda_tools
+from support.manual_pages import run
+from chaos import net
+from chart_procedures import procedures
+from chart_routine import routine
+from chart_templates import templates
+from chart_upgrades import upgrades
+from release import checks, empty_cluster
 
 LOWER_CASE, UPPER_CASE = ('east-1a', 'east-1b', 'east-1c'), ('US-ASHBURN-AD-1', 'US-ASHBURN-AD-2', 'US-ASHBURN-AD-3')
 # Each with its version of Kubernetes and its zones. 1.33 ignores minReadySeconds.

@@ -6,11 +6,11 @@ import socket
 import ssl
 import subprocess
 
-import releases
-from burrow_node import ROOT, Checks, Client
+from support import releases
+from support.burrow_node import ROOT, Checks, Client
+from support.manual_pages import block_with, pasted, read, run
 from control_plane import ControlPlane
 from kubelet import Kubelet
-from manual_pages import block_with, pasted, read, run
 
 INSTALL, OPERATE, RECOVER = (f'deploy/manual/kubernetes{part}.md' for part in ('', '-operation', '-recovery'))
 CHART = ROOT + '/deploy/kubernetes/burrow'

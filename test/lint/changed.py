@@ -73,7 +73,7 @@ def is_shell(path):
 
 def is_python(path):
     with open(os.path.join(ROOT, path), 'rb') as f:
-        return path.endswith('.py') or re.match(rb'#!.*\bpython3\b', f.readline()) is not None
+        return path.endswith('.py') or re.match(rb'#!.*\bpython3?\b', f.readline()) is not None
 
 
 def within(ranges, line):

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Tests changed.py and the check's summary on small projects of their own: both must be able to fail."""
 import json
 import os
@@ -7,11 +7,9 @@ import subprocess
 import sys
 import tempfile
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, '../support'))
-from burrow_node import ROOT, Checks  # noqa: E402
+from support.burrow_node import ROOT, Checks
 
+HERE = os.path.dirname(os.path.abspath(__file__))
 HEADER = '#pragma once\nusing number = double;\n'
 SOURCE = '#include "a.hpp"\ndouble half(number x) { return 1.0 * (x / 2); }\n'
 checks = Checks()

@@ -1,16 +1,13 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Prints a page of the manual's reference, from what the program says about itself. fresh_settings.sh calls this.
 
 usage: reference_pages.py cli|queue-settings|queue-settings-schema|admin-api
 """
 import json
-import os
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-from burrow_node import Client, Node  # noqa: E402
-from cli_help import commands, help_of  # noqa: E402
+from support.burrow_node import Client, Node
+from support.cli_help import commands, help_of
 
 COMMON_FLAGS = 'Flags of every command'
 

@@ -1,17 +1,14 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """An account's limits on six nodes, where no node holds all of its shards.
 
 usage: account_limits_test.py [--full] [--all-shards]     --all-shards gives each account all of 64 shards
 """
 import concurrent.futures
-import os
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks
 
 BYTES_MAX, QUEUES_MAX, BODY = 8 << 20, 50, b'x' * 65536
 FITS = BYTES_MAX // len(BODY)

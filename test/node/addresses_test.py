@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Nodes that change their addresses, host names in settings, and what a node serves while it waits.
 
 A node that uses names runs in a private mount namespace, where a hosts file of the test's is the only source of names.
@@ -10,11 +10,9 @@ import ssl
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks, Client  # noqa: E402
-from ports import free_ports  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Checks, Client
+from support.ports import free_ports
 
 checks = Checks()
 PATIENCE = 90

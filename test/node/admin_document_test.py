@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """/admin/v1/openapi.json: valid, and exactly what is served, of a lone node and of a cluster. Every answer that these
 tests get is held against it. Prints `N passed, N failed`."""
 import copy
@@ -7,17 +7,13 @@ import os
 import re
 import sys
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-for folder in ('../support', '../conformance/native'):
-    sys.path.insert(0, os.path.join(HERE, folder))
-import yaml  # noqa: E402
-from jsonschema import Draft4Validator, Draft202012Validator  # noqa: E402
+import yaml
+from jsonschema import Draft4Validator, Draft202012Validator
 
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks, Client, Node  # noqa: E402
-from document import Document  # noqa: E402
-from documents import ENVELOPE, references_in, schemas_in, without_schemas  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks, Client, Node
+from conformance.native.document import Document
+from conformance.native.documents import ENVELOPE, references_in, schemas_in, without_schemas
 
 PATH = '/admin/v1/openapi.json'
 JSON = {'Content-Type': 'application/json'}

@@ -1,20 +1,17 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """deploy/prometheus: the rules pass their promtool tests and are in the manual, and all queries parse and use metrics and
 labels that exist. usage: alert_rules_test.py
 """
 import json
-import os
 import re
 import sys
 import tempfile
 
 import yaml
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, ROOT, Checks  # noqa: E402
-from manual_pages import read, run  # noqa: E402
-from prometheus import SHIPPED, dashboard_queries, rule_file, rules_of  # noqa: E402
+from support.burrow_node import BINARY, ROOT, Checks
+from support.manual_pages import read, run
+from support.prometheus import SHIPPED, dashboard_queries, rule_file, rules_of
 
 checks = Checks()
 # Alerts that take days have their own file, with a longer evaluation interval.

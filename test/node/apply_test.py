@@ -1,15 +1,12 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """`burrow apply` with files as people write and save them, and a dry run that fails wherever the real run would."""
 import json
-import os
 import subprocess
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import Checks, Node  # noqa: E402
-from cli_run import cli, command_line  # noqa: E402
+from support.burrow_node import Checks, Node
+from support.cli_run import cli, command_line
 
 HEAD = 'burrow_definitions: 1\n'
 YAML = HEAD + '''tenants:

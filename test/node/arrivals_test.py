@@ -1,17 +1,14 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """What happens to dead letters, redriven messages and copies in the queue that they enter.
 usage: arrivals_test.py [--full], which adds three nodes and a crash"""
-import os
 import sys
 import tempfile
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks, Client, Node  # noqa: E402
-from cli_run import cli  # noqa: E402
-from ports import free_ports  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks, Client, Node
+from support.cli_run import cli
+from support.ports import free_ports
+from support.waiting import wait
 
 SHARDS = ['--shards', '4']
 TARGETS = range(4)  # some are on the source's shard, and some are not

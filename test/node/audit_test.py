@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The audit log of a cluster with keys: what is recorded, merging all nodes, and rotation. usage: audit_test.py"""
 import json
 import os
@@ -6,13 +6,11 @@ import sys
 
 import boto3
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks, Client, burrow, operator_token  # noqa: E402
-from ports import free_ports  # noqa: E402
-from waiting import wait  # noqa: E402
-from webhook_receiver import ALLOW_RECEIVER, Receiver  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks, Client, burrow, operator_token
+from support.ports import free_ports
+from support.waiting import wait
+from support.webhook_receiver import ALLOW_RECEIVER, Receiver
 
 checks = Checks()
 MERGE = {'Content-Type': 'application/merge-patch+json'}

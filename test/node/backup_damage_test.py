@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Damaged, encrypted and deleted backups, with the commands of deploy/manual/backup-storage.md.
 
 usage: backup_damage_test.py [--full] [DRILL...]
@@ -10,12 +10,10 @@ import os
 import shutil
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-from backup_drills import as_json, backup_ids, burrow, call, contents, fails, fill, metric, run_drills  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks  # noqa: E402
-from manual_pages import block_with, pasted, replaced  # noqa: E402
+from support.backup_drills import as_json, backup_ids, burrow, call, contents, fails, fill, metric, run_drills
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks
+from support.manual_pages import block_with, pasted, replaced
 
 checks = Checks()
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Backups in an object store: its rules, its failures, and the sources of credentials. Every address is on loopback.
 
 usage: backup_s3_test.py [--full] [DRILL...]
@@ -10,12 +10,10 @@ import tempfile
 import time
 from unittest import mock
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-from backup_drills import as_json, burrow, contents, fails, fill, job_after_running, metric, run_drills  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks  # noqa: E402
-from object_store import ObjectStore, failure  # noqa: E402
+from support.backup_drills import as_json, burrow, contents, fails, fill, job_after_running, metric, run_drills
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks
+from support.object_store import ObjectStore, failure
 
 checks = Checks()
 TARGET = 's3://backups/burrow'

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Backups and restores next to a tenant's deletion, a failing file system and a copy of the node.
 
 usage: backup_safety_test.py [--full] [DRILL...]
@@ -8,13 +8,11 @@ import os
 import shutil
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-import releases  # noqa: E402
-from backup_drills import as_json, as_operator, backup_ids, burrow, contents, fails, fill, run_drills  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import ROOT, Checks  # noqa: E402
-from manual_pages import run  # noqa: E402
+from support import releases
+from support.backup_drills import as_json, as_operator, backup_ids, burrow, contents, fails, fill, run_drills
+from support.burrow_cluster import Cluster
+from support.burrow_node import ROOT, Checks
+from support.manual_pages import run
 
 checks = Checks()
 SMALL = ['--shards', '2']

@@ -1,19 +1,16 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Measures a backup of three nodes: its speed, the latency of clients meanwhile, and the nodes' memory.
 
 usage: backup_speed.py [MEBIBYTES]     needs an idle machine
 """
-import os
 import re
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-from backup_drills import as_json, fill  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks  # noqa: E402
-from cluster_load import Writers  # noqa: E402
+from support.backup_drills import as_json, fill
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks
+from support.cluster_load import Writers
 
 MIB = 1 << 20
 

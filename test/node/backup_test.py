@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Backups of a real node: made under load, proved by verify, restored under new ids, refused where they must be.
 
 What a backup had acknowledged before it began is exactly what a restore serves; a flipped byte anywhere is noticed; the
@@ -14,9 +14,7 @@ import sys
 import threading
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, TIMING, Checks, Client, Node, latency  # noqa: E402
+from support.burrow_node import BINARY, TIMING, Checks, Client, Node, latency
 
 SMALL = ['--shards', '8']
 

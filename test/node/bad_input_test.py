@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Hostile and broken requests over raw sockets: refused as they should be, and the node stays as it was.
 
 After each group the node is up, its memory bounded, an ordinary message goes in and out, and nothing that was refused
@@ -7,7 +7,6 @@ has left a trace. usage: bad_input_test.py [--only GROUP]...
 import argparse
 import contextlib
 import http.client
-import os
 import random
 import resource
 import sys
@@ -15,12 +14,9 @@ import threading
 import time
 import urllib.parse
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, '../support')]
-import hostile  # noqa: E402
-from burrow_node import Checks, Node, latency  # noqa: E402
-from hostile import A, connect, exchange  # noqa: E402
+from support.burrow_node import Checks, Node, latency
+import hostile
+from hostile import A, connect, exchange
 
 MIB = 1048576
 GROWTH_MAX = 450 * MIB   # 256 MiB of requests may be buffered (limits.hpp); the rest is for the store and the heap

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Large bodies on a real node: their space returns, they are backed up and repaired, and a stalled store refuses only
 inserts. usage: blobs_test.py [OLD_PROGRAM]     with release 0.1.0, it also checks that this can use blob files
 """
@@ -10,12 +10,10 @@ import signal
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, SHIM, Checks, Node  # noqa: E402
-from damage_test import count, flip_last, put, status  # noqa: E402
-from resource_usage import MIB, series  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_node import BINARY, SHIM, Checks, Node
+from support.resource_usage import MIB, series
+from support.waiting import wait
+from damage_test import count, flip_last, put, status
 
 QUEUE = '/v1.0/acme/q'
 SMALL = ['--shards', '4', '--store-write-buffer', '8MiB', '--store-wal', '8MiB']

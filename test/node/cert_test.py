@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """`burrow cert`: a CA, what it signs, what it refuses, and what is on the disk afterwards. usage: cert_test.py"""
 import json
 import os
@@ -10,10 +10,8 @@ import subprocess
 import sys
 import tempfile
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Node  # noqa: E402
-from ports import free_ports  # noqa: E402
+from support.burrow_node import BINARY, Checks, Node
+from support.ports import free_ports
 
 PLACE = tempfile.mkdtemp(prefix='burrow-cert-')
 AT = os.path.join(PLACE, 'certs')

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Certificates of HTTPS listeners and of the cluster: mismatched keys, SIGHUP, intermediate CAs, cipher suites.
 
 usage: certificate_loading_test.py
@@ -12,12 +12,10 @@ import subprocess
 import sys
 import tempfile
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
-from ports import free_ports  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Checks, Client, Node
+from support.ports import free_ports
+from support.waiting import wait
 
 checks = Checks()
 STRONG, WEAK = 'ECDHE-RSA-AES128-GCM-SHA256', 'AES128-SHA'

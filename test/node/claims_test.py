@@ -1,20 +1,16 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """A claim is given back only if its response certainly did not reach the client, with and without TLS and nginx."""
 import contextlib
 import http.client
 import json
-import os
 import socket
 import struct
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), place)
-                for place in ('../support', '../conformance/sqs')]
-import matrix  # noqa: E402
-from burrow_node import Checks  # noqa: E402
-from sqs_client import Sqs  # noqa: E402
+from support import matrix
+from support.burrow_node import Checks
+from conformance.sqs.sqs_client import Sqs
 
 COUNT = 40
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The CLI's HTTP client: what it sends, proxies, redirects, reuse, timeouts, TLS, and the exit status of each failure.
 
 usage: cli_http_test.py
@@ -15,11 +15,9 @@ import tempfile
 import threading
 import time
 
-sys.dont_write_bytecode = True
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Node  # noqa: E402
-from nginx import Nginx  # noqa: E402
-from ports import free_ports  # noqa: E402
+from support.burrow_node import BINARY, Checks, Node
+from support.nginx import Nginx
+from support.ports import free_ports
 
 FAILED, USAGE, LIMITED, UNREACHABLE, INTERRUPTED = 1, 2, 6, 7, 130
 TAKE = ('queue', 'take', 'demo/jobs', '--body')

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The `burrow` command from outside: each command against a real node, its output, and its exit codes.
 
 usage: cli_test.py
@@ -13,11 +13,9 @@ import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Client, Node, latency  # noqa: E402
-from ports import free_ports  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_node import BINARY, Checks, Client, Node, latency
+from support.ports import free_ports
+from support.waiting import wait
 
 
 class Done:

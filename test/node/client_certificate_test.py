@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Client certificates in the place of keys, on three nodes with TLS: which ones count, what else came with the request,
 and that none of them is good between nodes. usage: client_certificate_test.py"""
 import http.client
@@ -10,11 +10,9 @@ import ssl
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks, Client, operator_token  # noqa: E402
-from ports import free_ports  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Checks, Client, operator_token
+from support.ports import free_ports
 
 checks = Checks()
 ORDERS = '/v1.0/shop/orders'

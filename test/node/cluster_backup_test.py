@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Drills of cluster backups, with the commands of deploy/manual/backup.md and restore.md.
 
 usage: cluster_backup_test.py [--full] [DRILL...]
@@ -9,15 +9,13 @@ import re
 import shutil
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-import signed_request  # noqa: E402
-from backup_drills import (RESTORE_PAGE, STORAGE_PAGE, as_json, as_operator, burrow, call, contents, fails,  # noqa: E402
-                           fill, follow_manual, job_after_running, metric, run_drills, s3_server)
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks, Client  # noqa: E402
-from cluster_load import Writers, names_stored  # noqa: E402
-from ports import free_ports  # noqa: E402
+from support import signed_request
+from support.backup_drills import (RESTORE_PAGE, STORAGE_PAGE, as_json, as_operator, burrow, call, contents, fails,
+                                   fill, follow_manual, job_after_running, metric, run_drills, s3_server)
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks, Client
+from support.cluster_load import Writers, names_stored
+from support.ports import free_ports
 
 checks = Checks()
 SMALL = ['--shards', '8']

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Members that come back without what they had synced, or without their directory: they begin anew, in their own
 cluster and in no other. A single voter keeps its store, and gets back what its learners have."""
 import glob
@@ -10,12 +10,11 @@ import subprocess
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-from burrow_cluster import Cluster, Member  # noqa: E402
-from burrow_node import Checks, Client  # noqa: E402
-from ports import free_ports  # noqa: E402
-from cluster_load import Writers, names_stored  # noqa: E402
-from damage_test import VICTIM, flip_last, is_in_a_table, put_needle, write_until, written  # noqa: E402
+from support.burrow_cluster import Cluster, Member
+from support.burrow_node import Checks, Client
+from support.cluster_load import Writers, names_stored
+from support.ports import free_ports
+from damage_test import VICTIM, flip_last, is_in_a_table, put_needle, write_until, written
 
 checks = Checks()
 

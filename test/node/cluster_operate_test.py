@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The commands of an operator against a cluster of real processes: doctor, top, events, leave, and what they refuse;
 and what they say of a node that runs alone. Prints `N passed, N failed`."""
 import http.client
@@ -12,11 +12,9 @@ import sys
 import termios
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, SHIM, Checks, Node  # noqa: E402
-from cluster_load import Writers, names_stored  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, SHIM, Checks, Node
+from support.cluster_load import Writers, names_stored
 
 checks = Checks()
 CLOCK_SHIM = os.path.join(os.path.dirname(SHIM), 'clock_offset.so')

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """A cluster of real processes: forming, growing under load, any node answers, kill -9 of the leader, all at once,
 rolling restart, drain, bad input on the cluster's ports. Prints `N passed, N failed`."""
 import collections
@@ -14,10 +14,9 @@ import sys
 import threading
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks, Client, latency  # noqa: E402
-from cluster_load import Writers, names_stored  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Checks, Client, latency
+from support.cluster_load import Writers, names_stored
 
 class Named(Checks):
     def equal(self, name, got, wanted):

@@ -1,17 +1,13 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Combines features on three nodes and changes them under load. See test/combinations/README.md.
 
 Prints `N passed, N failed`, and for each failure the command that replays it."""
 import argparse
-import os
 import sys
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, '../support'), os.path.join(HERE, '..')]
-from burrow_node import Checks  # noqa: E402
-from combinations import runner, selection  # noqa: E402
-from combinations.features import BY_NAME  # noqa: E402
+from support.burrow_node import Checks
+from combinations import runner, selection
+from combinations.features import BY_NAME
 
 # Seeds with the features that they drew, so that a new feature changes none of them. Each fails on 0.2.0.
 QUICK = {

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Clients that hold many connections, or do not read what they asked for, on a real node: nobody else notices, the store
 keeps the files that it needs, and what did not arrive was not claimed."""
 import concurrent.futures
@@ -10,11 +10,8 @@ import socket
 import sys
 import time
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, '../support')]
-from burrow_node import Checks, Client, Node  # noqa: E402
-from ports import free_ports  # noqa: E402
+from support.burrow_node import Checks, Client, Node
+from support.ports import free_ports
 
 MIB = 1048576
 FILES = 320

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Control characters in names and bodies reach no terminal, table or log. usage: control_characters_test.py"""
 import contextlib
 import json
@@ -11,10 +11,8 @@ import sys
 import tty
 import urllib.parse
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_node import BINARY, Checks, Client, Node
+from support.waiting import wait
 
 checks = Checks()
 NAME = 'n\x85\x9b\u202e\u2066\u2028é'

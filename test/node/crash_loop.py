@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """kill -9 under load, again and again: nothing acknowledged is lost, and nothing acknowledged as deleted comes back.
 
 Workers put numbered messages (singly and in batches), claim and acknowledge some and delete others, and keep for each
@@ -8,15 +8,12 @@ usage: crash_loop.py [--rounds 30] [--seconds 240] [--workers 6] [--seed N]
 import argparse
 import collections
 import http.client
-import os
 import random
 import sys
 import threading
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import Checks, Node  # noqa: E402
+from support.burrow_node import Checks, Node
 
 QUEUE = '/v1.0/crash/q'
 MISSED = (OSError, http.client.HTTPException)

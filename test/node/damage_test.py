@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Flipped bytes in the store of a real node: what is whole is served, what is not refuses, and nothing goes missing.
 
 A byte of the WAL whose loss leaves every shard whole, and one whose loss does not, both accepted with --accept-loss; a
@@ -12,9 +12,7 @@ import subprocess
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, SHIM, Checks, Client, Node  # noqa: E402
+from support.burrow_node import BINARY, SHIM, Checks, Client, Node
 
 POISON = os.environ.get('BURROW_POISON_SHIM', os.path.join(os.path.dirname(SHIM), 'poison.so'))
 SMALL = ['--shards', '8']

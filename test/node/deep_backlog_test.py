@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Backlogs of several tables, with a cache that holds next to nothing of them: every message comes out, in order and
 once, taken or claimed, from either end, by 1, 3, 10 and 100, with a crash on the way; on one node and on three.
 
@@ -15,10 +15,8 @@ import random
 import re
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks, Node  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks, Node
 
 draw = random.Random(5)
 # The smallest WAL makes tables of 8 MiB.

@@ -1,20 +1,17 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Discarded messages are counted and shown everywhere: on one node, before an upgrade is finalized, and on three nodes.
 usage: discards_test.py [--full]     --full adds the three nodes, and what takes a minute
 """
-import os
 import shutil
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from backup_drills import as_json, call  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import ROOT, Checks, Client, Node  # noqa: E402
-from cli_run import cli  # noqa: E402
-from waiting import wait  # noqa: E402
-from webhook_receiver import ALLOW_RECEIVER, Receiver  # noqa: E402
-from zone_cluster import metric  # noqa: E402
+from support.backup_drills import as_json, call
+from support.burrow_cluster import Cluster
+from support.burrow_node import ROOT, Checks, Client, Node
+from support.cli_run import cli
+from support.waiting import wait
+from support.webhook_receiver import ALLOW_RECEIVER, Receiver
+from support.zone_cluster import metric
 
 checks = Checks()
 check = checks.check

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Below the disk reserve inserts are 503 no-space, takes, deletes and acknowledgements go on, and it recovers by itself.
 
 With the marks set above the free space there is, which needs no rights; and on a small file system of our own that is
@@ -16,9 +16,7 @@ import tempfile
 import threading
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import Checks, Client, Node  # noqa: E402
+from support.burrow_node import Checks, Client, Node
 
 MIB = 1048576
 DISK, LOW, STOP = 640 * MIB, 192 * MIB, 32 * MIB

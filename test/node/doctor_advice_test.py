@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Runs the commands that `burrow doctor` advises, in the state that caused the advice. With --full it covers clusters too,
 and fails if the doctor's source names a command that it has not run.
 
@@ -15,15 +15,12 @@ import subprocess
 import sys
 import tempfile
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import damage_test  # noqa: E402
-import releases  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, ROOT, Checks, Node  # noqa: E402
-from manual_pages import read  # noqa: E402
-from waiting import wait  # noqa: E402
+from support import releases
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, ROOT, Checks, Node
+from support.manual_pages import read
+from support.waiting import wait
+import damage_test
 
 checks = Checks()
 PATIENCE = 120

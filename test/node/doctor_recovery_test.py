@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The warnings of `burrow doctor` about certificates and requests end when their cause does.
 usage: doctor_recovery_test.py
 """
@@ -10,12 +10,10 @@ import socket
 import sys
 import tempfile
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
-from manual_pages import run  # noqa: E402
-from ports import free_ports  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_node import BINARY, Checks, Client, Node
+from support.manual_pages import run
+from support.ports import free_ports
+from support.waiting import wait
 
 checks = Checks()
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The examples of README.md and of the manual work as printed.
 
 Blocks marked `sh` or `python` are run. In API_PAGES each curl command names its expected status after a #. In all
@@ -13,14 +13,12 @@ import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-from burrow_node import ROOT, Checks, Client, Node  # noqa: E402
-from cli_help import commands, help_of  # noqa: E402
-from manual_pages import block_with, blocks, pasted, read, replaced  # noqa: E402
-from ports import free_ports  # noqa: E402
-from waiting import wait  # noqa: E402
-from webhook_receiver import ALLOW_RECEIVER  # noqa: E402
+from support.burrow_node import ROOT, Checks, Client, Node
+from support.cli_help import commands, help_of
+from support.manual_pages import block_with, blocks, pasted, read, replaced
+from support.ports import free_ports
+from support.waiting import wait
+from support.webhook_receiver import ALLOW_RECEIVER
 
 MANUAL = 'deploy/manual/'
 HTTP_API = MANUAL + 'http-api.md'

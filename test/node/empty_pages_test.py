@@ -1,17 +1,15 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Readers of a queue pass pages that are empty because all their messages have expired or are hidden.
 
 Expired messages are removed soon after a start, so the commands run at once, side by side.
 """
 import concurrent.futures
 import json
-import os
 import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import ROOT, Checks, Node  # noqa: E402
-from cli_run import cli  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_node import ROOT, Checks, Node
+from support.cli_run import cli
+from support.waiting import wait
 
 EXPIRED = 150000 if '--full' in sys.argv else 60000
 checks = Checks()

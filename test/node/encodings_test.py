@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Text that was saved on Windows, given to the CLI and the admin API: it is kept, understood or refused, never altered.
 
 usage: encodings_test.py
@@ -8,9 +8,7 @@ import os
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
+from support.burrow_node import BINARY, Checks, Client, Node
 
 checks = Checks()
 DOCUMENT = '{"city": "Zürich"}\r\n'

@@ -1,20 +1,17 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """What a node and the CLI say about limits, expiry and discards, and the exit codes that follow from error codes.
 usage: explanations_test.py [--full], which adds three nodes"""
 import gzip
-import os
 import shutil
 import sys
 import uuid
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import ROOT, Checks, Client, Node  # noqa: E402
-from cli_run import cli  # noqa: E402
-from ports import free_ports  # noqa: E402
-from waiting import wait  # noqa: E402
-from webhook_receiver import ALLOW_RECEIVER, Receiver  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import ROOT, Checks, Client, Node
+from support.cli_run import cli
+from support.ports import free_ports
+from support.waiting import wait
+from support.webhook_receiver import ALLOW_RECEIVER, Receiver
 
 SHOP = '/v1.0/shop/'
 checks = Checks()

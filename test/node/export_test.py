@@ -1,18 +1,15 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """`burrow export` and `burrow apply`: from a cluster of three to a single node, both with keys."""
 import json
 import os
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import ROOT, Checks, Client, Node, operator_token  # noqa: E402
-from cli_run import cli  # noqa: E402
-from manual_pages import blocks  # noqa: E402
-sys.path.append(ROOT + '/test/conformance/sqs')
-import large_values  # noqa: E402
-from sqs_client import Sqs  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks, Client, Node, operator_token
+from support.cli_run import cli
+from support.manual_pages import blocks
+from conformance.sqs import large_values
+from conformance.sqs.sqs_client import Sqs
 
 KEYS, SQS = ['--auth', 'keys'], ['--sqs', '127.0.0.1:0']
 ORDERS = {'max_body': 2048, 'groups': 'fifo', 'paused': {'take': True}, 'labels': {'a/b~c': 'é'},

@@ -1,18 +1,15 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """One tenant's flood costs it alone: others are answered soon, in their own accounts and in other queues of the same.
 
 Small enough for CI; the figures belong to test/bench. The flood comes from `burrow bench`, a process of its own, so
 that what is measured here is the node and not this interpreter.
 usage: fairness_test.py
 """
-import os
 import subprocess
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Node  # noqa: E402
+from support.burrow_node import BINARY, Checks, Node
 
 FLOOD_SECONDS = 8
 

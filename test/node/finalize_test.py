@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """`burrow upgrade` on one node and on three. A golden directory stands for the data of 0.1.0; upgrade_test.py runs that
 release itself."""
 import itertools
@@ -8,12 +8,10 @@ import shutil
 import signal
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import ROOT, Checks, Client, Node  # noqa: E402
-from cli_run import cli  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import ROOT, Checks, Client, Node
+from support.cli_run import cli
+from support.waiting import wait
 
 SOURCES = itertools.count()
 MANUAL, SOON = ['--upgrade-finalize', 'manual'], ['--upgrade-finalize-after', '1']

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """deploy/run, the README's first command, with the built program: as root, through sudo and as a plain user.
 
 It needs root. It runs in a mount namespace of its own, so its users, sudo rules and installed files disappear with it.
@@ -12,10 +12,9 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, FIXED_RESOURCES, ROOT, Checks, Client  # noqa: E402
-from ports import free_ports  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_node import BINARY, FIXED_RESOURCES, ROOT, Checks, Client
+from support.ports import free_ports
+from support.waiting import wait
 
 USER = 'burrow-test-user'
 AS_ROOT = []

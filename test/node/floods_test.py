@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """A quiet tenant beside 64 connections of others that are refused: wrong keys, a tenant over its rate, large bodies of
 strangers, handshakes that are never finished. The quiet tenant is served, the flood is refused, and memory is bounded.
 usage: floods_test.py [--timing]
@@ -14,9 +14,7 @@ import sys
 import threading
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, TIMING, Checks, Node, burrow  # noqa: E402
+from support.burrow_node import BINARY, TIMING, Checks, Node, burrow
 
 SECONDS, ROUNDS = (3, 3) if TIMING else (0, 1)
 CONNECTIONS, MIB = 64, 1 << 20

@@ -1,17 +1,14 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Nodes whose `join` names another cluster: one backup restored on several nodes, and nodes that once ran alone.
 
 usage: foreign_cluster_test.py [--full]     with --full, also nodes that start late, and copied data directories
 """
-import os
 import shutil
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from backup_drills import burrow, contents, fill  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks, Node  # noqa: E402
+from support.backup_drills import burrow, contents, fill
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks, Node
 
 MESSAGES, ARGUMENTS = 5, ['--shards', '2']
 checks = Checks()

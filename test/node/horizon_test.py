@@ -1,20 +1,17 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S test/python --debian
 """Debian's Horizon in Chromium, with the plug-in installed as openstack.md says. What the panel does is checked through
 the native API. BURROW_PICTURES names a directory for screenshots. Prints `N passed, N failed`."""
-import os
 import shlex
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', name) for name in ('support', 'dashboard')]
-from browser import Browser  # noqa: E402
-from burrow_node import ROOT, Checks, Node  # noqa: E402
-from manual_pages import block_with, replaced  # noqa: E402
-from openstack_cloud import PAGE, SUPPORT, Cloud, await_server, with_token  # noqa: E402
-from ports import free_ports  # noqa: E402
-from waiting import wait  # noqa: E402
-from webhook_receiver import ALLOW_RECEIVER, Receiver  # noqa: E402
+from support.browser import Browser
+from support.burrow_node import ROOT, Checks, Node
+from support.manual_pages import block_with, replaced
+from support.openstack_cloud import PAGE, SUPPORT, Cloud, await_server, with_token
+from support.ports import free_ports
+from support.waiting import wait
+from support.webhook_receiver import ALLOW_RECEIVER, Receiver
 
 checks = Checks()
 ZAQAR, HORIZON = free_ports(2)

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Keys, roles and tenants as their users meet them: three nodes with identity on, and the command on each. All of it is
 asked from outside. Prints `N passed, N failed`."""
 import concurrent.futures
@@ -13,11 +13,9 @@ import tempfile
 import threading
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, TIMING, Checks, Client, Node, latency  # noqa: E402
-from cli_run import cli as burrow  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, TIMING, Checks, Client, Node, latency
+from support.cli_run import cli as burrow
 
 checks = Checks()
 JSON = {'Content-Type': 'application/json'}

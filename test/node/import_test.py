@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """`burrow queue import` with files of other programs, with subscriptions and dead letters, and as the manual moves a
 cluster with it.
 
@@ -11,17 +11,14 @@ import subprocess
 import sys
 import textwrap
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import ROOT, Checks, Client, Node  # noqa: E402
-from cli_run import cli, command_line  # noqa: E402
-from cluster_load import stored  # noqa: E402
-from manual_pages import pasted, read  # noqa: E402
-from waiting import wait  # noqa: E402
-sys.path.append(ROOT + '/test/conformance/sqs')
-import large_values  # noqa: E402
-from sqs_client import Sqs  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import ROOT, Checks, Client, Node
+from support.cli_run import cli, command_line
+from support.cluster_load import stored
+from support.manual_pages import pasted, read
+from support.waiting import wait
+from conformance.sqs import large_values
+from conformance.sqs.sqs_client import Sqs
 
 FULL = '--full' in sys.argv
 ORIGIN = {'queue': 'jobs', 'id': 'a', 'reason': 'max_claims', 'claims': 3, 'at': '2030-01-02T03:04:05.678Z'}

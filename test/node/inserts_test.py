@@ -1,21 +1,18 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Inserts that must neither lose their message nor evade the quota: long delays, producer sequences after a refusal,
 and metadata in copies. usage: inserts_test.py [--full], which adds three nodes"""
 import json
-import os
 import shutil
 import socket
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import ROOT, Checks, Client, Node  # noqa: E402
-from cli_run import cli  # noqa: E402
-from pipelined import Pipeline, request  # noqa: E402
-from ports import free_ports  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import ROOT, Checks, Client, Node
+from support.cli_run import cli
+from support.pipelined import Pipeline, request
+from support.ports import free_ports
+from support.waiting import wait
 
 SHOP, DAY, QUOTA = '/v1.0/shop/', 86400, 2**20
 checks = Checks()

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """What one account can learn of another: nothing. Every operation that a node describes, as a stranger, as each role,
 as another account and with a pattern of queues; then all answers searched for what is another's.
 usage: isolation_test.py [--timing]    --timing also compares refusal times, and needs an otherwise idle machine"""
@@ -10,10 +10,8 @@ import subprocess
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, TIMING, Checks, Client, Node  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_node import BINARY, TIMING, Checks, Client, Node
+from support.waiting import wait
 
 checks = Checks()
 JSON = {'Content-Type': 'application/json'}

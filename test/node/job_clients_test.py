@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Back-off, rates and long delays as unchanged SQS and Zaqar clients see them.
 usage: job_clients_test.py [--full | --timing]
   --full    adds sqs-consumer from npm, and Celery on three nodes
@@ -17,12 +17,10 @@ import uuid
 import boto3
 import botocore.exceptions
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import ROOT, Checks, Client, Node  # noqa: E402
-from partitioned import EvenCluster, configure, stats_of  # noqa: E402
-from ports import free_ports  # noqa: E402
-from resource_usage import process_figure, series  # noqa: E402
+from support.burrow_node import ROOT, Checks, Client, Node
+from support.partitioned import EvenCluster, configure, stats_of
+from support.ports import free_ports
+from support.resource_usage import process_figure, series
 
 CLIENTS, DAY = ROOT + '/test/conformance/sqs', 86400
 os.environ.update(AWS_ACCESS_KEY_ID='any', AWS_SECRET_ACCESS_KEY='thing', AWS_DEFAULT_REGION='us-east-1',

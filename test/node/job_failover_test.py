@@ -1,14 +1,11 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Outcomes, back-off, rates and due times on three nodes: through each node, and after the leader or all were killed.
 usage: job_failover_test.py"""
 import datetime
-import os
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import Checks  # noqa: E402
-from partitioned import EvenCluster, call_when_led, configure, stats_of  # noqa: E402
+from support.burrow_node import Checks
+from support.partitioned import EvenCluster, call_when_led, configure, stats_of
 
 OUTCOMES = {'done': {}, 'retry': {'error': 'try later'}, 'reject': {'error': 'never'}, 'release': {'after': 3000}}
 DUE = (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=200)).strftime('%FT%TZ')

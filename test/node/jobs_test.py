@@ -1,18 +1,15 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Failed and delayed jobs in the CLI, the admin API, exports, backups and the manual's recipes; the role worker.
 The HTTP API is in conformance/native, and other clients are in job_clients_test.py."""
 import json
-import os
 import shutil
 import sys
 import tempfile
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import ROOT, Checks, Client, Node, operator_token  # noqa: E402
-from cli_run import cli  # noqa: E402
-from manual_pages import blocks, pasted  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_node import ROOT, Checks, Client, Node, operator_token
+from support.cli_run import cli
+from support.manual_pages import blocks, pasted
+from support.waiting import wait
 
 DAY = 86400
 TRACE = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'

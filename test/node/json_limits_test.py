@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Deep, wide and misshapen JSON on every route, in files, and in responses to the CLI. usage: json_limits_test.py"""
 import http.server
 import json
@@ -6,10 +6,8 @@ import os
 import sys
 import threading
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import Checks, Client, Node, burrow, operator_token  # noqa: E402
-from ports import free_ports  # noqa: E402
+from support.burrow_node import Checks, Client, Node, burrow, operator_token
+from support.ports import free_ports
 
 checks = Checks()
 JSON = {'Content-Type': 'application/json'}

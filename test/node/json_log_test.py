@@ -1,18 +1,15 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """log.format = json, and the audit log on standard output. usage: json_log_test.py"""
 import json
-import os
 import re
 import signal
 import subprocess
 import sys
 import tempfile
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
-from manual_pages import read  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_node import BINARY, Checks, Client, Node
+from support.manual_pages import read
+from support.waiting import wait
 
 checks = Checks()
 SECRET = 'k' * 43

@@ -1,23 +1,19 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """A key that is revoked between a request's headers and its body no longer counts, on any listener and in any form;
 a rotated key gets a lifetime of its own. usage: key_lifetime_test.py"""
 import base64
 import datetime
 import http.client
 import json
-import os
 import socket
 import ssl
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), place)
-                for place in ('../support', '../conformance/sqs')]
-from burrow_node import BINARY, Answer, Checks, Client, Node, operator_token  # noqa: E402
-from ports import free_ports  # noqa: E402
-from signed import World  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_node import BINARY, Answer, Checks, Client, Node, operator_token
+from support.ports import free_ports
+from support.waiting import wait
+from conformance.sqs.signed import World
 
 checks = Checks()
 JSON = {'Content-Type': 'application/json'}

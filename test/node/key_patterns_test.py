@@ -1,18 +1,14 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """A key for orders* neither changes nor learns anything outside its patterns, although `wages` shares a dead-letter
 queue with `orders`: over the native API, SQS and the tenants' dashboard. usage: key_patterns_test.py"""
 import json
-import os
 import socket
 import sys
 
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), place)
-                for place in ('../support', '../conformance/sqs')]
-from burrow_node import Checks, Client, Node  # noqa: E402
-from ports import free_ports  # noqa: E402
-from signed import World  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_node import Checks, Client, Node
+from support.ports import free_ports
+from support.waiting import wait
+from conformance.sqs.signed import World
 
 checks = Checks()
 SHOP = '/v1.0/shop/'

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Key and tenant commands warn of a node that is down, and not of one that was replaced, was decommissioned,
 has left or was given up by a recovery. usage: keys_after_removal_test.py"""
 import http.client
@@ -9,10 +9,8 @@ import subprocess
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks, Client, burrow, operator_token  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Checks, Client, burrow, operator_token
 
 checks = Checks()
 

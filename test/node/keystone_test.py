@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S test/python --debian
 """Keystone over time and under failure: expiry, revocation, outages, wrong settings, three nodes, EC2 secrets, operators,
 the dashboard and openstacksdk. Keystone is real; a relay in front of it produces hangs and errors.
 
@@ -9,7 +9,6 @@ import contextlib
 import datetime
 import http.client
 import json
-import os
 import re
 import signal
 import socket
@@ -18,16 +17,14 @@ import sys
 import time
 import uuid
 
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', name) for name in ('support', 'dashboard')]
-from browser import Browser  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks, Client, Node, burrow, operator_token  # noqa: E402
-from manual_pages import blocks, pasted  # noqa: E402
-from openstack_cloud import PAGE, Cloud, sqs, with_token  # noqa: E402
-from ports import free_ports  # noqa: E402
-from stand_in import StandIn  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.browser import Browser
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Checks, Client, Node, burrow, operator_token
+from support.manual_pages import blocks, pasted
+from support.openstack_cloud import PAGE, Cloud, sqs, with_token
+from support.ports import free_ports
+from support.stand_in import StandIn
+from support.waiting import wait
 
 checks = Checks()
 ZAQAR, SQS = free_ports(2)

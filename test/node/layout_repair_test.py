@@ -1,18 +1,15 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Partitioned queues after `burrow recover`, when only some of their shards have the latest changes.
 
 Zone c has two nodes, each with half of the shards. One of them is down while the queues change, and then the other zones
 are lost. No check opens a view of all queues, so the repair has to run by itself.
 """
-import os
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from backup_drills import burrow  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks  # noqa: E402
-from partitioned import call_when_led, configure, stats_of  # noqa: E402
+from support.backup_drills import burrow
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks
+from support.partitioned import call_when_led, configure, stats_of
 
 SHARDS, MESSAGES = 8, 24
 checks = Checks()

@@ -1,12 +1,9 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """`burrow node leave` on a member that holds no shard. Prints `N passed, N failed`."""
-import os
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks, burrow  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks, burrow
 
 
 def leave(member, *flags):

@@ -1,19 +1,16 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Keys while shard 0, which holds them, has no leader, on four nodes: those that exist are good for as long as that
 lasts, new ones get 503. Then on a node that is cut off from all others: it refuses every key with 503, in both
 dialects, until it hears them again. Only a monitor key still gets its metrics.
 usage: lost_leader_keys_test.py"""
 import json
-import os
 import re
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-import signed_request  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks, Client, burrow, operator_token  # noqa: E402
+from support import signed_request
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks, Client, burrow, operator_token
 
 STALE_S = 5  # auth.stale, as short as it may be
 checks = Checks()

@@ -1,17 +1,14 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Three nodes with 48 HTTP threads each insert into one shard while its leader is killed. Every insert through the
 other nodes succeeds and is stored once. usage: many_threads_test.py
 """
 import collections
 import concurrent.futures
-import os
 import sys
 import threading
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks
 
 THREADS, QUEUE = 48, '/v1.0/acme/q'
 

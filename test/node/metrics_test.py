@@ -1,19 +1,16 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The metrics of queues, accounts, the cluster and the process. With --timing it also measures a scrape of 100 000 queues.
 usage: metrics_test.py [--timing]
 """
-import os
 import re
 import subprocess
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import TIMING, Checks, Client, Node  # noqa: E402
-from waiting import wait  # noqa: E402
-from zone_cluster import metric  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import TIMING, Checks, Client, Node
+from support.waiting import wait
+from support.zone_cluster import metric
 
 checks = Checks()
 MERGE = {'Content-Type': 'application/merge-patch+json'}

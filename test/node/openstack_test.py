@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The commands of openstack.md, as printed, with the real Keystone and the real clients over TLS. Then what each kind of
 token may do. keystone_test.py has the slow cases. Prints `N passed, N failed`."""
 import concurrent.futures
@@ -7,20 +7,19 @@ import os
 import shutil
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import ROOT, Checks, Client, Node, burrow, operator_token  # noqa: E402
-from manual_pages import block_with, pasted, read, replaced  # noqa: E402
-from openstack_cloud import PAGE, Cloud, sqs, with_token  # noqa: E402
-from ports import free_ports  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_node import ROOT, Checks, Client, Node, burrow, operator_token
+from support.manual_pages import block_with, pasted, read, replaced
+from support.openstack_cloud import PAGE, Cloud, sqs, with_token
+from support.ports import free_ports
+from support.waiting import wait
 
 checks = Checks()
 ZAQAR, SQS = free_ports(2)
+CLIENTS_PAGE = 'deploy/manual/openstack-clients.md'
 
 
-def paste(cloud, node, text, what, user='alice', project='alpha'):
-    script = replaced(block_with(PAGE, text), {
+def paste(cloud, node, text, what, user='alice', project='alpha', page=PAGE):
+    script = replaced(block_with(page, text), {
         'https://keystone.example.org:5000/v3': cloud.url, '/etc/ssl/certs/ca-certificates.crt': cloud.ca,
         '0.0.0.0:8888': f'127.0.0.1:{ZAQAR}', 'queue.example.org:8888': f'localhost:{ZAQAR}',
         'queue.example.org:8443': f'localhost:{getattr(node, "https", 0)}', '/etc/burrow': f'{cloud.directory}/etc',
@@ -46,8 +45,10 @@ def follow_the_manual(cloud, node):
     node.start()
     checks.check('doctor reports the sign-in', wait(lambda: 'signed in as burrow' in keystone_finding(node), 'the sign-in'))
     checks.check('the first message is claimed', 'resize' in paste(cloud, node, 'claim create', 'a member uses a queue'))
-    checks.check('the CLI takes what curl sent', 'hello' in paste(cloud, node, 'token issue', 'a token works natively'))
-    checks.check('the AWS CLI lists the queue', '/jobs' in paste(cloud, node, 'ec2 credentials', 'EC2 credentials work'))
+    checks.check('the CLI takes what curl sent',
+                 'hello' in paste(cloud, node, 'token issue', 'a token works natively', page=CLIENTS_PAGE))
+    checks.check('the AWS CLI lists the queue',
+                 '/jobs' in paste(cloud, node, 'ec2 credentials', 'EC2 credentials work', page=CLIENTS_PAGE))
     pasted(checks, block_with(PAGE, 'tenant prune'), cloud.directory, 'the service user may look for deleted projects',
            BURROW_ENDPOINT=f'http://127.0.0.1:{node.admin}', BURROW_DATA=node.data)
     checks.check('doctor reports the missing policy rule', 'EC2 secrets' in keystone_finding(node), keystone_finding(node))

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The commands of an operator at a desk: doctor, context, tail, usage, completion, and what the logs say.
 
 Completion is asked of the real shells. usage: operate_test.py
@@ -13,10 +13,8 @@ import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
-from ports import free_ports  # noqa: E402
+from support.burrow_node import BINARY, Checks, Client, Node
+from support.ports import free_ports
 
 HOME = tempfile.mkdtemp(prefix='burrow-home-')
 CLEAN = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}

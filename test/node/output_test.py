@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The command and the node when nobody takes what they print: readers that go or stand still, full disks.
 
 usage: output_test.py
@@ -10,9 +10,7 @@ import subprocess
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
+from support.burrow_node import BINARY, Checks, Client, Node
 
 CLEAN = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
 NO_READER = 141

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The Debian package on a bare Debian, which debootstrap creates and systemd-nspawn boots without a network:
 install, upgrade, remove and purge; on Debian 12 also the move from the package "burrow" of 0.1.0, and Debian's own
 "burrow". Needs root and some minutes, so it belongs to the full check.
@@ -19,11 +19,9 @@ import subprocess
 import sys
 import tempfile
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, '../support'))
-from burrow_node import BINARY, ROOT, Checks  # noqa: E402
+from support.burrow_node import BINARY, ROOT, Checks
 
+HERE = os.path.dirname(os.path.abspath(__file__))
 TOOLS = ['debootstrap', 'systemd-nspawn']
 RELEASED_COMMIT = 'ed327ef'
 STEPS = os.path.join(HERE, 'package_steps.sh')

@@ -1,22 +1,19 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Size limits apply to a partitioned queue as a whole, and idle workers on many partitions get empty responses.
 
 usage: partition_limits_test.py [--full]     --full repeats the limits on three nodes"""
 import concurrent.futures
 import itertools
 import json
-import os
 import signal
 import sys
 import threading
 import uuid
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import Checks, Client, Node  # noqa: E402
-from cli_run import cli  # noqa: E402
-from partitioned import EvenCluster  # noqa: E402
-from ports import free_ports  # noqa: E402
+from support.burrow_node import Checks, Client, Node
+from support.cli_run import cli
+from support.partitioned import EvenCluster
+from support.ports import free_ports
 
 checks = Checks()
 check = checks.check

@@ -1,24 +1,21 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The operator's tools on partitioned queues: views, metrics, doctor, the CLI, redrives, backups and tenant removal.
 
 usage: partition_tools_test.py [--full]     one node; with --full, three nodes, backups during growth, a lost home
 """
 import itertools
 import json
-import os
 import subprocess
 import sys
 import threading
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from backup_drills import JSON, as_json, burrow, call  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
-from cli_run import cli  # noqa: E402
-from manual_pages import block_with, pasted  # noqa: E402
-from waiting import wait  # noqa: E402
-from zone_cluster import metric  # noqa: E402
+from support.backup_drills import JSON, as_json, burrow, call
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Checks, Client, Node
+from support.cli_run import cli
+from support.manual_pages import block_with, pasted
+from support.waiting import wait
+from support.zone_cluster import metric
 
 checks = Checks()
 check = checks.check

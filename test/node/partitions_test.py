@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Partitioned queues on six nodes in three zones: where the work goes, how soon it is found, and what survives faults.
 
 usage: partitions_test.py [--full] [--timing] [CASE...]     prints the measured figures, and `N passed, N failed`
@@ -14,14 +14,11 @@ import statistics
 import sys
 import time
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, '../support'), os.path.join(HERE, '../chaos')]
-import clients  # noqa: E402
-import history  # noqa: E402
-from burrow_node import Checks, latency  # noqa: E402
-from partitioned import EvenCluster, call_when_led, configure, stats_of  # noqa: E402
-from zone_cluster import PATIENCE, metric  # noqa: E402
+from support.burrow_node import Checks, latency
+from support.partitioned import EvenCluster, call_when_led, configure, stats_of
+from support.zone_cluster import PATIENCE, metric
+from chaos import clients
+from chaos import history
 
 checks = Checks()
 FULL = '--full' in sys.argv

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """`burrow shard transfer-leader` pins a leader, and `burrow shard unpin` releases it.
 
 usage: pinned_leader_test.py [--full]     prints `N passed, N failed`
@@ -7,10 +7,8 @@ import os
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Checks
 
 checks = Checks()
 PATIENCE = 90

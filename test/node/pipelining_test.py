@@ -1,18 +1,15 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Pipelined requests and ~ack?take=true on real nodes: how many syncs they need, that each request is checked by itself,
 and that their order survives a change of leader. Prints `N passed, N failed`."""
-import os
 import re
 import socket
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-import matrix  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import SHIM, Checks, Client, Node, operator_token  # noqa: E402
-from pipelined import Pipeline, request  # noqa: E402
-from ports import free_ports  # noqa: E402
+from support import matrix
+from support.burrow_cluster import Cluster
+from support.burrow_node import SHIM, Checks, Client, Node, operator_token
+from support.pipelined import Pipeline, request
+from support.ports import free_ports
 
 QUEUE = '/v1.0/shop/q'
 SLOW = {'LD_PRELOAD': SHIM, 'BURROW_SYNC_DELAY_MS': '20'}

@@ -1,13 +1,10 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Polls on a running node: what finds nothing is not written, and hidden messages are passed once."""
-import os
 import re
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import Checks, Client, Node  # noqa: E402
+from support.burrow_node import Checks, Client, Node
 
 A = '/v1.0/acme'
 WALL = 3000  # hidden messages: three entries' worth

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The commands of cluster.md and production.md, as printed: three zones with keys and TLS behind nginx, used by curl and
 boto3, and administered from another machine. --full adds HAProxy, Prometheus and the renewal of certificates.
 
@@ -20,11 +20,9 @@ import urllib.parse
 
 import yaml
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-from burrow_node import ROOT, Checks, Client  # noqa: E402
-from manual_pages import ThreeZones, block_with, cluster_of, pasted, read, replaced  # noqa: E402
-from ports import free_ports  # noqa: E402
+from support.burrow_node import ROOT, Checks, Client
+from support.manual_pages import ThreeZones, block_with, cluster_of, pasted, read, replaced
+from support.ports import free_ports
 
 PAGE, ZAQAR_PAGE = 'deploy/manual/production.md', 'deploy/manual/zaqar-load-balancer.md'
 PATIENCE = 120

@@ -1,19 +1,16 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """A real Prometheus scrapes three nodes with the shipped rules, whose "for" times are cut to a tenth. It is silent during a
 rolling restart, and fires the right alerts when a queue has no consumer and when zones fail. usage: prometheus_test.py
 """
-import os
 import signal
 import sys
 import threading
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks  # noqa: E402
-from cluster_load import AnyNode, Writers  # noqa: E402
-from prometheus import Prometheus, dashboard_queries, rule_file, rules_of  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks
+from support.cluster_load import AnyNode, Writers
+from support.prometheus import Prometheus, dashboard_queries, rule_file, rules_of
 
 checks = Checks()
 PATIENCE = 240

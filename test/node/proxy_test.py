@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """nginx ends TLS and serves two clusters under /test/ and /live/. Sign-outs hold on every node."""
 import base64
 import http.cookiejar
@@ -10,13 +10,11 @@ import time
 import urllib.error
 import urllib.request
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-import boto3  # noqa: E402
+import boto3
 
-import matrix  # noqa: E402
-from burrow_node import Checks, Client  # noqa: E402
-from nginx import Nginx  # noqa: E402
+from support import matrix
+from support.burrow_node import Checks, Client
+from support.nginx import Nginx
 
 SESSION = '/admin/v1/session'
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """`burrow queue export` and `burrow queue import`."""
 import base64
 import json
@@ -7,16 +7,13 @@ import random
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import ROOT, Checks, Node  # noqa: E402
-from cli_run import cli, command_line  # noqa: E402
-from cluster_load import stored  # noqa: E402
-from waiting import wait  # noqa: E402
-sys.path.append(ROOT + '/test/conformance/sqs')
-import large_values  # noqa: E402
-from sqs_client import Sqs  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks, Node
+from support.cli_run import cli, command_line
+from support.cluster_load import stored
+from support.waiting import wait
+from conformance.sqs import large_values
+from conformance.sqs.sqs_client import Sqs
 
 TRACE = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'
 KEPT = 'id', 'body', 'body_encoding', 'content_type', 'priority', 'group', 'persistent', 'meta', 'trace'

@@ -1,15 +1,12 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """What /admin/v1 says of queues and messages, and the commands that show it. Prints `N passed, N failed`."""
 import json
-import os
 import random
 import subprocess
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
+from support.burrow_node import BINARY, Checks, Client, Node
 
 MERGE = {'Content-Type': 'application/merge-patch+json'}
 checks = Checks()

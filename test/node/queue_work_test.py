@@ -1,16 +1,12 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Queue work on running nodes: polls behind hidden messages, shares of an entry, idle shards, deleted SQS queues."""
-import os
 import sys
 import threading
 import time
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path += [os.path.join(HERE, '../support'), os.path.join(HERE, '../conformance/sqs')]
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks, Client, Node  # noqa: E402
-from sqs_client import Refused, Sqs  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks, Client, Node
+from conformance.sqs.sqs_client import Refused, Sqs
 
 A = '/v1.0/default'
 SQS = ['--sqs', '127.0.0.1:0']

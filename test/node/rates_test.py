@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """A tenant's requests a second over three nodes: the same sum whether its load comes through all of them or through one.
 All of it is asked from outside; the load comes from `burrow bench`. Prints `N passed, N failed`."""
 import json
@@ -7,10 +7,8 @@ import subprocess
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks, Client  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Checks, Client
 
 RATE, SECONDS = 400, 6
 checks = Checks()

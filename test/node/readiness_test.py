@@ -1,16 +1,13 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """A node that starts while some of its shards cannot elect a leader must not report readiness, however briefly.
 
 usage: readiness_test.py     prints `N passed, N failed`"""
 import http.client
-import os
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks
 
 PATIENCE = 90
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Two of three zones are lost for good. The third has two nodes, each with a part of the shards: `burrow recover` makes
 a new cluster of them, with all that they hold, which a lost node that comes back has no part in."""
 import glob
@@ -9,11 +9,10 @@ import shutil
 import subprocess
 import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-from burrow_cluster import Cluster, Member  # noqa: E402
-from burrow_node import BINARY, Checks  # noqa: E402
-from ports import free_ports  # noqa: E402
-from cluster_load import names_stored  # noqa: E402
+from support.burrow_cluster import Cluster, Member
+from support.burrow_node import BINARY, Checks
+from support.cluster_load import names_stored
+from support.ports import free_ports
 
 ACCOUNTS, EACH = 24, 12
 REASON = 'zones a and b burnt down'

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """A queue is deleted while it waits to be regrouped behind another one. Its shard must keep working.
 
 usage: regroup_test.py [OLD_PROGRAM]
@@ -10,11 +10,9 @@ import os
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-import burrow_node  # noqa: E402
-from burrow_node import BINARY, Checks, Client, Node, burrow  # noqa: E402
-from cli_run import cli  # noqa: E402
+from support import burrow_node
+from support.burrow_node import BINARY, Checks, Client, Node, burrow
+from support.cli_run import cli
 
 ARGUMENTS = ['--shards', '1']
 BACKLOG = 20_000

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """`burrow shard repair`: shards with flipped bytes in a stopped node's directory, brought back by an operator's word.
 
 A hole in the state, a block of a table that cannot be read, met by a read or by a compaction, and shard 0, without
@@ -10,11 +10,8 @@ import os
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from burrow_node import BINARY, Checks, Node  # noqa: E402
-from damage_test import (OTHERS, SMALL, VICTIM, accepted, audited, count, files, fill, flip_last,  # noqa: E402
+from support.burrow_node import BINARY, Checks, Node
+from damage_test import (OTHERS, SMALL, VICTIM, accepted, audited, count, files, fill, flip_last,
                          is_in_a_table, mark, others, put, put_alone, put_needle, read, refused, status, until,
                          write_until)
 

@@ -1,19 +1,16 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """What a node does with outdated knowledge, on three nodes: a layout of a deleted queue, and a leader that has died.
 
 usage: resend_test.py     prints `N passed, N failed`"""
 import concurrent.futures
 import itertools
-import os
 import signal
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import Checks  # noqa: E402
-from partitioned import EvenCluster, call_when_led, configure, stats_of  # noqa: E402
-from zone_cluster import PATIENCE, metric  # noqa: E402
+from support.burrow_node import Checks
+from support.partitioned import EvenCluster, call_when_led, configure, stats_of
+from support.zone_cluster import PATIENCE, metric
 
 checks = Checks()
 BATCH = {'messages': [{'body': 'first'}, {'body': 'second'}]}

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """A node sizes itself for its cores and memory, and survives floods under a memory limit of 256 MiB.
 
 The limit is a real cgroup where the test may create one. Elsewhere the node is told the limit, and its peak resident
@@ -12,12 +12,10 @@ import random
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks, Client, Node  # noqa: E402
-from resource_usage import DETECTED, MIB, memory_cgroup, process_figure, series  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks, Client, Node
+from support.resource_usage import DETECTED, MIB, memory_cgroup, process_figure, series
+from support.waiting import wait
 
 FULL = '--full' in sys.argv
 LIMIT, CLIENTS = 256 * MIB, 96

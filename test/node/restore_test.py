@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Undoing a mistake: restores of one queue, interrupted restores, and restores with a new ttl.
 
 usage: restore_test.py [--full] [DRILL...]
@@ -7,14 +7,12 @@ import contextlib
 import os
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-import releases  # noqa: E402
-from backup_drills import (RESTORE_PAGE, as_json, backup_ids, burrow, call, contents, fails, fill,  # noqa: E402
-                           follow_manual, job_after_running, metric, run_drills)
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks  # noqa: E402
-from cluster_load import names_stored, stored  # noqa: E402
+from support import releases
+from support.backup_drills import (RESTORE_PAGE, as_json, backup_ids, burrow, call, contents, fails, fill,
+                                   follow_manual, job_after_running, metric, run_drills)
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Checks
+from support.cluster_load import names_stored, stored
 
 checks = Checks()
 BRIEF_TTL = 10  # long enough for a backup, and for a restored node to start

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Schedules on three nodes, and their times against other libraries.
 usage: schedule_cluster_test.py [--timing] DRILL...
   failover     boto3 receives each due time once while leaders are killed
@@ -18,14 +18,12 @@ import boto3
 import botocore.config
 import botocore.exceptions
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from backup_drills import run_drills  # noqa: E402
-from burrow_node import ROOT, TIMING, Checks, Node, latency  # noqa: E402
-from manual_pages import run  # noqa: E402
-from partitioned import EvenCluster, call_when_led, stats_of  # noqa: E402
-from resource_usage import series  # noqa: E402
-from scheduled import define, restart_at, schedule_path, set_clock  # noqa: E402
+from support.backup_drills import run_drills
+from support.burrow_node import ROOT, TIMING, Checks, Node, latency
+from support.manual_pages import run
+from support.partitioned import EvenCluster, call_when_led, stats_of
+from support.resource_usage import series
+from support.scheduled import define, restart_at, schedule_path, set_clock
 
 os.environ.update(AWS_ACCESS_KEY_ID='any', AWS_SECRET_ACCESS_KEY='thing', AWS_DEFAULT_REGION='us-east-1',
                   AWS_EC2_METADATA_DISABLED='true', AWS_CONFIG_FILE=os.devnull, AWS_SHARED_CREDENTIALS_FILE=os.devnull)

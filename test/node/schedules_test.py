@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Schedules on one node: runs across crashes and clock changes, refusals, rights, the CLI, exports and backups.
 Their definition is in conformance/native, and clusters are in schedule_cluster_test.py.
 usage: schedules_test.py [--full] [DRILL...]"""
@@ -8,17 +8,15 @@ import shutil
 import sys
 import tempfile
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from backup_drills import as_json, burrow, fails, run_drills  # noqa: E402
-from burrow_node import ROOT, Checks, Client, Node, operator_token  # noqa: E402
-from cli_run import cli  # noqa: E402
-from manual_pages import blocks, pasted, read, replaced  # noqa: E402
-from ports import free_ports  # noqa: E402
-from resource_usage import series  # noqa: E402
-from scheduled import define, due_times, restart_at, schedule_path  # noqa: E402
-from waiting import wait  # noqa: E402
-from webhook_receiver import ALLOW_RECEIVER, Receiver  # noqa: E402
+from support.backup_drills import as_json, burrow, fails, run_drills
+from support.burrow_node import ROOT, Checks, Client, Node, operator_token
+from support.cli_run import cli
+from support.manual_pages import blocks, pasted, read, replaced
+from support.ports import free_ports
+from support.resource_usage import series
+from support.scheduled import define, due_times, restart_at, schedule_path
+from support.waiting import wait
+from support.webhook_receiver import ALLOW_RECEIVER, Receiver
 
 checks = Checks()
 check = checks.check

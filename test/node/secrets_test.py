@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """What becomes of the secrets of keys: sealed, moved to another key, off after a restore, gone with their tenant.
 usage: secrets_test.py"""
 import base64
@@ -12,11 +12,9 @@ import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-import signed_request  # noqa: E402
-from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
-from cli_run import cli as burrow  # noqa: E402
+from support import signed_request
+from support.burrow_node import BINARY, Checks, Client, Node
+from support.cli_run import cli as burrow
 
 checks = Checks()
 KEYS = ['--auth', 'keys', '--shards', '4', '--sqs', '127.0.0.1:0']

@@ -1,19 +1,16 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Accounts that use all 64 shards: on one node and three, and with --full on six.
 
 usage: shards_per_account_test.py [--full]
 """
-import os
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from backup_drills import as_json, burrow, call  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks, Client, Node  # noqa: E402
-from cli_run import cli  # noqa: E402
-from waiting import wait  # noqa: E402
-from zone_cluster import metric  # noqa: E402
+from support.backup_drills import as_json, burrow, call
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks, Client, Node
+from support.cli_run import cli
+from support.waiting import wait
+from support.zone_cluster import metric
 
 checks = Checks()
 ALL_SHARDS = ['--shards-per-account', '64']

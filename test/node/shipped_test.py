@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """What deploy/ ships really starts: the unit's command line, the settings of a member, the nodes of compose.yaml, and the
 layout of the image. There is neither systemd nor a container engine here: the same command lines run as processes, with
 other ports and directories, the image's in a change of root (which needs root).
@@ -19,12 +19,10 @@ import time
 
 import yaml
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Member  # noqa: E402
-from burrow_node import BINARY, ROOT, Checks, Client  # noqa: E402
-from manual_pages import SYSTEMD, Shipped, ThreeZones, cluster_of, pasted, read, run, unit_values  # noqa: E402
-from ports import free_ports  # noqa: E402
+from support.burrow_cluster import Member
+from support.burrow_node import BINARY, ROOT, Checks, Client
+from support.manual_pages import SYSTEMD, Shipped, ThreeZones, cluster_of, pasted, read, run, unit_values
+from support.ports import free_ports
 
 CONTAINER = ROOT + '/deploy/container/'
 

@@ -1,14 +1,11 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """SIGTERM: a connection that was established before the node stopped listening gets a response, not a reset."""
 import collections
-import os
 import signal
 import socket
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import Checks, Node  # noqa: E402
+from support.burrow_node import Checks, Node
 
 CLIENTS, ROUNDS = 800, 3
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Nodes that are alive but sick, and the health routes. --full adds clusters: hung and low disks, a wiped node, a frozen
 file system (needs root), and a node of 0.2.0 among the others.
 
@@ -14,13 +14,11 @@ import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-import releases  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, SHIM, Checks, Client, Node  # noqa: E402
-from waiting import wait  # noqa: E402
-from zone_cluster import metric  # noqa: E402
+from support import releases
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, SHIM, Checks, Client, Node
+from support.waiting import wait
+from support.zone_cluster import metric
 
 checks = Checks()
 PATIENCE = 120

@@ -1,14 +1,12 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """What signals do to a node, and the modes of the directories that Burrow creates. usage: signals_test.py"""
 import os
 import signal
 import stat
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import Checks, Client, Node, burrow, operator_token  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_node import Checks, Client, Node, burrow, operator_token
+from support.waiting import wait
 
 checks = Checks()
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """No write is acknowledged before it is synced, and a failed sync ends the process.
 
 The node runs with test/support/slow_sync.c: each sync takes 300 ms longer, so an answer that comes sooner was given
@@ -11,9 +11,7 @@ import subprocess
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import SHIM, Checks, Node  # noqa: E402
+from support.burrow_node import SHIM, Checks, Node
 
 DELAY_MS = 300
 QUEUE = '/v1.0/sync/q'

@@ -1,16 +1,13 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """deploy/sqs-import --move-messages, from one Burrow to another."""
 import os
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import ROOT, Checks, Node  # noqa: E402
-from cluster_load import stored  # noqa: E402
-sys.path.append(ROOT + '/test/conformance/sqs')
-import large_values  # noqa: E402
-from sqs_client import Sqs  # noqa: E402
+from support.burrow_node import ROOT, Checks, Node
+from support.cluster_load import stored
+from conformance.sqs import large_values
+from conformance.sqs.sqs_client import Sqs
 
 ENVIRONMENT = {'PATH': os.environ['PATH'], 'AWS_ACCESS_KEY_ID': 'any', 'AWS_SECRET_ACCESS_KEY': 'thing',
                'AWS_DEFAULT_REGION': 'us-east-1', 'AWS_EC2_METADATA_DISABLED': 'true', 'AWS_CONFIG_FILE': os.devnull,

@@ -1,17 +1,13 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Who may do what over SQS: every action without a signature, by each role, by another account and by a key with a
 pattern; and what was given out to a tenant that is gone. usage: sqs_rights_test.py"""
 import json
-import os
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), place)
-                for place in ('../support', '../conformance/sqs')]
-from burrow_node import Checks, Node  # noqa: E402
-from ports import free_ports  # noqa: E402
-from signed import ROLES, World  # noqa: E402
+from support.burrow_node import Checks, Node
+from support.ports import free_ports
+from conformance.sqs.signed import ROLES, World
 
 checks = Checks()
 READ, TAKE, INSERT, MANAGE = {'reader', 'consumer', 'owner'}, {'consumer', 'owner'}, {'producer', 'owner'}, {'owner'}

@@ -1,16 +1,13 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Event streams and long polls end with their key, and streams keep to the account's byte rate."""
 import contextlib
-import os
 import re
 import socket
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-import matrix  # noqa: E402
-from burrow_node import Checks, burrow  # noqa: E402
+from support import matrix
+from support.burrow_node import Checks, burrow
 
 RATE = 100000
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """`burrow subscription`, subscriptions in `export` and `apply`, and that every kind of restore pauses them.
 
 Every URL is that of a receiver which this test has started on loopback.
@@ -8,15 +8,13 @@ import os
 import stat
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from backup_drills import call  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks, Node  # noqa: E402
-from cli_run import cli  # noqa: E402
-from manual_pages import read, run as run_program  # noqa: E402
-from waiting import wait  # noqa: E402
-from webhook_receiver import ALLOW_RECEIVER, Receiver  # noqa: E402
+from support.backup_drills import call
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Checks, Node
+from support.cli_run import cli
+from support.manual_pages import read, run as run_program
+from support.waiting import wait
+from support.webhook_receiver import ALLOW_RECEIVER, Receiver
 
 ARGUMENTS = ['--shards', '4', *ALLOW_RECEIVER]
 CREDENTIAL = 'Bearer do-not-show'

@@ -1,24 +1,21 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Redrives and purges by age through restarts, on plain and partitioned queues; dry runs, and why a task fails.
 
 usage: tasks_test.py [--full] [DRILL...]
 """
 import json
-import os
 import signal
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'support'))
-import releases  # noqa: E402
-from backup_drills import as_json, burrow, run_drills  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks  # noqa: E402
-from cli_run import cli  # noqa: E402
-from partitioned import call_when_led  # noqa: E402
-from ports import free_ports  # noqa: E402
-from waiting import wait  # noqa: E402
+from support import releases
+from support.backup_drills import as_json, burrow, run_drills
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Checks
+from support.cli_run import cli
+from support.partitioned import call_when_led
+from support.ports import free_ports
+from support.waiting import wait
 
 checks = Checks()
 SHARDS = ['--shards', '6']

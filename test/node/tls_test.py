@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """HTTPS as its clients see it: whole messages, long polls, clients that go, files that change. usage: tls_test.py"""
 import os
 import shutil
@@ -10,9 +10,7 @@ import tempfile
 import threading
 import time
 
-sys.dont_write_bytecode = True
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Client, Node  # noqa: E402
+from support.burrow_node import BINARY, Checks, Client, Node
 
 QUEUE = '/v1.0/acme/jobs'
 MIB = 1 << 20

@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Topics in the manual, the CLI, definitions, exports, backups and metrics. The HTTP API is in conformance/native.
 usage: topics_test.py [--full] [--timing]. --full adds three nodes, crashes and a schedule; --timing adds expensive filters"""
 import concurrent.futures
 import json
-import os
 import re
 import shutil
 import sys
@@ -11,13 +10,11 @@ import tempfile
 import threading
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import ROOT, Checks, Client, Node  # noqa: E402
-from cli_run import cli  # noqa: E402
-from manual_pages import blocks, pasted  # noqa: E402
-from waiting import wait  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import ROOT, Checks, Client, Node
+from support.cli_run import cli
+from support.manual_pages import blocks, pasted
+from support.waiting import wait
 
 SHARDS = ['--shards', '4']
 checks = Checks()

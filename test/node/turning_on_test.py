@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Identity is turned on under load: three nodes with `auth = none`, clients that send keys already, tenants and keys
 made meanwhile, then one rolling restart with `auth = keys`. usage: turning_on_test.py"""
 import json
@@ -7,13 +7,11 @@ import re
 import signal
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-import signed_request  # noqa: E402
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks, Client  # noqa: E402
-from cli_run import cli as burrow  # noqa: E402
-from cluster_load import Writers  # noqa: E402
+from support import signed_request
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks, Client
+from support.cli_run import cli as burrow
+from support.cluster_load import Writers
 
 checks = Checks()
 ID, SECRET = 'deployment0000000001', 'a-secret-of-a-deployment-of-thirty-two-or-more'

@@ -1,14 +1,12 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """A node that cannot save the shard map confirms no change to the cluster, and recovers when it can save it again.
 
 usage: unsaved_map_test.py     prints `N passed, N failed`"""
 import os
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import Checks, Client  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import Checks, Client
 
 checks = Checks()
 PATIENCE = 60

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The upgrade drill of upgrade_test.py from 0.2.0, with what that release added: partitions, subscriptions and backups.
 
 usage: upgrade_0_2_test.py [OLD_PROGRAM]     without it, the release is built from git"""
@@ -6,13 +6,13 @@ import json
 import os
 import sys
 
+from support import releases
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY
+from support.cli_run import cli
+from support.cluster_load import stored
 from upgrade_test import (NEW_VERSION, SpreadWriters, check_undamaged, checks, comes_back, lost, machines, replace,
                           succeeds, use_features, whole)
-import releases
-from burrow_cluster import Cluster
-from burrow_node import BINARY
-from cli_run import cli
-from cluster_load import stored
 
 OLD_VERSION, DAY = 5, 86400
 

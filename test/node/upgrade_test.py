@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The upgrade drill: three nodes of 0.1.0 under load are upgraded as the manual says, go back, are upgraded
 again, and finalize. A single node does the same. finalize_test.py has the cases that need no older program.
 
@@ -9,18 +9,14 @@ import subprocess
 import sys
 import zlib
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-import burrow_node  # noqa: E402
-import releases  # noqa: E402
-from burrow_cluster import Cluster, Member  # noqa: E402
-from burrow_node import BINARY, Checks, Node  # noqa: E402
-from cli_run import cli  # noqa: E402
-from ports import free_ports  # noqa: E402
-from cluster_load import Writers, names_stored, stored  # noqa: E402
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../conformance/sqs'))
-import large_values  # noqa: E402
-from sqs_client import Refused, Sqs  # noqa: E402
+from support import burrow_node, releases
+from support.burrow_cluster import Cluster, Member
+from support.burrow_node import BINARY, Checks, Node
+from support.cli_run import cli
+from support.cluster_load import Writers, names_stored, stored
+from support.ports import free_ports
+from conformance.sqs import large_values
+from conformance.sqs.sqs_client import Refused, Sqs
 
 ACCOUNTS, QUEUES = 160, 4  # an account has four shards of 64: enough for each to be written to
 OLD_VERSION, NEW_VERSION = 4, 6  # of the queue machine, in 0.1.0 and now

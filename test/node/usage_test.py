@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The `burrow` command as people type it: help, misspelt words, and what a message may be made of. usage: usage_test.py
 """
 import json
@@ -7,12 +7,10 @@ import re
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import BINARY, Checks, Node  # noqa: E402
-from cli_help import commands, help_of, nouns  # noqa: E402
-from ports import free_ports  # noqa: E402
-from stand_in import StandIn  # noqa: E402
+from support.burrow_node import BINARY, Checks, Node
+from support.cli_help import commands, help_of, nouns
+from support.ports import free_ports
+from support.stand_in import StandIn
 
 CLEAN = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
 

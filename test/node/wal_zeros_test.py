@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Zeros in the WAL of a killed node have the same effect as any other damage: the node refuses to start, and after
 --accept-loss and a repair it serves the messages outside the damaged block. usage: wal_zeros_test.py
 """
@@ -11,10 +11,8 @@ import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks, Node  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Checks, Node
 
 ONE_SHARD = ['--shards', '1']
 COUNT, BLOCK, DAMAGE = 200, 32 * 1024, 4096

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Webhooks to receivers that are slow, limited or partly broken. Every URL is on a server that this test has started.
 
 usage: webhook_receivers_test.py [--full | CASE...]
@@ -17,16 +17,16 @@ import time
 import urllib.parse
 from pathlib import Path
 
+from support import releases
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Client, Node, latency
+from support.cli_run import cli
+from support.manual_pages import run
+from support.ports import free_ports
+from support.waiting import wait
+from support.webhook_receiver import ALLOW_RECEIVER, Receiver
 from webhooks_test import Hook, call, checks, metric, refusal_of, stored
 from upgrade_test import replace
-import releases
-from burrow_cluster import Cluster
-from burrow_node import BINARY, Client, Node, latency
-from cli_run import cli
-from manual_pages import run
-from ports import free_ports
-from waiting import wait
-from webhook_receiver import ALLOW_RECEIVER, Receiver
 
 
 def subscription_command(hook, verb, *flags):

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Delivery of subscriptions to URLs, on one node and on three. Every URL is on a server that this test has started.
 
 usage: webhooks_test.py [--full | --library | CASE...]
@@ -15,15 +15,13 @@ import tempfile
 import threading
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, ROOT, Checks, Client, Node, latency  # noqa: E402
-from manual_pages import run  # noqa: E402
-from ports import free_ports  # noqa: E402
-from resource_usage import MIB, process_figure  # noqa: E402
-from waiting import wait  # noqa: E402
-from webhook_receiver import ALLOW_RECEIVER, Receiver  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, ROOT, Checks, Client, Node, latency
+from support.manual_pages import run
+from support.ports import free_ports
+from support.resource_usage import MIB, process_figure
+from support.waiting import wait
+from support.webhook_receiver import ALLOW_RECEIVER, Receiver
 
 checks = Checks()
 RETRY_SOON = 503, {'Retry-After': '1'}

@@ -1,13 +1,11 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Two tenants send more than a shard can write: with the same weight as many messages of each are taken, and of one
 that weighs three times as much clearly more. Prints the shares, then `N passed, N failed`. usage: weights_test.py"""
 import json
 import os
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_node import SHIM, Checks, Node, burrow  # noqa: E402
+from support.burrow_node import SHIM, Checks, Node, burrow
 
 # A shard has 32 MiB of messages under way and as many waiting for their turn: both tenants together keep it full, each
 # of them with more than its share, which is 96 of 128 for a weight of 3. Slow syncs do that with few messages.

@@ -1,19 +1,16 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """`burrow work` and the Python and JavaScript clients; see test/workers/README.md.
 usage: workers_test.py [--full | --timing] [NAME...]"""
 import concurrent.futures
-import os
 import sys
 
-sys.dont_write_bytecode = True
-sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', name) for name in ('support', 'workers')]
-import client_cases  # noqa: E402
-import command_cases  # noqa: E402
-import manual_cases  # noqa: E402
-import matrix  # noqa: E402
-import shared_cases  # noqa: E402
-from burrow_node import TIMING, Checks, Node  # noqa: E402
-from harness import FRONT_ENDS, Case, Service  # noqa: E402
+from support import matrix
+from support.burrow_node import TIMING, Checks, Node
+from workers import client_cases
+from workers import command_cases
+from workers import manual_cases
+from workers import shared_cases
+from workers.harness import FRONT_ENDS, Case, Service
 
 SELECTED = [word for word in sys.argv[1:] if not word.startswith('--')]
 checks = Checks()

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Large bodies come from the client's own zone, and the bytes between zones are counted. Six nodes in three zones.
 
 usage: zone_bodies_test.py [--full]     prints `N passed, N failed`
@@ -12,13 +12,10 @@ import statistics
 import sys
 import time
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, '../support'), os.path.join(HERE, '../chaos')]
-import net  # noqa: E402
-from burrow_node import BINARY, SHIM, Checks, latency  # noqa: E402
-from ports import free_ports  # noqa: E402
-from zone_cluster import PATIENCE, ZoneCluster, cycle, metric, timed  # noqa: E402
+from support.burrow_node import BINARY, SHIM, Checks, latency
+from support.ports import free_ports
+from support.zone_cluster import PATIENCE, ZoneCluster, cycle, metric, timed
+from chaos import net
 
 checks = Checks()
 SIZE = 64 * 1024

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Leaders follow their traffic and the queue setting `zone`, on six nodes in three zones.
 
 usage: zone_leaders_test.py [--timing]     prints `N passed, N failed`
@@ -15,10 +15,8 @@ import sys
 import threading
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../support'))
-from burrow_cluster import Cluster  # noqa: E402
-from burrow_node import BINARY, Checks, Client, latency  # noqa: E402
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Checks, Client, latency
 
 checks = Checks()
 PATIENCE = 150

@@ -6,13 +6,13 @@ import re
 import subprocess
 import sys
 
-import burrow_node
-from burrow_node import BINARY, Client
-from cluster_load import stored
-from conda_tools import conda_tools
-from manual_pages import block_with, blocks, pasted, replaced, run
-from ports import free_ports
-from waiting import wait
+from support import burrow_node
+from support.burrow_node import BINARY, Client
+from support.cluster_load import stored
+from support.conda_tools import conda_tools
+from support.manual_pages import block_with, blocks, pasted, replaced, run
+from support.ports import free_ports
+from support.waiting import wait
 
 PAGE = 'deploy/manual/backup.md'
 RESTORE_PAGE = 'deploy/manual/restore.md'

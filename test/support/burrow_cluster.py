@@ -12,8 +12,8 @@ import subprocess
 import tempfile
 import time
 
-from burrow_node import BINARY, FIXED_RESOURCES, Client, operator_token
-from ports import free_ports
+from support.burrow_node import BINARY, FIXED_RESOURCES, Client, operator_token
+from support.ports import free_ports
 
 
 class Member:

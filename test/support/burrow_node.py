@@ -16,7 +16,7 @@ import sys
 import tempfile
 import time
 
-from ports import free_ports
+from support.ports import free_ports
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BINARY = os.environ.get('BURROW_BINARY', os.path.join(ROOT, 'build/release/burrow'))

@@ -3,7 +3,7 @@ import functools
 import re
 import subprocess
 
-from burrow_node import BINARY
+from support.burrow_node import BINARY
 
 
 @functools.cache

@@ -2,7 +2,7 @@
 import os
 import subprocess
 
-from burrow_node import BINARY
+from support.burrow_node import BINARY
 
 
 def command_line(node, words, program=None):

@@ -3,7 +3,7 @@ import http.client
 import threading
 import time
 
-from burrow_node import Client
+from support.burrow_node import Client
 
 
 class AnyNode:

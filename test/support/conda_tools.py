@@ -3,7 +3,7 @@ import os
 import shutil
 import subprocess
 
-from burrow_node import ROOT
+from support.burrow_node import ROOT
 
 
 def conda_tools(*packages):

@@ -6,9 +6,9 @@ import shutil
 import ssl
 import subprocess
 
-from burrow_cluster import Cluster, Member
-from burrow_node import BINARY, ROOT
-from ports import free_ports
+from support.burrow_cluster import Cluster, Member
+from support.burrow_node import BINARY, ROOT
+from support.ports import free_ports
 
 SYSTEMD = ROOT + '/deploy/systemd/'
 # The tests have no service manager, and Debian's python3 is the one that has boto3.

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """How the clients of a suite reach their nodes: one of 16 corners, chosen with `--matrix`.
 
   tls    HTTPS on every hop
@@ -23,15 +23,12 @@ import shutil
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 import threading
 
-sys.dont_write_bytecode = True
-import burrow_cluster  # noqa: E402
-import burrow_node  # noqa: E402
-from nginx import Nginx  # noqa: E402
-from ports import free_ports  # noqa: E402
+from support import burrow_cluster, burrow_node
+from support.nginx import Nginx
+from support.ports import free_ports
 
 AXES = ('tls', 'close', 'nginx', 'keys')
 HOST = '127.0.0.1'

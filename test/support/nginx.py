@@ -6,7 +6,7 @@ import subprocess
 import tempfile
 import time
 
-from ports import free_ports
+from support.ports import free_ports
 
 PROGRAM = shutil.which('nginx', path=os.environ.get('PATH', '') + ':/usr/sbin') or 'nginx'
 # The limits are raised so that it is the node that refuses large requests. Buffering and timeouts are nginx's defaults.

@@ -13,7 +13,7 @@ from botocore.auth import S3SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-from stand_in import Server, StandIn
+from support.stand_in import Server, StandIn
 
 BUCKET, PAGE_SIZE = 'backups', 3
 

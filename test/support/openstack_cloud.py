@@ -13,8 +13,8 @@ from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-from burrow_node import BINARY, Client
-from ports import free_ports
+from support.burrow_node import BINARY, Client
+from support.ports import free_ports
 
 SUPPORT = os.path.dirname(os.path.abspath(__file__))
 PAGE = 'deploy/manual/openstack.md'

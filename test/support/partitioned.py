@@ -3,10 +3,10 @@ import contextlib
 import http.client
 import time
 
-from burrow_cluster import Cluster
-from burrow_node import Client
-from cluster_load import AnyNode
-from zone_cluster import PATIENCE
+from support.burrow_cluster import Cluster
+from support.burrow_node import Client
+from support.cluster_load import AnyNode
+from support.zone_cluster import PATIENCE
 
 
 def call_when_led(endpoints, method, path, body=None):

@@ -2,7 +2,7 @@
 import http.client
 import json
 
-from burrow_node import Answer
+from support.burrow_node import Answer
 
 
 def request(method, target, body=b'', headers=None):

@@ -7,9 +7,9 @@ import urllib.parse
 
 import yaml
 
-from burrow_node import ROOT, Client
-from ports import free_ports
-from waiting import wait
+from support.burrow_node import ROOT, Client
+from support.ports import free_ports
+from support.waiting import wait
 
 SHIPPED = ROOT + '/deploy/prometheus/'
 

@@ -3,7 +3,7 @@ import os
 import shutil
 import subprocess
 
-from burrow_node import ROOT
+from support.burrow_node import ROOT
 
 COMMITS = {'0.1.0': 'ed327ef', '0.2.0': '85918ec6'}
 

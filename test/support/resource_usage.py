@@ -3,7 +3,7 @@ import contextlib
 import os
 import re
 
-from burrow_node import Client
+from support.burrow_node import Client
 
 MIB = 1 << 20
 # For a node's environment: it detects its cores and memory, as it does in production.

@@ -2,7 +2,7 @@
 import concurrent.futures
 import traceback
 
-from burrow_node import Checks
+from support.burrow_node import Checks
 
 
 def failure_of(function, argument):

@@ -2,7 +2,7 @@
 import datetime
 import time
 
-from burrow_node import ROOT
+from support.burrow_node import ROOT
 
 
 def set_clock(nodes, when):

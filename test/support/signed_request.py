@@ -5,7 +5,7 @@ from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-from burrow_node import Client
+from support.burrow_node import Client
 
 
 def send(port, action, key_id=None, secret=None):

@@ -8,7 +8,7 @@ import ssl
 import threading
 import time
 
-from ports import free_ports
+from support.ports import free_ports
 
 # Arguments for a node that may reach a Receiver.
 ALLOW_RECEIVER = ['--webhooks-allow', '127.0.0.1/32']

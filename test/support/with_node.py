@@ -1,15 +1,12 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """Runs a command against a fresh node, which ends with it. The word URL in the command becomes the node's address.
 
 usage: with_node.py [--serve-option OPTION]... COMMAND... URL
 """
-import os
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from burrow_node import Node  # noqa: E402
+from support.burrow_node import Node
 
 
 def main():

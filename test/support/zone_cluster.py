@@ -2,8 +2,8 @@
 import re
 import time
 
-from burrow_cluster import Cluster
-from burrow_node import Client
+from support.burrow_cluster import Cluster
+from support.burrow_node import Client
 
 PATIENCE = 120
 

@@ -3,10 +3,10 @@ import json
 import re
 import shutil
 
-from burrow_node import ROOT
-from harness import NODE, PYTHON, TRACE, closed_url
-from manual_pages import read, run
-from shared_cases import LossyProxy
+from support.burrow_node import ROOT
+from support.manual_pages import read, run
+from workers.harness import NODE, PYTHON, TRACE, closed_url
+from workers.shared_cases import LossyProxy
 
 
 def sending(case):

@@ -10,10 +10,10 @@ import threading
 import time
 import urllib.parse
 
-from harness import HERE, TRACE, closed_url, is_alive
-from shared_cases import HIDE
-from stand_in import Server
-from waiting import wait
+from support.stand_in import Server
+from support.waiting import wait
+from workers.harness import HERE, TRACE, closed_url, is_alive
+from workers.shared_cases import HIDE
 
 
 def usage(case):

@@ -8,10 +8,10 @@ import signal
 import subprocess
 import tempfile
 
-from burrow_node import BINARY, ROOT, Client, operator_token
-from partitioned import call_when_led, configure, stats_of
-from ports import free_ports
-from waiting import wait
+from support.burrow_node import BINARY, ROOT, Client, operator_token
+from support.partitioned import call_when_led, configure, stats_of
+from support.ports import free_ports
+from support.waiting import wait
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 FRONT_ENDS = ('command', 'python', 'javascript')

@@ -5,10 +5,10 @@ import shlex
 
 import yaml
 
-from burrow_node import BINARY, ROOT, Node
-from command_cases import Application, serving
-from harness import NODE, PYTHON, closed_url
-from manual_pages import blocks, pasted, read, replaced
+from support.burrow_node import BINARY, ROOT, Node
+from support.manual_pages import blocks, pasted, read, replaced
+from workers.command_cases import Application, serving
+from workers.harness import NODE, PYTHON, closed_url
 
 MANUAL = 'deploy/manual/'
 

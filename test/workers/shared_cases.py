@@ -7,10 +7,10 @@ import random
 import signal
 import time
 
-from burrow_node import Client, Node
-from harness import TRACE, Service, closed_url, is_alive
-from stand_in import StandIn
-from waiting import wait
+from support.burrow_node import Client, Node
+from support.stand_in import StandIn
+from support.waiting import wait
+from workers.harness import TRACE, Service, closed_url, is_alive
 
 HIDE = 4  # short, but with room for heartbeats on a busy machine
 

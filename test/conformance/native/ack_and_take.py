@@ -1,7 +1,7 @@
 """~ack?take=true: native.md section 9.2 (check 62)."""
-from harness import check, eq, near, that, want
-from matrix import connect
-from pipelined import request
+from support.matrix import connect
+from support.pipelined import request
+from conformance.native.harness import check, eq, near, that, want
 
 
 def entries(messages):

@@ -1,7 +1,7 @@
 """~messages, ~ack and ~extend (native.md section 9; checks 27 and 37)."""
 import json
 
-from harness import JSON, check, eq, near, that, want
+from conformance.native.harness import JSON, check, eq, near, that, want
 
 
 def statuses(answer):

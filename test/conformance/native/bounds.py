@@ -3,8 +3,8 @@
 import concurrent.futures
 import time
 
-from matrix import Client, Node
-from harness import Case, JSON, check, eq, latency, next_of, resident, that, token, want
+from support.matrix import Client, Node
+from conformance.native.harness import Case, JSON, check, eq, latency, next_of, resident, that, token, want
 
 MIB = 1 << 20
 

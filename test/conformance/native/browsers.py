@@ -1,7 +1,7 @@
 """What a web page can make its reader's browser send, and what a browser makes of an answer (native.md section 13.1)."""
-from matrix import Client, Node
-from harness import check, eq, that, want
-from surface import raw
+from support.matrix import Client, Node
+from conformance.native.harness import check, eq, that, want
+from conformance.native.surface import raw
 
 PAGES = ({'Sec-Fetch-Site': 'cross-site'}, {'Sec-Fetch-Site': 'same-site'}, {'Origin': 'https://evil.test'},
          {'Origin': 'null'})

@@ -2,7 +2,7 @@
 import re
 import time
 
-from harness import check, eq, flipped, near, that, want
+from conformance.native.harness import check, eq, flipped, near, that, want
 
 
 @check('claim, extend, finish')

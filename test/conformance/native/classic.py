@@ -4,8 +4,8 @@ import base64
 import threading
 import time
 
-from matrix import Client, connect
-from harness import check, eq, latency, near, that, want
+from support.matrix import Client, connect
+from conformance.native.harness import check, eq, latency, near, that, want
 
 
 def shown(name, body=None):

@@ -1,6 +1,6 @@
 """Conditional requests (native.md sections 10 and 15.1; check 28)."""
-from harness import check, eq, that, want
-from surface import raw
+from conformance.native.harness import check, eq, that, want
+from conformance.native.surface import raw
 
 ANY = {'If-None-Match': '*'}
 

@@ -2,7 +2,7 @@
 import datetime
 import re
 
-from harness import check, eq, near, that, want
+from conformance.native.harness import check, eq, near, that, want
 
 FULL = {'id', 'ttl', 'hide', 'body', 'content_type', 'created', 'expires', 'claims', 'claims_total', 'cursor',
         'priority', 'group', 'persistent', 'meta', 'sender', 'producer', 'trace', 'etag', 'dead_letter'}

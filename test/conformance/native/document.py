@@ -6,7 +6,7 @@ import threading
 
 from jsonschema import Draft202012Validator
 
-from matrix import Client
+from support.matrix import Client
 
 ITEMS_CHECKED = 30  # of a long list: pages of a thousand differ in nothing
 

@@ -2,7 +2,7 @@
 import datetime
 import urllib.parse
 
-from harness import check, eq, near, want
+from conformance.native.harness import check, eq, near, want
 
 DAY = 86400
 

@@ -1,8 +1,8 @@
 """Groups (native.md section 11.3)."""
 import time
 
-from harness import check, eq, that, want
-from restart import fresh, reborn
+from conformance.native.harness import check, eq, that, want
+from conformance.native.restart import fresh, reborn
 
 
 def use(t, **members):

@@ -7,14 +7,12 @@ import itertools
 import json
 import os
 import re
-import sys
 import threading
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../support'))
-from burrow_node import latency  # noqa: E402, F401
-from matrix import Client  # noqa: E402
-from document import document_of  # noqa: E402
+from support.matrix import Client
+from support.burrow_node import latency  # noqa: F401
+from conformance.native.document import document_of
 
 JSON = {'Content-Type': 'application/json'}
 KNOWN = set('''invalid-name invalid-parameter invalid-cursor invalid-json invalid-settings ttl-too-long unauthorized

@@ -4,8 +4,8 @@ import json
 import select
 import threading
 
-from matrix import Node, connect, corner, direct
-from harness import Case, Failed, check, eq, problem_rules, that, want
+from support.matrix import Node, connect, corner, direct
+from conformance.native.harness import Case, Failed, check, eq, problem_rules, that, want
 
 MIB = 1048576
 

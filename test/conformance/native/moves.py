@@ -6,10 +6,10 @@ import random
 import threading
 import time
 
-from dead_letters import rule, settings, stats
-from harness import Case, check, eq, that, want
-from matrix import Client, Node
-from redrive import counts, start
+from support.matrix import Client, Node
+from conformance.native.dead_letters import rule, settings, stats
+from conformance.native.harness import Case, check, eq, that, want
+from conformance.native.redrive import counts, start
 
 PAIRS, EACH = 4, 250  # of queues, and messages in each: some of them lie on one shard, most on two
 draw = random.Random(1)

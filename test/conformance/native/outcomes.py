@@ -1,9 +1,9 @@
 """~settle, back-off, rates and if_claimed: native.md sections 5.4, 9.5 and 11.6."""
 import time
 
-from harness import SEEN, check, eq, near, that, want
-from matrix import connect
-from pipelined import Pipeline, request
+from support.matrix import connect
+from support.pipelined import Pipeline, request
+from conformance.native.harness import SEEN, check, eq, near, that, want
 
 RULE = {'queue': 'dead', 'max_claims': 3}
 

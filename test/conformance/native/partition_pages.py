@@ -1,8 +1,8 @@
 """Partitioned queues: lists, cursors, streams and moves (native.md section 11.5; checks 71 and 72)."""
-from harness import check, eq, flipped, next_of, that, token, want
-from partitions import PATIENCE, claim_each, fill, partition, receipts, refused, spread, stats
-from redrive import counts, ended, start
-from streams import Stream
+from conformance.native.harness import check, eq, flipped, next_of, that, token, want
+from conformance.native.partitions import PATIENCE, claim_each, fill, partition, receipts, refused, spread, stats
+from conformance.native.redrive import counts, ended, start
+from conformance.native.streams import Stream
 
 
 def follow(t, path):

@@ -1,10 +1,10 @@
 """Partitioned queues: settings, inserts, takes and receipts (native.md section 11.5; checks 67 to 70)."""
 import random
 
-from harness import Case, check, eq, flipped, that, want
-from matrix import Node
-from pipelined import request
-from pipelining import essence, pipeline, random_request
+from support.matrix import Node
+from support.pipelined import request
+from conformance.native.harness import Case, check, eq, flipped, that, want
+from conformance.native.pipelining import essence, pipeline, random_request
 
 COUNT = 4
 PATIENCE = 30

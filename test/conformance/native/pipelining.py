@@ -1,9 +1,9 @@
 """Pipelined requests: native.md section 2 (check 63)."""
 import random
 
-from harness import check, eq, want
-from matrix import connect
-from pipelined import Pipeline, request
+from support.matrix import connect
+from support.pipelined import Pipeline, request
+from conformance.native.harness import check, eq, want
 
 
 def pipeline(t):

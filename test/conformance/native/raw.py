@@ -1,5 +1,5 @@
 """~raw, and the encoding of JSON requests (native.md sections 2 and 9.3)."""
-from harness import JSON, check, eq, near, that, want
+from conformance.native.harness import JSON, check, eq, near, that, want
 
 BOM = b'\xef\xbb\xbf'
 

@@ -2,8 +2,8 @@
 import json
 import time
 
-from dead_letters import arrived, claim, full, release, rule, settings, stats
-from harness import JSON, check, eq, near, that, want
+from conformance.native.dead_letters import arrived, claim, full, release, rule, settings, stats
+from conformance.native.harness import JSON, check, eq, near, that, want
 
 MEMBERS = {'task', 'state', 'moved', 'skipped', 'failed', 'remaining', 'started', 'finished'}
 
@@ -248,7 +248,7 @@ def wakes(t):
 
 @check('a key on ~redrive: one task however often it is sent, after it has ended and after a restart too', where='own')
 def repeated(_):
-    from restart import fresh, reborn  # above, the checks of that file would count as those of this one
+    from conformance.native.restart import fresh, reborn  # above, the checks of that file would count as those of this one
     with fresh() as (node, t):
         t.put_all('abc')
         send = lambda members={'to': 'other'}, key='r': t.post(  # noqa: E731

@@ -3,8 +3,8 @@ import contextlib
 import signal
 import time
 
-from matrix import Node
-from harness import Case, check, eq, flipped, latency, near, that, token, want
+from support.matrix import Node
+from conformance.native.harness import Case, check, eq, flipped, latency, near, that, token, want
 
 
 @contextlib.contextmanager

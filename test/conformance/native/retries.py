@@ -2,9 +2,9 @@
 import http.client
 import time
 
-from matrix import Client, Node, connect, http_connection
-from harness import Case, check, eq, near, that, want
-from restart import fresh, reborn
+from support.matrix import Client, Node, connect, http_connection
+from conformance.native.harness import Case, check, eq, near, that, want
+from conformance.native.restart import fresh, reborn
 
 KEY = 'Idempotency-Key'
 

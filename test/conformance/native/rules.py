@@ -2,9 +2,9 @@
 import json
 import time
 
-from harness import check, eq, flipped, near, that, token, want
-from matrix import http_connection
-from settings import patch, put
+from support.matrix import http_connection
+from conformance.native.harness import check, eq, flipped, near, that, token, want
+from conformance.native.settings import patch, put
 
 MIB = 1 << 20
 

@@ -2,7 +2,7 @@
 import base64
 import datetime
 
-from harness import check, eq, next_of, that, want
+from conformance.native.harness import check, eq, next_of, that, want
 
 YEARLY = {'cron': '0 0 29 2 *', 'message': {'body': 'x'}}
 MERGE_PATCH = {'Content-Type': 'application/merge-patch+json'}

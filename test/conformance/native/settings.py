@@ -1,8 +1,8 @@
 """~settings: the resource itself (native.md section 11; checks 36, 47, 56)."""
 import json
 
-from matrix import Node
-from harness import Case, JSON, check, eq, near, that, want
+from support.matrix import Node
+from conformance.native.harness import Case, JSON, check, eq, near, that, want
 
 PATCH = {'Content-Type': 'application/merge-patch+json'}
 SHIPPED = {

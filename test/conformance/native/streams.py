@@ -9,8 +9,8 @@ import socket
 import threading
 import time
 
-from matrix import Client, Node, connect
-from harness import Case, Failed, check, eq, flipped, latency, resident, that, token, want
+from support.matrix import Client, Node, connect
+from conformance.native.harness import Case, Failed, check, eq, flipped, latency, resident, that, token, want
 
 MIB = 1 << 20
 EVENTS = {'Accept': 'text/event-stream'}

@@ -2,9 +2,9 @@
 import base64
 import contextlib
 
-from harness import JSON, Case, check, eq, that, want
-from matrix import Node
-from webhook_receiver import ALLOW_RECEIVER, Receiver
+from support.matrix import Node
+from support.webhook_receiver import ALLOW_RECEIVER, Receiver
+from conformance.native.harness import JSON, Case, check, eq, that, want
 
 PATIENCE = 60
 NO_BACKLOG = {'visible': 0, 'delayed': 0, 'claimed': 0}

@@ -5,10 +5,10 @@ import re
 import subprocess
 import tempfile
 
-from burrow_node import BINARY
-from ports import free_ports
-from harness import JSON, check, eq, near, that, want
-from matrix import Client, Node, connect
+from support.burrow_node import BINARY
+from support.matrix import Client, Node, connect
+from support.ports import free_ports
+from conformance.native.harness import JSON, check, eq, near, that, want
 
 
 def raw(node, data, timeout=10):

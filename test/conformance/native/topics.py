@@ -1,6 +1,6 @@
 """Topics and filters (native.md section 12.3; check 73)."""
-from harness import JSON, check, eq, that, want
-from subscriptions import arrived, change, messages, refused, subscribe
+from conformance.native.harness import JSON, check, eq, that, want
+from conformance.native.subscriptions import arrived, change, messages, refused, subscribe
 
 
 def make_topic(t, queue=None):

@@ -2,8 +2,8 @@
 import contextlib
 import time
 
-from harness import check, eq, latency, that, want
-from matrix import connect
+from support.matrix import connect
+from conformance.native.harness import check, eq, latency, that, want
 
 
 def soon(job, seconds_before):

@@ -2,9 +2,9 @@
 import json
 import urllib.parse
 
-from matrix import Client, Node
-from sns_client import FORM, SNS_VERSION, STS_VERSION, Sns, flatten, result_of, tags
-from sqs_client import Refused, eq, that
+from support.matrix import Client, Node
+from conformance.sns.sns_client import FORM, SNS_VERSION, STS_VERSION, Sns, flatten, result_of, tags
+from conformance.sqs.sqs_client import Refused, eq, that
 
 ROLES = {'reader', 'producer', 'consumer', 'owner'}
 
@@ -109,7 +109,7 @@ def patterns_cover_the_topic_and_each_target(world):
 
 
 def run(check):
-    from signed import World  # it imports `clients`, which reads the corner
+    from conformance.sqs.signed import World  # it imports `clients`, which reads the corner
     with Node(['--auth', 'keys', '--limits-requests', '0'], sqs=True) as node:
         node.start()
         world = World(node, node.sqs)

@@ -4,9 +4,9 @@ import http.client
 import json
 import threading
 
-from matrix import Node
-from sns_client import Sns, text
-from sqs_client import Failed, Refused, eq, that
+from support.matrix import Node
+from conformance.sns.sns_client import Sns, text
+from conformance.sqs.sqs_client import Failed, Refused, eq, that
 
 
 def topics_and_copies_survive_a_crash(node):

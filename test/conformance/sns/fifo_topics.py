@@ -2,10 +2,10 @@
 import hashlib
 import json
 
-from publishing import entries
-from sns_client import rule
-from sqs_client import eq, that
-from subscriptions import redrive_policy
+from conformance.sns.publishing import entries
+from conformance.sns.sns_client import rule
+from conformance.sqs.sqs_client import eq, that
+from conformance.sns.subscriptions import redrive_policy
 
 
 def ids(group, deduplication):

@@ -9,12 +9,9 @@ import re
 import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path += [os.path.join(HERE, '../sqs'), os.path.join(HERE, '../../support')]
-from burrow_node import ROOT  # noqa: E402
-from sns_client import long_rule, tags, text  # noqa: E402
-from sqs_client import eq, that  # noqa: E402
+from support.burrow_node import ROOT
+from conformance.sns.sns_client import long_rule, tags, text
+from conformance.sqs.sqs_client import eq, that
 
 RAW = {'RawMessageDelivery': 'true'}
 RUNS = 4
@@ -94,7 +91,7 @@ class Application:
 
 def client_environment():
     """The import reads the corner, which is not chosen yet when this module is loaded."""
-    import clients
+    from conformance.sqs import clients
     return {**os.environ, **clients.SIGNED}
 
 

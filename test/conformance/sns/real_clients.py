@@ -7,12 +7,12 @@ import subprocess
 import sys
 import tempfile
 
-from burrow_node import ROOT, Client
-from conda_tools import conda_tools
-from matrix import corner
-from ports import free_ports
-from sqs_client import eq, that
-from urls import NON_ASCII, endpoint_of
+from support.burrow_node import ROOT, Client
+from support.conda_tools import conda_tools
+from support.matrix import corner
+from support.ports import free_ports
+from conformance.sqs.sqs_client import eq, that
+from conformance.sns.urls import NON_ASCII, endpoint_of
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ISOLATED = 'BURROW_TEST_CLIENTS_ISOLATED'
@@ -45,7 +45,7 @@ def run(sns, *command, directory=None, seconds=120, **environment):
 
 def credentials():
     """The import reads the corner, which is not chosen yet when this module is loaded."""
-    import clients
+    from conformance.sqs import clients
     return clients.SIGNED
 
 

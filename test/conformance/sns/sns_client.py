@@ -5,7 +5,7 @@ import json
 import urllib.parse
 import xml.etree.ElementTree as ElementTree
 
-from sqs_client import UUID, Client, Failed, Refused, Sqs, eq, that
+from conformance.sqs.sqs_client import UUID, Client, Failed, Refused, Sqs, eq, that
 
 RULES, LONG_RULES = [], []
 SNS_VERSION, STS_VERSION = '2010-03-31', '2011-06-15'

@@ -3,13 +3,13 @@ import json
 import os
 import tempfile
 
-from burrow_node import Client as PlainClient
-from cli_run import cli
-from matrix import Node, certificates, corner
-from sns_client import Sns
-from sqs_client import Refused, eq, that
-from urls import Endpoint, endpoint_of, is_authentic
-from webhook_receiver import ALLOW_RECEIVER, Receiver
+from support.burrow_node import Client as PlainClient
+from support.cli_run import cli
+from support.matrix import Node, certificates, corner
+from support.webhook_receiver import ALLOW_RECEIVER, Receiver
+from conformance.sns.sns_client import Sns
+from conformance.sqs.sqs_client import Refused, eq, that
+from conformance.sns.urls import Endpoint, endpoint_of, is_authentic
 
 
 def certificate_of(envelope):

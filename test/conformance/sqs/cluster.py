@@ -2,11 +2,11 @@
 import threading
 import time
 
-import large_values
-from clients import boto3_client
-from fifo_cluster import keeps_order
-from matrix import Cluster
-from sqs_client import Failed, Refused, Sqs, eq, that
+from support.matrix import Cluster
+from conformance.sqs import large_values
+from conformance.sqs.clients import boto3_client
+from conformance.sqs.fifo_cluster import keeps_order
+from conformance.sqs.sqs_client import Failed, Refused, Sqs, eq, that
 
 AFTER_THE_KILL = 30  # calls of each client
 

@@ -3,7 +3,7 @@ import hashlib
 import threading
 import time
 
-from sqs_client import Refused, Sqs, check, eq, that
+from conformance.sqs.sqs_client import Refused, Sqs, check, eq, that
 
 ON = {'FifoQueue': 'true'}
 

@@ -4,7 +4,7 @@ import http.client
 import threading
 import time
 
-from sqs_client import Failed, Refused, Sqs, eq, that
+from conformance.sqs.sqs_client import Failed, Refused, Sqs, eq, that
 
 GROUPS, EACH = 6, 40
 

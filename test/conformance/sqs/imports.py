@@ -8,11 +8,11 @@ import threading
 import urllib.parse
 from xml.sax.saxutils import escape
 
-from burrow_node import ROOT
-from clients import PYTHON
-from matrix import Node, corner
-from signed import World
-from sqs_client import Sqs
+from support.burrow_node import ROOT
+from support.matrix import Node, corner
+from conformance.sqs.clients import PYTHON
+from conformance.sqs.signed import World
+from conformance.sqs.sqs_client import Sqs
 
 
 def rule(target, count=3):

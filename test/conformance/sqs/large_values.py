@@ -5,8 +5,8 @@ import json
 import random
 import struct
 
-from dialects import native, value
-from sqs_client import check, eq, that
+from conformance.sqs.dialects import native, value
+from conformance.sqs.sqs_client import check, eq, that
 
 MIB = 1048576
 BAD = 400, 'InvalidParameterValue'

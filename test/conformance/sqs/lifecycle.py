@@ -5,9 +5,9 @@ import concurrent.futures
 import json
 import os
 
-from burrow_node import SHIM
-from matrix import Node
-from sqs_client import Failed, Refused, Sqs, eq
+from support.burrow_node import SHIM
+from support.matrix import Node
+from conformance.sqs.sqs_client import Failed, Refused, Sqs, eq
 
 CLOCK_SHIM = os.path.join(os.path.dirname(SHIM), 'clock_offset.so')
 DAYS_14 = '1209600'

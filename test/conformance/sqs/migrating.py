@@ -1,8 +1,8 @@
 """Requests of applications that were configured for Amazon SQS, ElasticMQ or LocalStack."""
 import json
 
-from clients import boto3_client
-from sqs_client import check, eq
+from conformance.sqs.clients import boto3_client
+from conformance.sqs.sqs_client import check, eq
 
 NO_QUEUE = 'AWS.SimpleQueueService.NonExistentQueue'
 

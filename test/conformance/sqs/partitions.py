@@ -2,9 +2,9 @@
 import concurrent.futures
 import json
 
-from dialects import native
-from fifo import fifo
-from sqs_client import Sqs, check, eq, that
+from conformance.sqs.dialects import native
+from conformance.sqs.fifo import fifo
+from conformance.sqs.sqs_client import Sqs, check, eq, that
 
 COUNT = 4
 

@@ -4,7 +4,7 @@ import json
 import threading
 import time
 
-from sqs_client import Failed, Refused, Sqs, check, eq, that
+from conformance.sqs.sqs_client import Failed, Refused, Sqs, check, eq, that
 
 NO_QUEUE = 'AWS.SimpleQueueService.NonExistentQueue'
 

@@ -6,9 +6,9 @@ import subprocess
 import time
 import urllib.parse
 
-from burrow_node import BINARY
-from clients import HERE, PYTHON
-from matrix import Client, Node, connect, direct, http_connection
+from support.burrow_node import BINARY
+from support.matrix import Client, Node, connect, direct, http_connection
+from conformance.sqs.clients import HERE, PYTHON
 
 ROLES = 'reader', 'producer', 'consumer', 'owner'
 ACTIONS = {  # what each role may do

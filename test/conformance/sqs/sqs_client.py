@@ -2,16 +2,12 @@
 import functools
 import itertools
 import json
-import os
 import re
-import sys
 import time
 import urllib.parse
 import xml.etree.ElementTree as ElementTree
 
-sys.dont_write_bytecode = True
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../support'))
-import matrix  # noqa: E402
+from support import matrix
 
 UUID = re.compile(r'[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$')
 REGISTRY = []

@@ -1,6 +1,6 @@
 """Keys, rates and quotas, on nodes of their own (proto/api/zaqar.md sections 1 and 6)."""
-from matrix import Keys, Node
-from zaqar_client import Zaqar, bodies, eq, that, until
+from support.matrix import Keys, Node
+from conformance.zaqar.zaqar_client import Zaqar, bodies, eq, that, until
 
 Q = Zaqar.queue
 ONE_MESSAGE = {'messages': [{'body': 1}]}

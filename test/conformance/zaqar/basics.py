@@ -2,7 +2,7 @@
 import datetime
 import re
 
-from zaqar_client import Zaqar, bodies, check, eq, that
+from conformance.zaqar.zaqar_client import Zaqar, bodies, check, eq, that
 
 Q = Zaqar.queue
 

@@ -2,7 +2,7 @@
 test/cluster/queue/named_claims_test.cpp checks it."""
 import concurrent.futures
 
-from zaqar_client import Zaqar, bodies, check, eq, that, until
+from conformance.zaqar.zaqar_client import Zaqar, bodies, check, eq, that, until
 
 Q = Zaqar.queue
 C = Q + '/claims'

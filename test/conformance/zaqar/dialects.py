@@ -1,8 +1,8 @@
 """Queues that the Zaqar API shares with the native API and SQS."""
 import base64
 
-from sqs_client import Sqs
-from zaqar_client import DEFAULTS, Zaqar, bodies, check, eq, until
+from conformance.sqs.sqs_client import Sqs
+from conformance.zaqar.zaqar_client import DEFAULTS, Zaqar, bodies, check, eq, until
 
 Q = Zaqar.queue
 

@@ -1,5 +1,5 @@
 """A claim keeps its id, messages and ttl when its node is killed (proto/api/zaqar.md section 5)."""
-from zaqar_client import Zaqar, bodies, eq, until
+from conformance.zaqar.zaqar_client import Zaqar, bodies, eq, until
 
 Q = Zaqar.queue
 

@@ -5,8 +5,8 @@ import uuid
 from zaqarclient.queues.v2 import client
 from zaqarclient.transport import errors
 
-import matrix
-from zaqar_client import Failed, Zaqar, eq
+from support import matrix
+from conformance.zaqar.zaqar_client import Failed, Zaqar, eq
 
 
 class Library(client.Client):

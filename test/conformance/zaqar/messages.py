@@ -1,7 +1,7 @@
 """Messages (proto/api/zaqar.md section 4)."""
 import json
 
-from zaqar_client import Zaqar, bodies, check, eq, that, until
+from conformance.zaqar.zaqar_client import Zaqar, bodies, check, eq, that, until
 
 Q = Zaqar.queue
 M = Q + '/messages'

@@ -1,5 +1,5 @@
 """Partitioned queues (proto/api/zaqar.md section 5)."""
-from zaqar_client import Zaqar, bodies, check, eq, that, until
+from conformance.zaqar.zaqar_client import Zaqar, bodies, check, eq, that, until
 
 Q = Zaqar.queue
 COUNT = 4

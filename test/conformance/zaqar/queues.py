@@ -3,7 +3,7 @@ import concurrent.futures
 import json
 import re
 
-from zaqar_client import DEFAULTS, PATCH_TYPE, Zaqar, check, eq, that
+from conformance.zaqar.zaqar_client import DEFAULTS, PATCH_TYPE, Zaqar, check, eq, that
 
 Q = Zaqar.queue
 WRONG_METADATA = [

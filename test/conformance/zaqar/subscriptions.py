@@ -1,8 +1,8 @@
 """Subscriptions (proto/api/zaqar.md section 7). Every URL is that of the check's own receiver."""
 import json
 
-from webhook_receiver import Receiver
-from zaqar_client import Zaqar, bodies, check, eq, that, until
+from support.webhook_receiver import Receiver
+from conformance.zaqar.zaqar_client import Zaqar, bodies, check, eq, that, until
 
 Q = Zaqar.queue
 ALL = Q + '/subscriptions'

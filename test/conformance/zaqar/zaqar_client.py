@@ -1,14 +1,10 @@
 """A Zaqar client without a library. It checks each response against the rules that hold for all of them."""
 import itertools
 import json
-import os
-import sys
 import time
 import uuid
 
-sys.dont_write_bytecode = True
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../support'))
-import matrix  # noqa: E402
+from support import matrix
 
 REGISTRY = []
 PATCH_TYPE = 'application/openstack-messaging-v2.0-json-patch'

@@ -1,0 +1,1 @@
+"""The chaos test. README.md describes it."""

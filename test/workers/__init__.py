@@ -1,0 +1,1 @@
+"""The worker suite. README.md describes it."""
