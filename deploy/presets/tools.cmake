@@ -14,6 +14,12 @@ if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   endif()
 endif()
 
+# Sources may rely on their target's precompiled header, which clangd can read only as text.
+option(BURROW_PLAIN_HEADERS "Include precompiled headers as ordinary ones" OFF)
+if(BURROW_PLAIN_HEADERS)
+  set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -include <PCH_HEADER>)
+endif()
+
 # No object holds the path of its checkout, so that every checkout can use what another one has compiled.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 
