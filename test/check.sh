@@ -2,7 +2,7 @@
 # Installs what the tests need, builds, and runs the suites of test/suites.cmake with CTest. CI runs `lint`, and then the
 # quick check.
 # usage: test/check.sh            the quick check: build suites node chaos
-#        test/check.sh --full     those, and: lint asan fuzz sim mutations timing scenarios crash matrix bench clients
+#        test/check.sh --full     those, and: slow lint asan fuzz sim mutations timing scenarios matrix bench clients
 #                                 package kubernetes
 #        test/check.sh PART...    only these parts; `tsan` and `debian13` run only by name
 # The last line is `N passed, N failed`. The exit status is 1 if anything failed. Logs are in build/check/.
@@ -13,7 +13,7 @@ unset BURROW_BINARY BURROW_SEED BURROW_SEED_PERCENT BURROW_CHAOS_SEED
 # Debian 13 keeps /tmp in memory, but the tests of syncs, disk space and memory need a disk.
 if [ -z "${TMPDIR:-}" ] && [ "$(stat --file-system --format=%T /tmp)" = tmpfs ]; then export TMPDIR=/var/tmp; fi
 quick=(build suites node chaos)
-long=(lint asan fuzz sim mutations timing scenarios crash matrix bench clients package kubernetes)
+long=(slow lint asan fuzz sim mutations timing scenarios matrix bench clients package kubernetes)
 by_name=(tsan debian13)
 logs=$PWD/build/check
 cores=$(nproc)
@@ -48,7 +48,7 @@ run_part() {
   case $part in
     # clang-tidy takes its flags and generated headers from the clang tree.
     lint) deploy/build release burrow_generated && deploy/build asan burrow_generated && suites release "$cores" ;;
-    build) deploy/build release ;;
+    build) echo "about 20 min with an empty compiler cache, otherwise less" && deploy/build release ;;
     bench) deploy/build release burrow_bench ;;
     asan) deploy/build release burrow_shims && deploy/build asan && suites asan "$cores" ;;
     fuzz) deploy/build asan burrow_fuzz && suites asan "$cores" ;;

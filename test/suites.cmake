@@ -1,7 +1,14 @@
-# The suites that CTest runs. A label is a part of test/check.sh. COST is the usual duration in seconds: the longest
-# suites start first.
+# The suites that CTest runs. A label is a part of test/check.sh. COST is an estimate in seconds, which sets the time
+# limit. The longest suites start first, by their duration in costs.txt or else by COST.
 
 enable_testing()
+
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS costs.txt)
+file(STRINGS costs.txt durations REGEX "^[^# ]+ [0-9]+$")
+foreach(line ${durations})
+  string(REGEX MATCH "(.*) (.*)" line "${line}")
+  set("duration_${CMAKE_MATCH_1}" ${CMAKE_MATCH_2})
+endforeach()
 
 # burrow_test(name PART label [COST seconds] [TIMEOUT seconds] [ALONE|HEAVY] [ENVIRONMENT a=b...] COMMAND word...)
 # A HEAVY suite keeps the cores busy by itself, and counts as two.
@@ -14,14 +21,20 @@ function(burrow_test name)
     # The limit only ends a suite that hangs, so it leaves room for a slow machine.
     math(EXPR arg_TIMEOUT "240 + 4 * ${arg_COST}")
   endif()
+  if(DEFINED "duration_${arg_PART}/${name}")
+    set(arg_COST ${duration_${arg_PART}/${name}})
+  endif()
+  set(processors 1)
+  if(arg_HEAVY)
+    set(processors 2)
+  endif()
+  # Otherwise lighter suites would take each free slot before a HEAVY one, which would then run last.
+  math(EXPR arg_COST "${arg_COST} * ${processors}")
   add_test(NAME ${arg_PART}/${name} COMMAND ${arg_COMMAND} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   # glibc in the C++ suites and jemalloc in the node overwrite freed memory, so a use after free is likely to show.
   set(environment PYTHONDONTWRITEBYTECODE=1 MALLOC_PERTURB_=165 MALLOC_CONF=junk:free ${arg_ENVIRONMENT})
   set_tests_properties(${arg_PART}/${name} PROPERTIES LABELS ${arg_PART} COST ${arg_COST} TIMEOUT ${arg_TIMEOUT}
-    RUN_SERIAL ${arg_ALONE} ENVIRONMENT "${environment}")
-  if(arg_HEAVY)
-    set_tests_properties(${arg_PART}/${name} PROPERTIES PROCESSORS 2)
-  endif()
+    RUN_SERIAL ${arg_ALONE} PROCESSORS ${processors} ENVIRONMENT "${environment}")
 endfunction()
 
 # The C++ suites of this tree. burrow_unit runs as one test per folder, so that it uses all cores.
@@ -74,18 +87,20 @@ if(BURROW_SANITIZE)
   return()
 endif()
 
-# The quick check: lint, suites, node and chaos. Nothing here depends on the date or draws a seed.
+# What CI runs: lint, suites, node and chaos. Nothing here depends on the date or draws a seed.
 
 foreach(script layers tidy references deploy lint_test)
   burrow_test(${script} PART lint COMMAND python3 test/lint/${script}.py)
 endforeach()
 burrow_test(batches PART lint COMMAND test/lint/batches.py ${PROJECT_BINARY_DIR})
+burrow_test(registered PART lint COST 2 COMMAND test/lint/registered.py ${PROJECT_BINARY_DIR})
 # Each version of a formatter or linter has other findings, so those of Debian 12 define the style.
 cmake_host_system_information(RESULT codename QUERY DISTRIB_VERSION_CODENAME)
 if(codename STREQUAL "bookworm")
   burrow_test(new_code PART lint COST 30 COMMAND test/lint/changed.py format shell python types)
   burrow_test(clang_tidy PART lint COST 60 TIMEOUT 3000 ALONE COMMAND test/lint/changed.py tidy)
   burrow_test(changed_test PART lint COMMAND test/python test/lint/changed_test.py)
+  burrow_test(clangd PART lint COST 20 COMMAND test/lint/clangd_test.py)
 endif()
 burrow_test(dashboard_types PART lint COMMAND tsc -p node/dashboard)
 burrow_test(javascript_client PART lint COST 3 COMMAND test/lint/javascript_client.sh)
@@ -116,6 +131,9 @@ burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --
 
 # Every test/node/NAME_test.py is a quick suite unless it is listed here.
 set(timing_suites fairness rates weights)
+set(slow_suites account_limits addresses cluster_damage cluster_operate deep_backlog floods foreign_cluster job_failover
+  keys_after_removal layout_repair leave lost_leader_keys many_threads pinned_leader recover shards_per_account tasks
+  turning_on zone_bodies)
 set(other_suites horizon keystone package prometheus schedule_cluster sqs_move unsaved_map upgrade upgrade_0_2 zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
@@ -124,15 +142,20 @@ list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
 set(environment_connections MALLOC_CONF=junk:false)
 set(environment_floods MALLOC_CONF=junk:false)
 foreach(suite ${node_suites})
-  burrow_test(${suite} PART node COST 20 ENVIRONMENT ${environment_${suite}}
+  set(part node)
+  if(suite IN_LIST slow_suites)
+    set(part slow)
+  endif()
+  burrow_test(${suite} PART ${part} COST 20 ENVIRONMENT ${environment_${suite}}
     COMMAND test/python test/node/${suite}_test.py)
 endforeach()
 burrow_test(crash_loop PART node COST 30 COMMAND test/python test/node/crash_loop.py --rounds 10 --seed 1)
 burrow_test(dashboard PART node COST 90 HEAVY COMMAND test/dashboard/browser_test.py)
 burrow_test(generated_settings PART node COST 1 COMMAND test/lint/fresh_settings.sh)
 
-# The corners of test/support/matrix.py. The quick check runs the conformance suites in two opposite corners, and chaos
-# in the one that is closest to production. The part `matrix` runs the others.
+# The corners of test/support/matrix.py. The quick check runs chaos in the corner that is closest to production, and the
+# conformance suites in that one and the plain one, except that each of the two long suites leaves one to `slow`. The part
+# `matrix` runs the other corners.
 execute_process(COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python support/matrix.py
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} OUTPUT_VARIABLE corners COMMAND_ERROR_IS_FATAL ANY)
 string(REGEX MATCHALL "[a-z,]+" corners "${corners}")
@@ -146,8 +169,11 @@ foreach(corner ${corners})
     set(chaos_part chaos)
   endif()
   foreach(dialect native sqs)
-    burrow_test(${dialect}:${corner} PART ${conformance_part} COST 120 HEAVY
-      COMMAND test/conformance/${dialect}/run --matrix ${corner})
+    set(part ${conformance_part})
+    if("${dialect}:${corner}" MATCHES "^(native:tls,close,nginx,keys|sqs:plain)$")
+      set(part slow)
+    endif()
+    burrow_test(${dialect}:${corner} PART ${part} COST 120 HEAVY COMMAND test/conformance/${dialect}/run --matrix ${corner})
   endforeach()
   burrow_test(sns:${corner} PART ${conformance_part} COST 10 COMMAND test/conformance/sns/run --matrix ${corner})
   burrow_test(zaqar:${corner} PART ${conformance_part} COST 20 COMMAND test/conformance/zaqar/run --matrix ${corner})
@@ -176,6 +202,10 @@ foreach(suite backup bad_input cli cluster floods identity isolation metrics zon
     COMMAND test/python test/node/${suite}_test.py --timing)
 endforeach()
 burrow_test(topics PART timing COST 30 ALONE COMMAND test/python test/node/topics_test.py --timing)
+burrow_test(webhooks PART timing COST 40 ALONE
+  COMMAND test/python test/node/webhooks_test.py --timing one_node zaqar_formats)
+burrow_test(webhook_receivers PART timing COST 120 ALONE
+  COMMAND test/python test/node/webhook_receivers_test.py --timing one_node hanging_messages retries_compete)
 burrow_test(partitions PART timing COST 60 ALONE COMMAND test/python test/node/partitions_test.py --full --timing)
 burrow_test(conformance PART timing COST 60 ALONE COMMAND test/conformance/native/run --timing
   --only waiting: --only classic: --only expiry: --only bounds: --only streams: --only restart:)
@@ -190,15 +220,15 @@ foreach(suite arrivals backup_damage backup_s3 discards empty_pages explanations
     partition_limits topics)
   burrow_test(${suite} PART scenarios COST 90 COMMAND test/python test/node/${suite}_test.py --full)
 endforeach()
-# The first run of these builds 0.2.0 from git.
-foreach(suite backup_safety combinations restore tasks)
-  burrow_test(${suite} PART scenarios COST 300 TIMEOUT 3000 ALONE COMMAND test/python test/node/${suite}_test.py --full)
+foreach(suite backup_safety doctor_advice restore sick_nodes tasks webhooks)
+  burrow_test(${suite} PART scenarios COST 300 COMMAND test/python test/node/${suite}_test.py --full)
 endforeach()
-burrow_test(webhooks PART scenarios COST 300 COMMAND test/python test/node/webhooks_test.py --full)
+burrow_test(combinations PART scenarios COST 300 TIMEOUT 3000 ALONE
+  COMMAND test/python test/node/combinations_test.py --full)
 burrow_test(schedules PART scenarios COST 60 COMMAND test/python test/node/schedules_test.py --full)
-burrow_test(schedule_cluster PART scenarios COST 90
-  COMMAND test/python test/node/schedule_cluster_test.py failover all_zones)
-burrow_test(schedules PART timing COST 200 ALONE COMMAND test/python test/node/schedule_cluster_test.py --timing midnight)
+burrow_test(schedule_zones PART scenarios COST 30 COMMAND test/python test/node/schedule_cluster_test.py all_zones)
+burrow_test(schedules PART timing COST 260 ALONE
+  COMMAND test/python test/node/schedule_cluster_test.py --timing failover midnight)
 burrow_test(cron_parser PART clients COST 30 COMMAND test/python test/node/schedule_cluster_test.py cron_parser)
 burrow_test(webhook_receivers PART scenarios COST 120 COMMAND test/python test/node/webhook_receivers_test.py --full)
 burrow_test(partitions PART scenarios COST 150 HEAVY COMMAND test/python test/node/partitions_test.py --full)
@@ -206,14 +236,18 @@ burrow_test(account_limits_all_shards PART scenarios COST 90
   COMMAND test/python test/node/account_limits_test.py --all-shards)
 burrow_test(unsaved_map PART scenarios COST 15 COMMAND test/python test/node/unsaved_map_test.py)
 burrow_test(prometheus PART scenarios COST 240 COMMAND test/python test/node/prometheus_test.py)
-burrow_test(zone_leaders PART scenarios COST 150 COMMAND test/python test/node/zone_leaders_test.py)
 burrow_test(cluster_backup PART scenarios COST 200 COMMAND test/python test/node/cluster_backup_test.py --full)
 burrow_test(backup_speed PART timing COST 150 ALONE COMMAND test/python test/node/backup_speed.py)
-# The first run builds the earlier releases from git.
 foreach(suite upgrade upgrade_0_2)
-  burrow_test(${suite} PART scenarios COST 200 TIMEOUT 3000 ALONE COMMAND test/python test/node/${suite}_test.py)
+  burrow_test(${suite} PART scenarios COST 200 ALONE COMMAND test/python test/node/${suite}_test.py)
 endforeach()
-burrow_test(loop PART crash COST 300 COMMAND test/python test/node/crash_loop.py --rounds 100 --seconds 1200)
+burrow_test(crash_loop PART scenarios COST 300 COMMAND test/python test/node/crash_loop.py --rounds 100 --seconds 1200)
+# Several scenarios need the earlier releases. The first run builds them from git, before any scenario starts.
+get_directory_property(scenarios TESTS)
+list(FILTER scenarios INCLUDE REGEX "^scenarios/")
+burrow_test(releases PART scenarios COST 1 TIMEOUT 6000 ALONE COMMAND test/python -m support.releases)
+set_tests_properties(${scenarios} PROPERTIES DEPENDS scenarios/releases)
+
 burrow_test(keystone PART clients COST 150 COMMAND test/node/keystone_test.py)
 burrow_test(horizon PART clients COST 150 HEAVY COMMAND test/node/horizon_test.py)
 burrow_test(sqs_move PART clients COST 15 COMMAND test/python test/node/sqs_move_test.py)

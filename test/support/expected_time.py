@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints how long suites will take, by their COST in suites.cmake.
+"""Prints how long suites will take, by the costs that suites.cmake gives them.
 
 usage: ctest --show-only=json-v1 ... | expected_time.py JOBS
 """
@@ -8,13 +8,20 @@ import math
 import sys
 
 
-def seconds_of(suite, jobs):
-    properties = {item['name']: item['value'] for item in suite['properties']}
-    share = 1 if properties.get('RUN_SERIAL') else min(properties.get('PROCESSORS', 1) / jobs, 1)
-    return properties['COST'] * share
+def expected_seconds(suites, jobs):
+    """A suite's COST is its duration times its processors."""
+    alone, shared, longest = 0, 0, 0
+    for suite in suites:
+        properties = {item['name']: item['value'] for item in suite['properties']}
+        if properties.get('RUN_SERIAL'):
+            alone += properties['COST']
+        else:
+            processors = properties.get('PROCESSORS', 1)
+            shared += properties['COST'] / max(jobs, processors)
+            longest = max(longest, properties['COST'] / processors)
+    return alone + max(shared, longest)
 
 
 if __name__ == '__main__':
-    suites = json.load(sys.stdin)['tests']
-    minutes = math.ceil(sum(seconds_of(suite, int(sys.argv[1])) for suite in suites) / 60)
-    print(f'{len(suites)} suites, about {minutes} min')
+    tests = json.load(sys.stdin)['tests']
+    print(f'{len(tests)} suites, about {math.ceil(expected_seconds(tests, int(sys.argv[1])) / 60)} min')

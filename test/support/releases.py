@@ -34,3 +34,8 @@ def built(version):
     os.replace(path + '.new', path)
     shutil.rmtree(source)
     return path
+
+
+if __name__ == '__main__':
+    for release in COMMITS:
+        print(program(release, []))
