@@ -15,7 +15,7 @@ FAILURES = (RuntimeError, OSError, LookupError, ValueError, subprocess.Subproces
 MAX_FAILURES_PER_TURN = 2  # each can take 30 s if a server hangs
 MAX_BYTES_PER_SECOND = 128 * MIB  # of a row's duration; Redis keeps all of it in memory
 # Multiples of --seconds. With these limits a slow system cannot prolong the run.
-FILL_LIMIT, TAKE_LIMIT = 5, 2.5
+FILL_LIMIT, TAKE_LIMIT = 5, 4
 
 
 class Turn:
@@ -68,11 +68,12 @@ class Turn:
     def complete_backlog(self, written_before):
         if self.stored < self.results['backlog']:
             self.insert(32, 16, FILL_LIMIT * self.seconds, messages=self.results['backlog'] - self.stored)
-        written = disk.bytes_written_when_quiet(self.seconds / 2, 20) - written_before
+        written = disk.bytes_written_when_quiet(self.seconds / 2, 15) - written_before
         return {'messages': self.stored, 'amplification': written / (self.stored * KIB)}
 
     def take(self):
-        return load(self.servers, 0, TAKE_LIMIT * self.seconds, workers=64, messages=self.stored, partial=1)
+        return load(self.servers, 0, TAKE_LIMIT * self.seconds, workers=self.servers.backlog_workers,
+                    messages=self.stored, partial=1)
 
     def one_node(self):
         warm_up = self.servers.queue('warm')
@@ -123,7 +124,7 @@ def save(results, path):
 def measure(systems, options):
     """Returns the results, and saves them after every turn. `values[workload][system]` has an entry for each round that
     succeeded; the list is missing if the system cannot run the workload."""
-    results = {'rounds': options.rounds, 'seconds': options.seconds or 2, 'backlog': options.backlog, 'machine': machine(),
+    results = {'rounds': options.rounds, 'seconds': options.seconds or 1.5, 'backlog': options.backlog, 'machine': machine(),
                'versions': dict.fromkeys(systems), 'values': {}, 'failures': []}
     turns = [(size, name) for size in (1, 3) for name in systems if size in systems[name].sizes and options.nodes in (None, size)]
     for size, name in turns:

@@ -59,6 +59,8 @@ public:
   virtual ~dialect() = default;
   virtual void greet(greeting& with) = 0;
   virtual void ask(std::string& out, std::uint64_t number) = 0;
+  /// Appends the rest of a request whose body is followed by more than two bytes, once that body has been filled in.
+  virtual void finish(std::string& /*out*/) {}
   /// Hands on every whole answer in `in`; returns the bytes they took. What must be said at once goes to `out`.
   virtual std::size_t hear(std::string_view in, std::string& out, const std::function<void(answer)>& each) = 0;
 };
@@ -197,17 +199,29 @@ public:
   nats_dialect(std::string subject, std::size_t size, std::size_t who)
     : subject_(std::move(subject)), body_(size, 'x'), inbox_("_INBOX.load" + std::to_string(who) + ".") {}
 
-  void greet(greeting& with) override {
-    with.hear(line_size);
-    with.say("CONNECT {\"verbose\":false,\"pedantic\":false}\r\nSUB " + inbox_ + "* 1\r\nPING\r\n");
-    while (!with.hear(line_size).starts_with("PONG")) {}
-  }
+  void greet(greeting& with) override { subscribe(with, inbox_ + "*"); }
   void ask(std::string& out, std::uint64_t number) override {
     out += "PUB " + subject_ + " " + inbox_ + std::to_string(number) + " " + std::to_string(body_.size()) + "\r\n";
     out += body_;
     out += "\r\n";
   }
   std::size_t hear(std::string_view in, std::string& out, const std::function<void(answer)>& each) override {
+    return read_messages(in, out, [&](std::string_view head, std::string_view body) {
+      std::uint64_t number = 0;
+      std::from_chars(head.data() + 4 + inbox_.size(), head.data() + head.size(), number);
+      each({number, body.find("\"seq\":") != std::string_view::npos && !body.starts_with("{\"error\""), false});
+    });
+  }
+
+  static void subscribe(greeting& with, const std::string& subject) {
+    with.hear(line_size);
+    with.say("CONNECT {\"verbose\":false,\"pedantic\":false}\r\nSUB " + subject + " 1\r\nPING\r\n");
+    while (!with.hear(line_size).starts_with("PONG")) {
+    }
+  }
+  /// Passes the first line and the body of each whole message to `each`, and returns the bytes that it has read.
+  static std::size_t read_messages(std::string_view in, std::string& out,
+                                   const std::function<void(std::string_view, std::string_view)>& each) {
     std::size_t taken = 0;
     while (true) {
       const auto rest = in.substr(taken);
@@ -220,12 +234,10 @@ public:
         continue;
       }
       const auto head = rest.substr(0, line - 2);
-      std::uint64_t number = 0;
       std::size_t size = 0;
-      std::from_chars(head.data() + 4 + inbox_.size(), head.data() + head.size(), number);
       std::from_chars(head.data() + head.rfind(' ') + 1, head.data() + head.size(), size);
       if (rest.size() < line + size + 2) return taken;
-      each({number, rest.substr(line, size).find("\"seq\":") != std::string_view::npos, false});
+      each(head, rest.substr(line, size));
       taken += line + size + 2;
     }
   }

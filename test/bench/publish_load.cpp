@@ -3,18 +3,21 @@
 //
 // usage: bench_publish_load KIND TARGET PORT[,PORT...] CONNECTIONS WINDOW SECONDS SIZE [NAME=NUMBER...]
 //   KIND and TARGET: http or http-batch and /v1.0/ACCOUNT/QUEUE; amqp, sqs or sqs-batch and a queue; nats and a
-//   subject; redis and a stream. http-take and sqs-take take ten and acknowledge them in turn, from a queue that has
-//   enough. sns publishes to the ARN of a topic.
+//   subject; redis and a stream; postgres and a table. http-take and sqs-take take ten and acknowledge them in turn,
+//   from a queue that has enough. sns publishes to the ARN of a topic.
 //   CONNECTIONS are spread over the ports of 127.0.0.1, WINDOW requests in flight on each (take: 1).
 //   messages=N     ends after so many
 //   rate=N         sends so many a second, evenly
 //   queues=N       spreads them over so many queues (http)
-//   workers=N      more connections, which take them (http, amqp, redis); times are then from sending to delivery
+//   workers=N      more connections, which take them (not sqs or sns); times are then from sending to delivery
 //   limit=N        messages per round of a worker; 10 by default
 //   separate=1     an http worker claims and acknowledges in separate requests
-//   random=1       each body is different, and does not compress (http, amqp, nats, redis)
+//   random=1       each body is different, and does not compress (not sqs or sns)
 //   undelivered=N  senders pause while workers are behind by so many
+//   partial=1      workers stop after SECONDS, even if messages remain
+//   handshake=1    prints an empty line once connected, and reads a line before it starts and before it disconnects
 //   Prints a JSON object; exit 1 on any error.
+#include "test/bench/postgres_dialects.hpp"
 #include "test/bench/worker_dialects.hpp"
 
 #include <netinet/in.h>
@@ -56,7 +59,7 @@ struct options {
   std::vector<int> ports;
   std::size_t connections = 64, window = 1, size = 1024;
   std::size_t messages = no_bound, undelivered = no_bound, rate = 0, queues = 1, workers = 0;
-  std::size_t limit = 10, separate = 0, random = 0;
+  std::size_t limit = 10, separate = 0, random = 0, partial = 0, handshake = 0;
   double seconds = 5;
 };
 
@@ -65,6 +68,7 @@ std::unique_ptr<dialect> make_dialect(const options& o, std::size_t who) {
   if (o.kind == "redis") return std::make_unique<redis_dialect>(o.target, o.size);
   if (o.kind == "amqp") return std::make_unique<amqp_dialect>(o.target, o.size);
   if (o.kind == "nats") return std::make_unique<nats_dialect>(o.target, o.size, who);
+  if (o.kind == "postgres") return std::make_unique<postgres_sender>(o.target, o.size);
   if (o.kind == "sqs") return std::make_unique<sqs_sender>(o.target, o.size, who);
   if (o.kind == "sns") return std::make_unique<sns_publisher>(o.target, o.size, who);
   if (o.kind == "http-take" || o.kind == "sqs-take")
@@ -78,6 +82,8 @@ std::unique_ptr<dialect> make_worker(const options& o, std::size_t who, deliveri
   if (o.kind == "http") return std::make_unique<http_worker>(o.target, o.limit, o.separate != 0, to);
   if (o.kind == "amqp") return std::make_unique<amqp_worker>(o.target, o.limit, to);
   if (o.kind == "redis") return std::make_unique<redis_worker>(o.target, who, o.limit, to);
+  if (o.kind == "nats") return std::make_unique<nats_worker>(o.target, who, o.limit, to);
+  if (o.kind == "postgres") return std::make_unique<postgres_worker>(o.target, o.limit, to);
   throw std::runtime_error("there are no workers of kind " + o.kind);
 }
 
@@ -86,7 +92,8 @@ void stamp(std::string& requests, steady::time_point now) {
   char* const end = requests.data() + requests.size();
   char* const at = end - deliveries::stamp_bytes;
   *at = '@';
-  std::to_chars(at + 1, end, std::chrono::nanoseconds{now.time_since_epoch()}.count());
+  // A random body could continue with a digit.
+  *std::to_chars(at + 1, end, std::chrono::nanoseconds{now.time_since_epoch()}.count()).ptr = '.';
 }
 
 /// Fills bodies with slices of a random text, so far apart that no compression window sees one twice.
@@ -156,6 +163,7 @@ class load {
         fill(i);
       }
       while (!paused_.empty() && may_send(steady::now())) fill(paused_.extract(paused_.begin()).value());
+      if (o_.partial != 0 && steady::now() > until_) break;
       if (steady::now() > give_up) throw std::runtime_error("some messages were never answered, or never came");
     }
     if (got_.acknowledged > sent_) throw std::runtime_error("more messages came than were sent");
@@ -213,6 +221,7 @@ private:
       if (is_worker(i)) break;
       if (random_) random_->fill(c.out);
       if (o_.workers > 0 || o_.messages != no_bound) stamp(c.out, now);
+      c.speaks->finish(c.out);
       ++flying_;
       ++sent_;
     }
@@ -290,7 +299,8 @@ options read_options(char** argv) {
   o.size = std::strtoull(argv[7], nullptr, 10);
   const std::map<std::string_view, std::size_t*> named{
       {"messages", &o.messages}, {"undelivered", &o.undelivered}, {"rate", &o.rate},     {"queues", &o.queues},
-      {"limit", &o.limit},       {"separate", &o.separate},       {"random", &o.random}, {"workers", &o.workers}};
+      {"limit", &o.limit},       {"separate", &o.separate},       {"random", &o.random}, {"workers", &o.workers},
+      {"partial", &o.partial},   {"handshake", &o.handshake}};
   for (char** word = argv + 8; *word != nullptr; ++word) {
     const char* const value = std::strchr(*word, '=');
     const auto found = value == nullptr ? named.end() : named.find({*word, value});
@@ -303,6 +313,12 @@ options read_options(char** argv) {
   return o;
 }
 
+/// Lets the caller read the servers' CPU time without the cost of opening and closing connections.
+void wait_for_caller() {
+  std::fflush(stdout);
+  std::getchar();
+}
+
 } // namespace
 } // namespace publish
 
@@ -313,9 +329,15 @@ int main(int argc, char** argv) {
     return 2;
   }
   try {
-    publish::load run(publish::read_options(argv));
+    const auto options = publish::read_options(argv);
+    publish::load run(options);
+    if (options.handshake != 0) {
+      std::puts("");
+      publish::wait_for_caller();
+    }
     run.run();
     run.print();
+    if (options.handshake != 0) publish::wait_for_caller();
     return run.sound() ? 0 : 1;
   } catch (const std::exception& e) {
     std::fprintf(stderr, "bench_publish_load: %s\n", e.what());

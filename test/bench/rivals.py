@@ -72,6 +72,7 @@ class Servers:
     """Processes that live as long as the block. A subclass has `start`, and `version`, which also downloads the program
     if necessary."""
     sizes = (1,)
+    backlog_workers = 64
     syncs_through_libc = True  # or else test/support/slow_sync.c cannot delay them
     stop_signal = signal.SIGKILL  # the data is discarded
 
@@ -287,8 +288,14 @@ class Postgres(Servers):
     """A table for each queue. postgres_dialects.hpp has the statements."""
     dialect, targets = 'postgres', (QUEUE,)
     stop_signal = signal.SIGQUIT  # an immediate shutdown; the backends are not in the server's process group
-    # A statement that was prepared while the table was small would otherwise keep a plan that scans all of it.
-    SETTINGS = {'shared_buffers': '1GB', 'max_wal_size': '4GB', 'enable_seqscan': 'off', 'jit': 'off'}
+    backlog_workers = 8  # as behind a pool; each further worker has to skip the rows that the others have locked
+    SETTINGS = {
+        'shared_buffers': '1GB', 'max_wal_size': '4GB', 'jit': 'off',
+        # A statement that was prepared while the table was small would keep a plan that scans all of it.
+        'enable_seqscan': 'off',
+        # Deleted rows slow every take until they are vacuumed. Inserts alone need no vacuum.
+        'autovacuum_naptime': '1s', 'autovacuum_vacuum_cost_delay': 0, 'autovacuum_vacuum_scale_factor': 0,
+        'autovacuum_vacuum_threshold': 10000, 'autovacuum_vacuum_insert_threshold': -1, 'autovacuum_analyze_threshold': 10**9}
 
     @staticmethod
     def program(name):

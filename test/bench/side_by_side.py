@@ -1,7 +1,7 @@
 #!/usr/bin/env test/python
 """Compares Burrow with RabbitMQ, Redis, PostgreSQL and NATS, using one load generator and interleaved rounds.
 
-usage: test/bench/side_by_side.py --table [--write] [--rounds 3] [--seconds 2] [--backlog 200000] [--system NAME]...
+usage: test/bench/side_by_side.py --table [--write] [--rounds 3] [--seconds 1.5] [--backlog 200000] [--system NAME]...
        test/bench/side_by_side.py --render [--write]
        test/bench/side_by_side.py [--rounds 3] [--seconds 4] [--only WORKLOAD]... [--system NAME]...
 
@@ -40,8 +40,8 @@ def warm(senders, **more):
 
 
 def take(servers, _):
-    stored = load(servers, 64, 120, messages=STORED)['messages']
-    return load(servers, 0, 120, workers=64, messages=stored)
+    stored = load(servers, 64, 30, messages=STORED)['messages']
+    return load(servers, 0, 120, workers=servers.backlog_workers, messages=stored)
 
 
 def quiet(servers, seconds):

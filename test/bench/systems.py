@@ -15,6 +15,7 @@ class Burrow(contextlib.ExitStack):
     """One node or three, with what the load needs to know of a rival, too."""
     dialect, targets = 'http', ('/v1.0/bench/q',)
     sizes = (1, 3)
+    backlog_workers = 64
     syncs_through_libc = True
     program = burrow_node.BINARY
 

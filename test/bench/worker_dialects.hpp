@@ -1,4 +1,4 @@
-// How a worker of bench_publish_load speaks to Burrow, RabbitMQ and Redis: it waits for some messages, then
+// How a worker of bench_publish_load speaks to Burrow, RabbitMQ, NATS and Redis: it waits for some messages, then
 // acknowledges them and asks for the next ones without a round trip in between.
 #pragma once
 
@@ -89,6 +89,36 @@ class amqp_worker final : public amqp_dialect {
   unsigned limit_;
   deliveries& to_;
   std::uint32_t tag_ = 0; ///< deliveries of a channel are numbered from 1 on
+};
+
+/// Pulls from the stream's consumer `workers`. As with AMQP, an acknowledgement counts when it is sent.
+class nats_worker final : public dialect {
+ public:
+  nats_worker(const std::string& stream, std::size_t who, std::size_t limit, deliveries& to)
+      : inbox_("_INBOX.worker" + std::to_string(who))
+      , limit_(limit)
+      , to_(to) {
+    const auto batch = std::to_string(limit);
+    pull_ = "PUB $JS.API.CONSUMER.MSG.NEXT." + stream + ".workers " + inbox_ + " " + std::to_string(batch.size()) +
+            "\r\n" + batch + "\r\n";
+  }
+  void greet(greeting& with) override { nats_dialect::subscribe(with, inbox_); }
+  void ask(std::string& out, std::uint64_t) override { out += pull_; }
+  std::size_t hear(std::string_view in, std::string& out, const std::function<void(answer)>&) override {
+    return nats_dialect::read_messages(in, out, [&](std::string_view head, std::string_view body) {
+      const auto reply = head.find("$JS.ACK.");
+      if (reply == std::string_view::npos) throw std::runtime_error("NATS: " + std::string{head});
+      out.append("PUB ").append(head.substr(reply, head.rfind(' ') - reply)).append(" 0\r\n\r\n");
+      to_.add(body);
+      ++to_.acknowledged;
+      if (++received_ % limit_ == 0) out += pull_;
+    });
+  }
+
+ private:
+  std::string inbox_, pull_;
+  std::size_t limit_, received_ = 0;
+  deliveries& to_;
 };
 
 /// A member of the stream's consumer group. It deletes what it acknowledges, as a queue does.
