@@ -6,6 +6,8 @@ import signal
 import subprocess
 import time
 
+from support.waiting import eventually
+
 
 class NoEffect(RuntimeError):
     """The fault did not do what it says, so nothing that was seen meanwhile means anything."""
@@ -35,9 +37,7 @@ def frozen(_, *members):
     for m in members:
         m.send(signal.SIGSTOP)
     for m in members:
-        until = time.monotonic() + 2
-        while state_of(m) != 'T' and time.monotonic() < until:
-            time.sleep(0.01)
+        eventually(lambda: state_of(m) == 'T', 2, interval=0.01)
         must(state_of(m) == 'T', f'{m.name} is not stopped')
     yield
     for m in members:
@@ -128,9 +128,7 @@ def stalled_sync(world, member, milliseconds=0):
     with open(disk.stall + '.new', 'w', encoding='utf-8') as f:
         f.write(str(milliseconds) if milliseconds else '')
     os.rename(disk.stall + '.new', disk.stall)
-    until = time.monotonic() + 5
-    while not os.path.exists(disk.stall + '.seen') and time.monotonic() < until:
-        time.sleep(0.01)
+    eventually(lambda: os.path.exists(disk.stall + '.seen'), 5, interval=0.01)
     must(os.path.exists(disk.stall + '.seen'), f'no sync of {member.name} was held back')
     try:
         yield

@@ -4,9 +4,9 @@ import json
 import os
 import ssl
 import subprocess
-import time
 
 from support.burrow_node import Client
+from support.waiting import wait
 
 HOST, PORT = '10.77.0.254', 6443
 TOKEN = 'administrator-of-this-test'
@@ -74,16 +74,13 @@ class ControlPlane:
             return False
 
     def wait(self, condition, what, seconds=300):
-        until = time.monotonic() + seconds
-        while not (value := condition()):
-            for program, process in self.processes.items():
-                if process.poll() is not None:
-                    with open(f'{self.directory}/{program}.log', errors='replace') as log:
-                        raise RuntimeError(f'{program} exited with {process.returncode}\n{log.read()[-2000:]}')
-            if time.monotonic() > until:
-                raise RuntimeError(f'waited {seconds} s for {what}')
-            time.sleep(0.5)
-        return value
+        return wait(lambda: condition() or self._raise_if_a_program_exited(), what, seconds, interval=0.5)
+
+    def _raise_if_a_program_exited(self):
+        for program, process in self.processes.items():
+            if process.poll() is not None:
+                with open(f'{self.directory}/{program}.log', errors='replace') as log:
+                    raise RuntimeError(f'{program} exited with {process.returncode}\n{log.read()[-2000:]}')
 
     def add_zone(self, zone, machines, volumes):
         """Adds machines, and volumes of the default storage class that any machine of the zone can mount."""

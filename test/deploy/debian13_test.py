@@ -19,12 +19,12 @@ import shutil
 import signal
 import subprocess
 import sys
-import time
 
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, ROOT, Checks, Client
 from support.manual_pages import read, run
 from support.ports import free_ports
+from support.waiting import eventually
 
 LOGS = ROOT + '/build/check'
 STEP_SECONDS = 3 * 3600
@@ -66,9 +66,7 @@ def step_run(root):
     with open(LOGS + '/debian13-run.log', 'wb') as log:
         process = subprocess.Popen(inside(root, script), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
     try:
-        until = time.monotonic() + STEP_SECONDS
-        while 'ready in ' not in read(log.name) and process.poll() is None and time.monotonic() < until:
-            time.sleep(1)
+        eventually(lambda: 'ready in ' in read(log.name) or process.poll() is not None, STEP_SECONDS, interval=1)
         if checks.check('deploy/run starts a node', 'ready in ' in read(log.name), read(log.name)[-3000:]):
             Client(http).call('PUT', '/v1.0/demo/jobs/first', b'hello')
             taken = Client(http).call('POST', '/v1.0/demo/jobs?limit=1&hide=60&detail=body')

@@ -15,6 +15,7 @@ import threading
 import time
 
 from support.burrow_node import BINARY, TIMING, Checks, Client, Node, latency
+from support.waiting import eventually
 
 SMALL = ['--shards', '8']
 
@@ -243,9 +244,7 @@ def interrupted(checks):
         done = on(node, 'backup', 'create', directory + '2')
         checks.check('one at a time', done.returncode == 5 and 'one backup can run at a time' in done.stderr, shown(done))
         done = on(node, 'backup', 'cancel')
-        end = time.monotonic() + 20
-        while 'running' in on(node, 'backup', 'status').stdout and time.monotonic() < end:
-            time.sleep(0.05)
+        eventually(lambda: 'running' not in on(node, 'backup', 'status').stdout, 20)
         done = on(node, 'backup', 'status')
         checks.check('cancelled', done.returncode == 1 and 'cancelled' in done.stderr, shown(done))
         checks.check('nothing of it is left', not any(f for _, _, f in os.walk(directory)), os.listdir(directory))

@@ -1,25 +1,19 @@
 #!/usr/bin/env test/python
 """A claim is given back only if its response certainly did not reach the client, with and without TLS and nginx."""
 import contextlib
+import functools
 import http.client
 import json
 import socket
 import struct
 import sys
-import time
 
-from support import matrix
+from support import matrix, waiting
 from support.burrow_node import Checks
 from conformance.sqs.sqs_client import Sqs
 
 COUNT = 40
-
-
-def eventually(condition):
-    deadline = time.monotonic() + 30
-    while not condition() and time.monotonic() < deadline:
-        time.sleep(0.02)
-    return condition()
+eventually = functools.partial(waiting.eventually, seconds=30, interval=0.02)
 
 
 def fill(client, queue, count, size=1):

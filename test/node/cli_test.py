@@ -15,7 +15,7 @@ import time
 
 from support.burrow_node import BINARY, Checks, Client, Node, latency
 from support.ports import free_ports
-from support.waiting import wait
+from support.waiting import eventually, wait
 
 
 class Done:
@@ -131,9 +131,8 @@ def off_loopback(checks):
         with open(node.log_path, 'ab') as log:
             node.process = subprocess.Popen([BINARY, 'serve', '--data', node.data, '--admin', f'127.0.0.1:{node.admin}',
                                              *node.arguments], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        node.http, end = port, time.monotonic() + 20
-        while not node.ready() and node.process.poll() is None and time.monotonic() < end:
-            time.sleep(0.02)
+        node.http = port
+        eventually(lambda: node.ready() or node.process.poll() is not None, 20, interval=0.02)
         checks.check('--insecure-http serves off loopback', node.ready(), node.log_tail())
         wait(lambda: 'ready in' in node.log_tail().partition(f':{port}')[2], 'the banner')
         checks.check('and the banner says INSECURE', 'INSECURE' in node.log_tail(), node.log_tail())
@@ -265,17 +264,13 @@ def redrives(checks, node, call):
     want('no task yet', 0, 'none', 'queue', 'tasks', 'dl/41')
     def arrived():
         return client.call('GET', '/v1.0/dl/41/~stats').json()['visible'] == 31
-    end = time.monotonic() + 10
-    while not arrived() and time.monotonic() < end:
-        time.sleep(0.05)
+    eventually(arrived, 10)
     checks.check('dead letters arrived', arrived(), repr(client.call('GET', '/v1.0/dl/41/~stats').json()))
     want('peek says where dead letters are from', 0, 'REASON', 'queue', 'peek', 'dl/41', '--limit', '31')
     want('and why', 0, 'jobs  max_claims', 'queue', 'peek', 'dl/41', '--limit', '31')
     done = want('redrive prints the task', 0, 't-', 'queue', 'redrive', 'dl/41', '--id', 'm0', '--id', 'm1', '--to', 'again')
     task = done.out.strip() if done else ''
-    end = time.monotonic() + 10
-    while '"running"' in call('queue', 'tasks', 'dl/41', '--output', 'json').out and time.monotonic() < end:
-        time.sleep(0.05)
+    eventually(lambda: '"running"' not in call('queue', 'tasks', 'dl/41', '--output', 'json').out, 10)
     shown = json.loads(call('queue', 'tasks', 'dl/41', '--output', 'json').out)
     checks.check('tasks as JSON', [(t['task'], t['state'], t['moved']) for t in shown] == [(task, 'done', 2)], repr(shown))
     keyed = ('queue', 'redrive', 'dl/41', '--limit', '1', '--idempotency-key', 'once')

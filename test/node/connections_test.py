@@ -12,6 +12,7 @@ import time
 
 from support.burrow_node import Checks, Client, Node
 from support.ports import free_ports
+from support.waiting import eventually
 
 MIB = 1048576
 FILES = 320
@@ -48,15 +49,6 @@ def put(node, path, size):
     return status
 
 
-def until(condition, seconds=20):
-    end = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > end:
-            return False
-        time.sleep(0.05)
-    return True
-
-
 def files(checks):
     """More idle connections than files, then more waiting ones, while the store writes table after table."""
     with Node(arguments=['--store-write-buffer', '8MiB'], by=['prlimit', f'--nofile={FILES}:{FILES}']) as node:
@@ -77,7 +69,7 @@ def files(checks):
             checks.check('more waiting ones: those over the bound are 503', refused.startswith(b'HTTP/1.1 503 '), refused)
             checks.check('administration still answers', metric(node, 'burrow_http_connections') >= most)
             checks.check('nobody waits for nothing', waiting[0].send(b'') == 0 and node.process.poll() is None)
-        checks.check('they went, and others come', until(lambda: put(node, '/v1.0/a/q/last', 10) == 201))
+        checks.check('they went, and others come', eventually(lambda: put(node, '/v1.0/a/q/last', 10) == 201))
         checks.check('the node is up', node.process.poll() is None, node.log_tail())
 
 
@@ -93,17 +85,17 @@ def unread(checks):
                 answered = metric(node, 'burrow_http_requests_total')
                 for _ in range(120):
                     stack.enter_context(ask(node, line, 4096))
-                until(lambda: metric(node, 'burrow_http_requests_total') >= answered + 120, 60)
+                eventually(lambda: metric(node, 'burrow_http_requests_total') >= answered + 120, 60)
                 good = [put(node, f'/v1.0/b/q/{n}', 200000) for n in range(20)]
                 most = max(most, memory(node) - before)
                 checks.check(f'{line}: 120 clients do not read, and another account stores', set(good) <= {201, 204}, good)
-            checks.check('what did not arrive is there again', until(lambda: visible(node) == 16), visible(node))
+            checks.check('what did not arrive is there again', eventually(lambda: visible(node) == 16), visible(node))
         checks.check('memory is bounded', most < 450 * MIB, f'{most / MIB:.0f} MiB more')
         client = node.client()
         shown = client.call('GET', '/v1.0/a/q?detail=full').json()
         checks.check('and does not count as tried', {m.get('claims', 0) for m in shown} == {0}, shown)
         client.close()
-        given_back = until(lambda: memory(node) - before < 64 * MIB)
+        given_back = eventually(lambda: memory(node) - before < 64 * MIB)
         checks.check('and the idle node gives it back', given_back, f'{(memory(node) - before) / MIB:.0f} MiB more')
 
 

@@ -13,20 +13,13 @@ import sys
 import time
 
 from support.burrow_node import BINARY, SHIM, Checks, Client, Node
+from support.waiting import wait
 
 POISON = os.environ.get('BURROW_POISON_SHIM', os.path.join(os.path.dirname(SHIM), 'poison.so'))
 SMALL = ['--shards', '8']
 VICTIM = '/v1.0/victim/q'
 OTHERS = [f'/v1.0/other{n}/q' for n in range(12)]
 OUT = (503, '/problems/unavailable')
-
-
-def until(ready, what, seconds=30):
-    end = time.monotonic() + seconds
-    while not ready():
-        if time.monotonic() > end:
-            raise RuntimeError(f'not within {seconds} s: {what}')
-        time.sleep(0.02)
 
 
 def read(path):
@@ -89,14 +82,14 @@ def until_quiet(node):
     def is_quiet():
         sizes.append(sum(len(data.rstrip(b'\0')) for data in contents(node, '.log')))
         return len(sizes) > 10 and len(set(sizes[-10:])) == 1
-    until(is_quiet, 'the WAL does not grow')
+    wait(is_quiet, 'the WAL does not grow', 30)
 
 
 def put_alone(node, client, path, name):
     """Puts a message and waits until its delta, which names it twice, is in the WAL in a batch of its own."""
     until_quiet(node)
     put(client, f'{path}/{name}', name * 3)
-    until(lambda: count(node, '.log', name) >= 3 + 3, f'the delta of {name} is written')
+    wait(lambda: count(node, '.log', name) >= 3 + 3, f'the delta of {name} is written', 30)
 
 
 def mark(node, client):
@@ -244,7 +237,7 @@ def lone_burst(checks):
         for n in range(300):
             put(client, f'{VICTIM}/m{n}', 'x' * 100)
         last = time.time()
-        until(lambda: os.stat(os.path.join(node.data, 'SYNCED')).st_mtime > last, 'the mark follows the burst', 20)
+        wait(lambda: os.stat(os.path.join(node.data, 'SYNCED')).st_mtime > last, 'the mark follows the burst', 20)
         node.kill()
         for path in files(node, '.log'):
             os.truncate(path, written(path) // 2)
@@ -264,7 +257,7 @@ def met_while_running(checks):
         client = node.client()
         fill(client)
         put_needle(client)
-        until(lambda: is_in_a_table(node), 'an idle node writes its tables', 60)
+        wait(lambda: is_in_a_table(node), 'an idle node writes its tables', 60)
         node.kill()
         flip_last(node, '.sst', 'needle-body needle-body')
         node.start()
@@ -290,7 +283,7 @@ def write_until(ready, client, what):
         path = f'{OTHERS[n % len(OTHERS)]}/large{time.monotonic_ns()}'
         answer = client.call('PUT', f'{path}?ttl=0', 'filler ' * 70_000)
         if answer.status in (503, 504):
-            until(ready, f'{what}, though PUT {path} got {answer.status} {answer.body[:200]!r}')
+            wait(ready, f'{what}, though PUT {path} got {answer.status} {answer.body[:200]!r}', 30)
             return
         if answer.status != 201:
             raise RuntimeError(f'PUT {path}: {answer.status} {answer.body[:200]!r}')

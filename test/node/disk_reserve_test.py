@@ -17,6 +17,7 @@ import threading
 import time
 
 from support.burrow_node import Checks, Client, Node
+from support.waiting import eventually
 
 MIB = 1048576
 DISK, LOW, STOP = 640 * MIB, 192 * MIB, 32 * MIB
@@ -102,15 +103,6 @@ def insert_status(client):
     return client.call('PUT', f'{QUEUE}/probe', b'x').status
 
 
-def until(ready, seconds=20):
-    end = time.monotonic() + seconds
-    while not ready():
-        if time.monotonic() > end:
-            return False
-        time.sleep(0.1)
-    return True
-
-
 def fill_and_empty(checks):
     with small_disk() as place:
         if not place:
@@ -124,7 +116,7 @@ def fill_and_empty(checks):
             free = shutil.disk_usage(place).free
             with open(filler, 'wb') as f:
                 os.posix_fallocate(f.fileno(), 0, free - LOW + 32 * MIB)
-            checks.check('the disk fills: inserts are refused', until(lambda: insert_status(client) == 503))
+            checks.check('the disk fills: inserts are refused', eventually(lambda: insert_status(client) == 503, interval=0.1))
             checks.check('the log says that the disk is low', 'disk space is low' in node.log_tail(), node.log_tail())
             refused(checks, 'disk low', client)
             goes_on(checks, 'disk low', client)
@@ -132,7 +124,8 @@ def fill_and_empty(checks):
             time.sleep(2)
             checks.check('a little above the mark it is still low', insert_status(client) == 503)
             os.remove(filler)
-            checks.check('with room again inserts are served, by itself', until(lambda: insert_status(client) in (201, 204)))
+            checks.check('with room again inserts are served, by itself',
+                         eventually(lambda: insert_status(client) in (201, 204), interval=0.1))
             checks.check('the node never ended', node.process.poll() is None, node.log_tail())
 
 
@@ -174,12 +167,12 @@ def fill_faster_than_it_looks(checks):
                        for n in range(4)]
             for writer in writers:
                 writer.start()
-            until(lambda: len(stored) > 200)
+            eventually(lambda: len(stored) > 200, interval=0.1)
 
             def ended():
                 fill_at_once(place)
                 return node.process.poll() is not None
-            checks.check('a disk that is full at once ends the node in order', until(ended)
+            checks.check('a disk that is full at once ends the node in order', eventually(ended, interval=0.1)
                          and node.process.returncode == 9, f'{node.process.returncode} {node.log_tail()}')
             for writer in writers:
                 writer.join()

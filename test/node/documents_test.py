@@ -17,7 +17,7 @@ from support.burrow_node import ROOT, Checks, Client, Node
 from support.cli_help import commands, help_of
 from support.manual_pages import block_with, blocks, pasted, read, replaced
 from support.ports import free_ports
-from support.waiting import wait
+from support.waiting import eventually, wait
 from support.webhook_receiver import ALLOW_RECEIVER
 
 MANUAL = 'deploy/manual/'
@@ -26,15 +26,6 @@ API_PAGES = ('http-api.md', 'errors.md', 'queues.md', 'retries.md', 'delays.md')
 SHOWN = '127.0.0.1:8080'
 # The statuses go to standard error, in order; what curl prints is left as it is.
 CURL = 'curl() { command curl -sS -w "%{stderr}<%{http_code}>\\n" "$@"; }\n'
-
-
-def until(ready, seconds):
-    end = time.monotonic() + seconds
-    while not ready():
-        if time.monotonic() > end:
-            return False
-        time.sleep(0.05)
-    return True
 
 
 def session(node, checks, scratch, script, what):
@@ -64,12 +55,12 @@ def tutorial(node, checks, scratch):
     printed = session(node, checks, scratch, prepare + worker + ''.join(failing), 'tutorial.md runs').stdout
     checks.check('and print what it shows', printed.startswith(sent) and printed.endswith(failed), printed)
     checks.check('the dashboard has its dead letter',
-                 until(lambda: dead_letters() == [('orders-dead', 'orders', 'max_claims', 1)], 20), dead_letters())
+                 eventually(lambda: dead_letters() == [('orders-dead', 'orders', 'max_claims', 1)], 20), dead_letters())
     printed = session(node, checks, scratch, prepare + summary + redrive, 'it is listed and redriven').stdout
     checks.check('as it describes', 'cocoa' in printed and 'done: 1 moved, 0 skipped' in printed, printed)
-    checks.check('and returns', until(lambda: node.client().call('GET', '/v1.0/cafe/orders/order-2').status == 200, 20))
+    checks.check('and returns', eventually(lambda: node.client().call('GET', '/v1.0/cafe/orders/order-2').status == 200, 20))
     printed = session(node, checks, scratch, prepare + work, 'the worker runs again').stdout
-    checks.check('and finishes the order', printed == repaired and until(lambda: not dead_letters(), 20), printed)
+    checks.check('and finishes the order', printed == repaired and eventually(lambda: not dead_letters(), 20), printed)
 
 
 def api_examples(node, checks, scratch):
@@ -103,7 +94,7 @@ def api_worker(node, checks, scratch):
         worker = subprocess.Popen([sys.executable, '-Bu', '-c', script], stdout=out, stderr=subprocess.STDOUT,
                                   cwd=ROOT + '/deploy/clients/python')
         try:
-            empty = until(lambda: client.call('GET', '/v1.0/shop/orders?match_hidden=true').status == 404, 20)
+            empty = eventually(lambda: client.call('GET', '/v1.0/shop/orders?match_hidden=true').status == 404, 20)
             alive = worker.poll() is None
         finally:
             worker.kill()
@@ -120,7 +111,7 @@ def monitoring(node, checks, scratch):
     client.call('PUT', '/v1.0/shop/mail/failing', b'x')
     client.call('POST', '/v1.0/shop/mail?hide=60')
     client.call('POST', '/v1.0/shop/mail/failing?hide=0')
-    until(lambda: client.call('GET', '/v1.0/shop/orders-dead/failing').status == 200, 20)
+    eventually(lambda: client.call('GET', '/v1.0/shop/orders-dead/failing').status == 200, 20)
     session(node, checks, scratch, ''.join(blocks(MANUAL + 'monitoring.md', 'sh')), 'the examples of monitoring.md run')
     checks.check('and redrive a dead letter', client.call('GET', '/v1.0/shop/mail/failing').status == 200)
 
@@ -148,19 +139,19 @@ def subscriptions(node, checks, scratch):
         wait(lambda: is_listening(port), 'the receiver')
         done = session(node, checks, scratch, ''.join(setup), 'the examples of subscriptions.md run')
         checks.check('and copy a message to a queue', '\n{"order": 1}\n' in done.stdout, done.stdout)
-        checks.check('its receiver accepts a delivery', until(lambda: '{"order": 2}' in read(output), 30))
+        checks.check('its receiver accepts a delivery', eventually(lambda: '{"order": 2}' in read(output), 30))
         forged = {'webhook-id': 'x', 'webhook-timestamp': str(int(time.time())), 'webhook-signature': 'v1,AAAA'}
         checks.check('and rejects a wrong signature', Client(port).call('POST', '/hook', b'x', forged).status == 401)
         old_secret = read(scratch + '/hook.secret')
         done = session(node, checks, scratch, operate + 'burrow queue put mall/orders rotated; echo "$ID"', 'it is operated')
         checks.check('and verifies with the new secret', read(scratch + '/hook.secret') != old_secret
-                     and until(lambda: 'rotated' in read(output), 30))
+                     and eventually(lambda: 'rotated' in read(output), 30))
         named = f'ID={done.stdout.split()[-1]}\n'
         failing = ('burrow subscription set mall/orders $ID --max-attempts 1\n'
                    'burrow subscription rotate mall/orders $ID; burrow subscription rotate mall/orders $ID\n'
                    'burrow queue put mall/orders rejected')
         session(node, checks, scratch, named + failing, 'two more rotations leave the receiver without a valid secret')
-        checks.check('so the next message becomes a dead letter', until(
+        checks.check('so the next message becomes a dead letter', eventually(
             lambda: node.client().call('GET', '/v1.0/mall/orders-failed').status == 200, 30) and 'rejected' not in read(output))
         session(node, checks, scratch, named + remove + resume, 'it is redriven, and the subscription is deleted')
     finally:

@@ -15,6 +15,7 @@ import time
 
 from support.burrow_node import BINARY, Checks, Client, Node
 from support.ports import free_ports
+from support.waiting import wait
 
 HOME = tempfile.mkdtemp(prefix='burrow-home-')
 CLEAN = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
@@ -31,14 +32,6 @@ def shown(done):
     return f'exit {done.returncode}, out {done.stdout[-500:]!r}, err {done.stderr[-300:]!r}'
 
 
-def until(ready, what, seconds=20):
-    end = time.monotonic() + seconds
-    while not ready():
-        if time.monotonic() > end:
-            raise RuntimeError(f'not within {seconds} s: {what}')
-        time.sleep(0.02)
-
-
 def logs(checks):
     with Node(arguments=['--log-access']) as node:
         node.start()
@@ -52,7 +45,7 @@ def logs(checks):
         admin.call('PUT', '/v1.0/shop/orders/a3?ttl=0', b'x')
         admin.call('DELETE', '/v1.0/shop/orders?match_hidden=true', headers={'X-Request-Id': 's2'})
         public.call('DELETE', '/v1.0/shop/orders?match_hidden=true')
-        until(lambda: node.log_tail(20_000).count(' access ') >= 9, 'the access log has them')
+        wait(lambda: node.log_tail(20_000).count(' access ') >= 9, 'the access log has them', 20)
         log = node.log_tail(20_000)
         line = next((x for x in log.splitlines() if 'id=mine-7' in x), '')
         checks.check('the access log has a line for a request', ' access 127.0.0.1 DELETE /v1.0/shop/orders/a1 204 ' in line
@@ -60,8 +53,8 @@ def logs(checks):
         checks.check('and no receipt, query or body', claim['receipt'] not in log and 'secret-body' not in log
                      and 'receipt' not in log and 'hide=60' not in log)
         path = os.path.join(node.data, 'audit.log')
-        until(lambda: os.path.exists(path) and '"204","request_id":"s2' in open(path).read(),
-              'the audit log has them')
+        wait(lambda: os.path.exists(path) and '"204","request_id":"s2' in open(path).read(),
+             'the audit log has them', 20)
         lines = [x for x in map(json.loads, open(path)) if x['event'] == 'request']
         checks.check('the audit log has these requests of the admin listener, and no others',
                      [(x['event'], x['method'], x['path'], x['outcome'], x['request_id'], x['who']) for x in lines]
@@ -206,10 +199,10 @@ def tail(checks):
         seen = lambda: [json.loads(x)['id'] for x in open(out.name).read().splitlines()]  # noqa: E731
         following = subprocess.Popen([BINARY, 'queue', 'tail', 't/q', '--from', 'now', '--output', 'json', *call],
                                      stdout=out, stderr=subprocess.PIPE, text=True, env=CLEAN)
-        until(lambda: client.call('GET', '/v1.0/t/q/~stats').json()['waiters'] == 1, 'it waits')
+        wait(lambda: client.call('GET', '/v1.0/t/q/~stats').json()['waiters'] == 1, 'it waits', 20)
         client.call('PUT', '/v1.0/t/q/d?ttl=0&hide=60', 'hidden')
         client.call('PUT', '/v1.0/t/q/e?ttl=0', 'x')
-        until(lambda: seen() == ['d', 'e'], f'what is new is shown: {seen()}')
+        wait(lambda: seen() == ['d', 'e'], f'what is new is shown: {seen()}', 20)
         checks.check('from now: new ones alone, hidden ones too', True)
         stats = client.call('GET', '/v1.0/t/q/~stats').json()
         checks.check('the queue is as it was', (stats['visible'], stats['delayed'], stats['claimed']) == (4, 1, 0), stats)
@@ -218,9 +211,9 @@ def tail(checks):
         process = subprocess.Popen([BINARY, 'serve', '--data', node.data, '--http', f'127.0.0.1:{ports[0]}', '--admin',
                                     f'127.0.0.1:{ports[1]}'], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         node.process, node.http, node.admin = process, *ports
-        until(node.ready, 'the node is back')
+        wait(node.ready, 'the node is back', 20)
         node.client().call('PUT', '/v1.0/t/q/f?ttl=0', 'x')
-        until(lambda: seen() == ['d', 'e', 'f'], 'it goes on after a restart')
+        wait(lambda: seen() == ['d', 'e', 'f'], 'it goes on after a restart', 20)
         checks.check('it goes on after the node was gone, without a repeat', seen() == ['d', 'e', 'f'], seen())
         following.send_signal(signal.SIGINT)
         err = following.communicate(timeout=10)[1]
@@ -234,7 +227,7 @@ def tail(checks):
         for queue in ('one', 'none'):
             following = subprocess.Popen([BINARY, 'queue', 'tail', f't/{queue}', '--from', 'now', '--body', '--limit', '1',
                                           *call], stdout=subprocess.PIPE, text=True, env=CLEAN)
-            until(lambda: client.call('GET', f'/v1.0/t/{queue}/~stats').json().get('waiters') == 1, 'it waits')
+            wait(lambda: client.call('GET', f'/v1.0/t/{queue}/~stats').json().get('waiters') == 1, 'it waits', 20)
             client.call('PUT', f'/v1.0/t/{queue}/new?ttl=0', 'fresh')
             got = following.communicate(timeout=20)[0]
             checks.check(f'from now in a queue of {queue}', got == 'fresh\n' and following.returncode == 0, got)

@@ -1,26 +1,19 @@
 #!/usr/bin/env test/python
 """What /admin/v1 says of queues and messages, and the commands that show it. Prints `N passed, N failed`."""
+import functools
 import json
 import random
 import subprocess
 import sys
 import time
 
+from support import waiting
 from support.burrow_node import BINARY, Checks, Client, Node
 
 MERGE = {'Content-Type': 'application/merge-patch+json'}
 checks = Checks()
 check = checks.check
-
-
-def until(ready, what, seconds=20):
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        found = ready()
-        if found:
-            return found
-        time.sleep(0.05)
-    raise RuntimeError(f'not within {seconds} s: {what}')
+wait = functools.partial(waiting.wait, seconds=20, interval=0.05)
 
 
 def put(client, queue, count, begin='m'):
@@ -38,8 +31,8 @@ def queues(client, admin):
     def seen(query=''):
         return admin.call('GET', '/admin/v1/queues' + query).json()
 
-    page = until(lambda: (p := seen('?sort=visible'))['counts']['paused'] == 1 and p['sum']['claimed'] == 50 and p,
-                 'a survey with all')
+    page = wait(lambda: (p := seen('?sort=visible'))['counts']['paused'] == 1 and p['sum']['claimed'] == 50 and p,
+                'a survey with all')
     first = page['queues'][0]
     check('queues of all accounts come with their counts and rates',
           (first['account'], first['queue'], first['visible'], first['claimed']) == ('shop', 'orders', 200, 50)
@@ -47,7 +40,7 @@ def queues(client, admin):
     check('a paused one is found', [q['queue'] for q in seen('?where=paused')['queues']] == ['audit'])
     check('and a growing one', [q['queue'] for q in seen('?where=growing')['queues']] == ['orders'])
     client.call('DELETE', '/v1.0/shop/orders?match_hidden=true')
-    until(lambda: seen()['sum']['visible'] == 3, 'a change of it in the next survey')
+    wait(lambda: seen()['sum']['visible'] == 3, 'a change of it in the next survey')
     points = admin.call('GET', '/admin/v1/history?span=900').json()
     check('the history has what was seen', points['series']['visible'][-1] == 3, repr(points)[:300])
     return seen
@@ -150,11 +143,11 @@ def dead_letters(client, admin):
         return {(g['from'], g['reason']): g for g in admin.call('GET', '/admin/v1/dead' + query).json()['groups']}
 
     expected = {('mail', 'max_claims'): 12, ('mail', 'expired'): 8}
-    until(lambda: {k: g['count'] for k, g in groups().items()} == expected, 'both groups')
+    wait(lambda: {k: g['count'] for k, g in groups().items()} == expected, 'both groups')
     check('dead letters come by source and reason', True)
     ids = groups('?account=shop&reason=expired&ids=true')[('mail', 'expired')]['ids']
     client.call('POST', '/v1.0/shop/mail-dead/~redrive', {'ids': ids})
-    until(lambda: ('mail', 'expired') not in groups(), 'one group to be moved back')
+    wait(lambda: ('mail', 'expired') not in groups(), 'one group to be moved back')
     check('a group is brought back by its ids', client.call('GET', '/v1.0/shop/mail/~stats').json()['visible'] == 8)
     # Most of these queues are alone on their shard, and empty once their message is dead.
     accounts = [f'post{i}' for i in range(8)]
@@ -164,8 +157,8 @@ def dead_letters(client, admin):
         client.call('PUT', f'/v1.0/{account}/mail/1', b'x')
         client.call('POST', f'/v1.0/{account}/mail?hide=600')
         client.call('POST', f'/v1.0/{account}/mail/1?hide=0')
-    until(lambda: set(accounts) <= {g['account'] for g in admin.call('GET', '/admin/v1/dead').json()['groups']},
-          'dead letters of queues that hold nothing else')
+    wait(lambda: set(accounts) <= {g['account'] for g in admin.call('GET', '/admin/v1/dead').json()['groups']},
+         'dead letters of queues that hold nothing else')
     check('dead letters are found when nothing else is left', True)
 
 
@@ -183,7 +176,7 @@ def redrives(client, admin):
     def visible(queue):
         return client.call('GET', f'/v1.0/group/{queue}/~stats').json()['visible']
 
-    until(lambda: visible('dead') == 2340, 'all to be dead')
+    wait(lambda: visible('dead') == 2340, 'all to be dead')
     client.call('PUT', '/v1.0/group/dead/by-hand', b'x')
 
     def order(body, key=None):
@@ -198,18 +191,18 @@ def redrives(client, admin):
     again = order({'from': 'far', 'reason': 'max_claims', 'max_per_second': 100000}, 'k-1')
     check('its repeat is the same task', again.headers['location'] == place
           and again.headers.get('idempotency-replayed') == 'true', repr(again.headers))
-    done = until(lambda: (t := client.call('GET', place).json())['state'] != 'running' and t, 'the group to be moved', 60)
+    done = wait(lambda: (t := client.call('GET', place).json())['state'] != 'running' and t, 'the group to be moved', seconds=60)
     check('a group of thousands is moved by one order', (done['state'], done['moved'], visible('far'), visible('dead'))
           == ('done', 2300, 2300, 41), repr(done))
     tasks = client.call('GET', '/v1.0/group/dead/~tasks').json()
     check('which is one task', [t['task'] for t in tasks] == [done['task']], repr(tasks)[:500])
     place = order({'reason': 'max_claims', 'max_per_second': 1}).headers['location']
-    until(lambda: client.call('GET', place).json()['moved'], 'the first to be moved')
+    wait(lambda: client.call('GET', place).json()['moved'], 'the first to be moved')
     ended = client.call('DELETE', place)
     check('it can be stopped', ended.status == 202 and ended.json()['state'] == 'cancelled', ended.body)
-    until(lambda: client.call('GET', place).json()['remaining'] > 0 and order({'to': 'else'}).status == 202, 'the rest to go on')
-    until(lambda: visible('dead') == 0, 'all to leave')
-    until(lambda: all(t['state'] != 'running' for t in client.call('GET', '/v1.0/group/dead/~tasks').json()), 'all to arrive')
+    wait(lambda: client.call('GET', place).json()['remaining'] > 0 and order({'to': 'else'}).status == 202, 'the rest to go on')
+    wait(lambda: visible('dead') == 0, 'all to leave')
+    wait(lambda: all(t['state'] != 'running' for t in client.call('GET', '/v1.0/group/dead/~tasks').json()), 'all to arrive')
     check('what was put there goes elsewhere', client.call('GET', '/v1.0/group/else/by-hand').status == 200)
 
 
@@ -223,8 +216,8 @@ def figures(client, admin):
     seen = admin.call('GET', '/admin/v1/accounts?account=tight').json()['accounts'][0]
     check('an account has its refusals of the last hour', refused == [201, 429, 429, 429]
           and seen['refused'] == {'rights': 0, 'rate': 0, 'limit': 3} and not seen['suspended'], repr((refused, seen)))
-    points = until(lambda: [v for v in admin.call('GET', '/admin/v1/history?of=node:n1').json()['series']['memory'] if v],
-                   'a point of the node')
+    points = wait(lambda: [v for v in admin.call('GET', '/admin/v1/history?of=node:n1').json()['series']['memory'] if v],
+                  'a point of the node')
     check('a node has a history', points[-1] > 1e6, repr(points))
 
 
@@ -241,7 +234,7 @@ def purge(client, admin):
     def shown():
         return next(t for t in admin.call('GET', '/admin/v1/purge').json()['tasks'] if t['task'] == task)
 
-    done = until(lambda: shown()['state'] != 'running' and shown(), 'the purge to end')
+    done = wait(lambda: shown()['state'] != 'running' and shown(), 'the purge to end')
     left = client.call('GET', '/v1.0/shop/old?detail=id').json()
     check('and the order removes what is old and nothing else', done['state'] == 'done' and done['removed'] == 1200
           and left == [f'new{i}' for i in range(30)], f'{done} {len(left)}')
@@ -259,7 +252,7 @@ def many_purges(client, admin):
         for queue in queues:
             task = admin.call('POST', '/admin/v1/purge', {'account': 'purged', 'queue': queue}).json()['task']
             started[task['task']] = task['started']
-        until(lambda: all(t['state'] != 'running' for t in tasks()), 'the purges to finish')
+        wait(lambda: all(t['state'] != 'running' for t in tasks()), 'the purges to finish')
     # Purges that start on different shards within one millisecond can be listed in either order.
     listed = {t['task']: started.get(t['task']) for t in tasks()}
     check('the node lists its last 50 purges',
@@ -316,8 +309,8 @@ def many(node):
     node.kill()
     node.start()
     admin = Client(node.admin)
-    until(lambda: admin.call('GET', '/admin/v1/queues?account=wide&where=paused').json().get('total') == 1,
-          'the last of many queues to be known as paused')
+    wait(lambda: admin.call('GET', '/admin/v1/queues?account=wide&where=paused').json().get('total') == 1,
+         'the last of many queues to be known as paused')
     check('of many queues those with settings are looked into first', True)
 
 
@@ -331,7 +324,7 @@ def shard_sizes():
 
         def total():
             return sum(s['bytes'] for s in admin.call('GET', '/admin/v1/shards').json()['shards'])
-        until(lambda: total() > 7_000_000, 'the shards to report their size')
+        wait(lambda: total() > 7_000_000, 'the shards to report their size')
         check('shards report their approximate size', total() < 40_000_000, total())
 
 

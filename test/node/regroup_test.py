@@ -5,12 +5,13 @@ usage: regroup_test.py [OLD_PROGRAM]
 
 With the program of 0.1.0, also checks that the shard recovers from the states that 0.1.0 leaves: stuck, and
 quarantined. Prints `N passed, N failed`."""
+import functools
 import http.client
 import os
 import sys
 import time
 
-from support import burrow_node
+from support import burrow_node, waiting
 from support.burrow_node import BINARY, Checks, Client, Node, burrow
 from support.cli_run import cli
 
@@ -18,15 +19,7 @@ ARGUMENTS = ['--shards', '1']
 BACKLOG = 20_000
 A, B, C = '/v1.0/one/a', '/v1.0/one/b', '/v1.0/two/c'
 checks = Checks()
-
-
-def eventually(condition, seconds=30):
-    until = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > until:
-            return False
-        time.sleep(0.1)
-    return True
+eventually = functools.partial(waiting.eventually, seconds=30, interval=0.1)
 
 
 def succeed(client, method, path, body=None):
@@ -107,7 +100,7 @@ def stuck(old):
     with Node(arguments=ARGUMENTS) as node:
         start(node, old)
         delete_while_regrouping(node)
-        checks.check('the old program does not deliver', not eventually(lambda: delivers(node.client(), C), 3))
+        checks.check('the old program does not deliver', not eventually(lambda: delivers(node.client(), C), seconds=3))
         checks.check('the old program has a wrong hash', not backup_verifies(node))
         node.kill()
         upgrade(node)

@@ -11,8 +11,9 @@ import subprocess
 import sys
 
 from support.burrow_node import BINARY, Checks, Node
+from support.waiting import wait
 from damage_test import (OTHERS, SMALL, VICTIM, accepted, audited, count, files, fill, flip_last,
-                         is_in_a_table, mark, others, put, put_alone, put_needle, read, refused, status, until,
+                         is_in_a_table, mark, others, put, put_alone, put_needle, read, refused, status,
                          write_until)
 
 
@@ -104,12 +105,12 @@ def repaired_block(checks):
         client = node.client()
         fill(client)
         put_needle(client)
-        until(lambda: is_in_a_table(node), 'an idle node writes its tables', 60)
+        wait(lambda: is_in_a_table(node), 'an idle node writes its tables', 60)
         node.kill()
         flip_last(node, '.sst', 'needle-body needle-body')
         node.start()
         node.client().call('GET', f'{VICTIM}/needle-one?detail=body')
-        until(lambda: status(node)['shards']['out_of_service'], 'the block is met')
+        wait(lambda: status(node)['shards']['out_of_service'], 'the block is met', 30)
         shard = status(node)['shards']['out_of_service'][0]['shard']
         node.kill()
         done = repair(node, shard, '--accept-loss', 'a test')
@@ -146,7 +147,7 @@ def met_by_a_compaction(checks):
             client = node.client()
             write_until(lambda: 'is damaged and out of service' in node.log_tail(), client,
                         'a compaction meets the block')
-            until(lambda: status(node)['shards']['out_of_service'], 'the shard refuses')
+            wait(lambda: status(node)['shards']['out_of_service'], 'the shard refuses', 30)
             shard = status(node)['shards']['out_of_service'][0]['shard']
             refused(checks, round, client)
             checks.check(f'{round}: the others serve', len(others(client)) >= len(OTHERS) // 2)
@@ -174,8 +175,8 @@ def repaired_shard_0(checks):
         client = node.client()
         fill(client)
         claim = client.call('POST', f'{OTHERS[0]}?limit=1&hide=3600&detail=full').json()[0]
-        until(lambda: count(node, '.sst', '`identity/') > 0 and count(node, '.log', '`identity/') == 0,
-              'an idle node writes its tables', 60)
+        wait(lambda: count(node, '.sst', '`identity/') > 0 and count(node, '.log', '`identity/') == 0,
+             'an idle node writes its tables', 60)
         node.kill()
         flip_last(node, '.sst', '`identity/')  # 0x60 begins a key of the registry; the first one is whole
         try:

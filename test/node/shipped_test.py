@@ -23,6 +23,7 @@ from support.burrow_cluster import Member
 from support.burrow_node import BINARY, ROOT, Checks, Client
 from support.manual_pages import SYSTEMD, Shipped, ThreeZones, cluster_of, pasted, read, run, unit_values
 from support.ports import free_ports
+from support.waiting import eventually
 
 CONTAINER = ROOT + '/deploy/container/'
 
@@ -200,9 +201,7 @@ def image(checks, scratch):
     try:
         node = Member(scratch, 'image', 'default', (http, admin, cluster))
         node.context = ssl.create_default_context(cafile=scratch + '/root/certs/http-ca.pem')
-        until = time.monotonic() + 20
-        while not node.ready() and process.poll() is None and time.monotonic() < until:
-            time.sleep(0.05)
+        eventually(lambda: node.ready() or process.poll() is not None, 20)
         checks.check('the image runs', node.ready(), read(scratch + '/log'))
         words = re.search(r'^HEALTHCHECK .*CMD (\[.*\])', text, re.M)[1]
         words = yaml.safe_load(words) + ['--endpoint', f'http://127.0.0.1:{admin}']

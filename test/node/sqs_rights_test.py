@@ -3,10 +3,10 @@
 pattern; and what was given out to a tenant that is gone. usage: sqs_rights_test.py"""
 import json
 import sys
-import time
 
 from support.burrow_node import Checks, Node
 from support.ports import free_ports
+from support.waiting import eventually
 from conformance.sqs.signed import ROLES, World
 
 checks = Checks()
@@ -86,9 +86,7 @@ def gone(w):
     beside = w.send({'Authorization': 'Bearer ' + old['token'] + 'x'}, None, 'GET', link)
     checks.check('a bad bearer beside a good signature in the query decides', beside[0] in (400, 401, 403), beside)
     w.burrow('tenant', 'delete', 'bank', '--yes')
-    until = time.monotonic() + 30
-    while any(t['tenant'] == 'bank' for t in w.burrow('tenant', 'list')) and time.monotonic() < until:
-        time.sleep(0.1)
+    eventually(lambda: all(t['tenant'] != 'bank' for t in w.burrow('tenant', 'list')), 30, interval=0.1)
     w.burrow('tenant', 'create', 'bank')
     new = w.burrow('key', 'create', 'bank')
     fresh, _ = made(w, new, 'vault')

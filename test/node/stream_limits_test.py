@@ -8,6 +8,7 @@ import time
 
 from support import matrix
 from support.burrow_node import Checks, burrow
+from support.waiting import eventually
 
 RATE = 100000
 
@@ -64,9 +65,7 @@ def long_polls(check, node):
         client.call('PUT', queue + '/~settings', {'max_messages': 10})
         hide = '&hide=600' if method == 'POST' else ''
         connection = request(node, f'{method} {queue}?wait=30{hide}', key['token'], '*/*')
-        deadline = time.monotonic() + 20
-        while not client.call('GET', queue + '/~stats').json()['waiters'] and time.monotonic() < deadline:
-            time.sleep(0.02)
+        eventually(lambda: client.call('GET', queue + '/~stats').json()['waiters'], 20, interval=0.02)
         node.keys.order('keys', action='disable', id=key['id'])
         client.call('PUT', queue + '/m', b'secret')
         connection.settimeout(5)

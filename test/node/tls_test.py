@@ -11,6 +11,7 @@ import threading
 import time
 
 from support.burrow_node import BINARY, Checks, Client, Node
+from support.waiting import eventually
 
 QUEUE = '/v1.0/acme/jobs'
 MIB = 1 << 20
@@ -76,9 +77,7 @@ def waiting(checks, node, context):
     while b'burrow_waiters 1' not in Client(node.admin).call('GET', '/metrics').body:
         time.sleep(0.05)
     gone.close()
-    until = time.monotonic() + 10
-    while b'burrow_waiters 0' not in Client(node.admin).call('GET', '/metrics').body and time.monotonic() < until:
-        time.sleep(0.05)
+    eventually(lambda: b'burrow_waiters 0' in Client(node.admin).call('GET', '/metrics').body, 10)
     node.client().call('PUT', '/v1.0/acme/poll/b', b'x')
     checks.check('whose client went claims nothing',
                  node.client().call('GET', '/v1.0/acme/poll/~stats').json()['visible'] == 1)
@@ -137,15 +136,11 @@ def changing(checks, node, directory):
     before = shown_to(node)
     with open(directory + '/http.pem', 'a', encoding='ascii') as f:
         f.write('-----BEGIN CERTIFICATE-----\nbroken\n-----END CERTIFICATE-----\n')
-    until = time.monotonic() + 30
-    while 'cannot reload the certificate' not in node.log_tail() and time.monotonic() < until:
-        time.sleep(0.1)
+    eventually(lambda: 'cannot reload the certificate' in node.log_tail(), 30, interval=0.1)
     checks.check('a broken certificate is not used, and the log says so', shown_to(node) == before
                  and 'cannot reload the certificate' in node.log_tail())
     issue(directory, '127.0.0.1', force=True)
-    until = time.monotonic() + 30
-    while shown_to(node) == before and time.monotonic() < until:
-        time.sleep(0.1)
+    eventually(lambda: shown_to(node) != before, 30, interval=0.1)
     after = safe_client(node, trusting(directory)).call('GET', '/healthz/live').status
     checks.check('a new one is used without a restart', after == 200 and shown_to(node) != before)
 

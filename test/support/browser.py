@@ -1,15 +1,17 @@
 """A headless Chromium, and what the tests of pages ask of it. Debian's selenium, chromium and chromium-driver."""
+import contextlib
 import json
 import os
 import shutil
 import tempfile
-import time
 
 from selenium import webdriver
 from selenium.common.exceptions import WebDriverException
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
+
+from support.waiting import eventually
 
 FLAGS = ('--headless=new --no-sandbox --disable-gpu --disable-quic --no-first-run --disable-background-networking '
          '--disable-component-update --disable-sync --disable-extensions --disable-dev-shm-usage --mute-audio '
@@ -62,15 +64,11 @@ class Browser:
         self.js('document.dispatchEvent(new Event("visibilitychange"))')
 
     def until(self, ready, what, seconds=15):
-        end = time.monotonic() + seconds
-        while time.monotonic() < end:
-            try:
-                found = ready()
-                if found:
-                    return found
-            except WebDriverException:
-                pass
-            time.sleep(0.05)
+        def attempt():
+            with contextlib.suppress(WebDriverException):
+                return ready()
+        if found := eventually(attempt, seconds):
+            return found
         self.picture('late')
         raise RuntimeError(f'not within {seconds} s: {what}; the page says: {self.text("main")[:600]!r}')
 

@@ -10,10 +10,10 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import time
 
 from support.burrow_node import BINARY, FIXED_RESOURCES, Client, operator_token
 from support.ports import free_ports
+from support.waiting import eventually
 
 
 class Member:
@@ -127,18 +127,16 @@ class Cluster:
             m.start('--join', addresses, '--bootstrap-expect', str(len(self.members)))
 
     def wait(self, condition, seconds, what):
-        until = time.monotonic() + seconds
-        while True:
-            value = condition()
-            if value:
-                return value
-            for m in self.members:
-                if m.process is not None and not m.may_end and m.process.poll() is not None:
-                    raise RuntimeError(f'{m.name} ended with {m.process.returncode}\n{m.log_tail()}')
-            if time.monotonic() > until:
-                logs = '\n'.join(f'--- {m.name}\n{m.log_tail(1500)}' for m in self.members if m.process)
-                raise RuntimeError(f'waited {seconds} s for {what}\n{logs}')
-            time.sleep(0.05)
+        """Like waiting.wait, but it fails at once if a node ends by itself, and its error has the nodes' logs."""
+        if value := eventually(lambda: condition() or self._raise_if_a_node_ended(), seconds):
+            return value
+        logs = '\n'.join(f'--- {m.name}\n{m.log_tail(1500)}' for m in self.members if m.process)
+        raise RuntimeError(f'waited {seconds} s for {what}\n{logs}')
+
+    def _raise_if_a_node_ended(self):
+        for m in self.members:
+            if m.process is not None and not m.may_end and m.process.poll() is not None:
+                raise RuntimeError(f'{m.name} ended with {m.process.returncode}\n{m.log_tail()}')
 
     def voters(self):
         """How many voters each shard has, as some node knows it; None while nobody answers."""

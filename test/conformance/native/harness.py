@@ -11,6 +11,7 @@ import threading
 import time
 
 from support.matrix import Client
+from support.waiting import eventually
 from support.burrow_node import latency  # noqa: F401
 from conformance.native.document import document_of
 
@@ -259,9 +260,7 @@ class Case:
     def until(self, ready, seconds, what):
         """Polls; returns the seconds that it took."""
         begin = time.monotonic()
-        while not ready():
-            that(time.monotonic() - begin < seconds, f'{what}: not within {seconds} s')
-            time.sleep(0.03)
+        that(eventually(ready, seconds, interval=0.03), f'{what}: not within {seconds} s')
         return time.monotonic() - begin
 
     def await_waiters(self, count, queue=None):

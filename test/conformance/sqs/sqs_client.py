@@ -8,6 +8,7 @@ import urllib.parse
 import xml.etree.ElementTree as ElementTree
 
 from support import matrix
+from support.waiting import eventually
 
 UUID = re.compile(r'[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$')
 REGISTRY = []
@@ -158,7 +159,5 @@ class Sqs:
 
     def until(self, ready, seconds, what):
         begin = time.monotonic()
-        while not ready():
-            that(time.monotonic() - begin < seconds, f'{what}: not within {seconds} s')
-            time.sleep(0.03)
+        that(eventually(ready, seconds, interval=0.03), f'{what}: not within {seconds} s')
         return time.monotonic() - begin

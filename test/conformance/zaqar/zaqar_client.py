@@ -1,16 +1,18 @@
 """A Zaqar client without a library. It checks each response against the rules that hold for all of them."""
+import functools
 import itertools
 import json
-import time
 import uuid
 
 from support import matrix
+from support.waiting import wait
 
 REGISTRY = []
 PATCH_TYPE = 'application/openstack-messaging-v2.0-json-patch'
 DEFAULTS = {'_max_messages_post_size': 262144, '_default_message_ttl': 3600, '_default_message_delay': 0,
             '_dead_letter_queue': None, '_dead_letter_queue_messages_ttl': None, '_max_claim_count': None,
             '_enable_encrypt_messages': False}
+until = functools.partial(wait, interval=0.03)
 
 
 def check(function):
@@ -30,14 +32,6 @@ def that(truth, why):
 
 def eq(got, expected, what=''):
     that(got == expected, f'{what}{": " if what else ""}expected {str(expected)[:400]}, got {str(got)[:400]}')
-
-
-def until(ready, what, seconds=60):
-    deadline = time.monotonic() + seconds
-    while not (value := ready()):
-        that(time.monotonic() < deadline, f'{what}: not within {seconds} s')
-        time.sleep(0.03)
-    return value
 
 
 def bodies(messages):
