@@ -14,9 +14,10 @@ import sys
 import tempfile
 import time
 
+from disk import bytes_written, bytes_written_when_quiet
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, SHIM, Node
-from support.resource_usage import MIB, disk_cgroup, process_figure, series
+from support.resource_usage import MIB, disk_cgroup, series
 from support.waiting import wait
 
 CPU = 'burrow_thread_cpu_seconds_total'
@@ -55,16 +56,11 @@ def backlog(options):
     with Node() as node:
         node.start()
         client, chance = node.client(), random.Random(1)
-
-        def written():
-            return process_figure(node, 'io', 'write_bytes') - process_figure(node, 'io', 'cancelled_write_bytes')
-
-        before, last = written(), None
+        before = bytes_written_when_quiet(0, 10)
         for n in range(options.mib * 16):
             body = chance.randbytes(64 * 1024)
             wait(lambda: client.call('PUT', f'/v1.0/bench/q{n % 16}/m{n}', body).status == 201, 'an insert')
-        while last != (last := written()):
-            time.sleep(12)  # an idle node flushes after 10 s
+        last = bytes_written_when_quiet(12, 300)  # an idle node flushes after 10 s
         print(f'backlog of {options.mib} MiB: {(last - before) / options.mib / MIB:.2f} bytes written per byte')
 
 
@@ -92,13 +88,13 @@ def slow_disk(options):
             seconds, begin = 4 * options.seconds, time.monotonic() + 2 * options.seconds
             writers = [pool.submit(fill, node, number, begin + seconds) for number in range(64)]
             time.sleep(2 * options.seconds)
-            before = process_figure(node, 'io', 'write_bytes')
+            before = bytes_written()
             quiet = json.loads(subprocess.check_output(
                 [BINARY, 'bench', '--mode', 'deliver', '--rate', '20', '--connections', '4', '--seconds', str(seconds),
                  '--output', 'json', '--quiet', '--endpoint', f'http://127.0.0.1:{node.admin}']))['latency_us']
-            written = (process_figure(node, 'io', 'write_bytes') - before) / MIB / seconds
+            written = (bytes_written() - before) / MIB / seconds
             growth = sum(at >= begin for writer in writers for at in writer.result()) / 16 / seconds
-    print(f'slow disk: the backlog grows by {growth:.0f} MiB/s and the node writes {written:.0f} MiB/s; '
+    print(f'slow disk: the backlog grows by {growth:.0f} MiB/s and the disk writes {written:.0f} MiB/s; '
           f"a quiet tenant's median is {quiet['p50'] / 1000:.0f} ms and its p99 {quiet['p99'] / 1000:.0f} ms")
 
 

@@ -3,7 +3,7 @@
 
 Client and server share the machine; each workload has a fresh node. Writes a table to stdout, everything else to stderr
 and build/bench/results.json. How to read it: README.md beside this.
-usage: run.py [--quick] [--rounds N] [--only NAME]... [--deep MESSAGES] [--directory DIR] [--other PROGRAM]
+usage: run.py [--quick] [--rounds N] [--only NAME]... [--no-baselines] [--deep MESSAGES] [--directory DIR] [--other PROGRAM]
 """
 import argparse
 import json
@@ -90,7 +90,8 @@ def run(options, size):
     wanted = lambda name: not options.only or name in options.only  # noqa: E731
     for round_number in range(1, options.rounds + 1):
         note(f'round {round_number}')
-        floor_round(series, size, options.directory)
+        if not options.no_baselines:
+            floor_round(series, size, options.directory)
         for name, workload in workloads.ROUNDS.items():
             if wanted(name):
                 both(series, options, round_number, name, workload, size)
@@ -230,7 +231,8 @@ def main():
     parser.add_argument('--quick', action='store_true', help='one short round')
     parser.add_argument('--rounds', type=int)
     names = sorted({*workloads.ROUNDS, *workloads.ONCE, 'none'})
-    parser.add_argument('--only', action='append', default=[], choices=names, help='these workloads; the floors always run')
+    parser.add_argument('--only', action='append', default=[], choices=names, help='these workloads')
+    parser.add_argument('--no-baselines', action='store_true', help='do not measure the machine, nginx and Redis')
     parser.add_argument('--deep', type=int, default=0, metavar='MESSAGES', help='also with so many messages stored (10000000)')
     parser.add_argument('--other', metavar='PROGRAM', help='also with nodes of this program, in turns')
     parser.add_argument('--directory', default=tempfile.gettempdir(), help='where all servers keep their files')
