@@ -8,7 +8,7 @@ from support.burrow_node import Client
 PATIENCE = 120
 
 
-def metric(member, name, **labels):
+def metric(member, name, /, **labels):
     """The sum of that node's series that have these labels."""
     text = Client(member.admin, host=member.host).call('GET', '/metrics').body.decode()
     return sum(float(value) for found, value in re.findall(rf'^{name}(\{{.*\}})? (\S+)$', text, re.M)
