@@ -7,11 +7,11 @@ import http.client
 import os
 import signal
 import ssl
-import subprocess
 import sys
 
 from support.burrow_cluster import Cluster
-from support.burrow_node import BINARY, Checks, Client
+from support.burrow_node import Checks, Client
+from support.cli_run import burrow
 from support.ports import free_ports
 
 checks = Checks()
@@ -19,15 +19,6 @@ PATIENCE = 90
 SMALL = ('--shards', '2')
 MESSAGE = '/v1.0/shop/orders/m1'
 OWN_NAMES = 'mount --bind "$1" /etc/hosts && mount --bind "$2" /etc/nsswitch.conf && shift 2 && exec "$@"'
-
-
-def check_equal(name, got, wanted):
-    checks.check(name, got == wanted, f'{got!r}, not {wanted!r}')
-
-
-def burrow(*words):
-    return subprocess.run([BINARY, *words], capture_output=True, text=True, timeout=60, stdin=subprocess.DEVNULL,
-                          check=False)
 
 
 def use_cluster_tls(c):
@@ -88,7 +79,7 @@ def check_serves(c, what):
     await_ready(c)
     for m in c.members:
         c.wait(lambda m=m: status(m, m.http, MESSAGE) == 200, PATIENCE, f'the message at {m.name}')
-    check_equal(what, [call(m, m.http, MESSAGE).json()['body'] for m in c.members], ['kept'] * 3)
+    checks.equal(what, [call(m, m.http, MESSAGE).json()['body'] for m in c.members], ['kept'] * 3)
 
 
 def await_members(c, addresses):
@@ -117,11 +108,11 @@ def kill_all(c, number=signal.SIGKILL):
 
 def check_waiting(c, m, what):
     c.wait(lambda: status(m, m.http, '/healthz/live') == 200, PATIENCE, f'liveness of {m.name}')
-    check_equal(f'{what}: live, not ready, no service',
-                [status(m, m.admin, '/healthz/live'), status(m, m.http, '/healthz/live', 'HEAD'),
-                 status(m, m.http, '/healthz/ready'), status(m, m.http, MESSAGE, 'PUT', b'x' * 300_000),
-                 status(m, m.admin, '/admin/v1/status'), status(m, m.http, '/metrics')],
-                [200, 200, 503, 503, 503, 404])
+    checks.equal(f'{what}: live, not ready, no service',
+                 [status(m, m.admin, '/healthz/live'), status(m, m.http, '/healthz/live', 'HEAD'),
+                  status(m, m.http, '/healthz/ready'), status(m, m.http, MESSAGE, 'PUT', b'x' * 300_000),
+                  status(m, m.admin, '/admin/v1/status'), status(m, m.http, '/metrics')],
+                 [200, 200, 503, 503, 503, 404])
     checks.check(f'{what}: metrics', b'\nburrow_node_starting 1' in call(m, m.admin, '/metrics').body)
 
 
@@ -147,7 +138,7 @@ def new_addresses(tls):
         await_members(c, [m.address for m in c.members])
         await_stored_addresses(c)
         kill_all(c, signal.SIGTERM)
-        check_equal(f'{label}: a stuck lookup does not keep a node from stopping', c[0].process.returncode, 0)
+        checks.equal(f'{label}: a stuck lookup does not keep a node from stopping', c[0].process.returncode, 0)
         for m in c.members:
             m.start()
         check_serves(c, f'{label}: the new addresses are remembered without join')
@@ -229,14 +220,14 @@ def waiting_with_keys():
                 '--admin', f'https://web.test:{m.admin}', '--tls-certificate', at + '/http.pem',
                 '--tls-key', at + '/http.key')
         c.wait(lambda: status(m, m.http, '/healthz/live', **tls) == 200, PATIENCE, 'liveness over HTTPS')
-        check_equal('with keys, metrics need a credential', status(m, m.admin, '/metrics', **tls), 401)
+        checks.equal('with keys, metrics need a credential', status(m, m.admin, '/metrics', **tls), 401)
         page = call(m, m.admin, '/metrics', token='unverified', **tls).body.decode()
-        check_equal('a key that cannot be verified yet is shown one gauge',
-                    [line for line in page.splitlines() if not line.startswith('#')], ['burrow_node_starting 1'])
+        checks.equal('a key that cannot be verified yet is shown one gauge',
+                     [line for line in page.splitlines() if not line.startswith('#')], ['burrow_node_starting 1'])
         c[1].start('--auth', 'keys')
         c.wait(lambda: status(m, m.http, '/healthz/ready', **tls) == 200, PATIENCE, 'n1 to be let in')
-        check_equal('once it is ready, keys are verified',
-                    status(m, m.admin, '/metrics', token='unverified', **tls), 401)
+        checks.equal('once it is ready, keys are verified',
+                     status(m, m.admin, '/metrics', token='unverified', **tls), 401)
 
 
 def sqs_while_waiting():

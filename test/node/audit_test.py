@@ -7,7 +7,8 @@ import sys
 import boto3
 
 from support.burrow_cluster import Cluster
-from support.burrow_node import Checks, Client, burrow, operator_token
+from support.burrow_node import Checks, Client, operator_token
+from support.cli_run import cli
 from support.ports import free_ports
 from support.waiting import wait
 from support.webhook_receiver import ALLOW_RECEIVER, Receiver
@@ -114,14 +115,12 @@ def reading(c, owner):
                  and all('node' not in e and e['event'] != 'sign-in' for e in own['entries']), own)
     checks.check('a bad all_nodes is 400', admin(c[0]).call('GET', '/admin/v1/audit?all_nodes=1').status == 400)
 
-    command = ('audit', '--all-nodes', '--about', 'shop/', '--endpoint', f'http://127.0.0.1:{c[0].admin}')
-    process = burrow(c[0], *command)
-    out, errors = process.communicate()
-    checks.check('burrow audit --all-nodes', process.returncode == 0 and ' n2 ' in out and ' n3 ' in out, out + errors)
+    command = ('audit', '--all-nodes', '--about', 'shop/')
+    done = cli(c[0], *command)
+    checks.check('burrow audit --all-nodes', done.returncode == 0 and ' n2 ' in done.stdout and ' n3 ' in done.stdout, done)
     c[2].kill()
-    process = burrow(c[0], *command)
-    out, errors = process.communicate()
-    checks.check('it names a node that is down', process.returncode == 8 and ' n2 ' in out and 'n3' in errors, out + errors)
+    done = cli(c[0], *command)
+    checks.check('it names a node that is down', done.returncode == 8 and ' n2 ' in done.stdout and 'n3' in done.stderr, done)
 
 
 def main():

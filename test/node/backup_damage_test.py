@@ -10,9 +10,10 @@ import os
 import shutil
 import sys
 
-from support.backup_drills import as_json, backup_ids, burrow, call, contents, fails, fill, metric, run_drills
+from support.backup_drills import as_json, backup_ids, call, contents, fails, fill, metric, offline, run_drills
 from support.burrow_cluster import Cluster
 from support.burrow_node import Checks
+from support.cli_run import remote
 from support.manual_pages import block_with, pasted, replaced
 
 checks = Checks()
@@ -43,7 +44,7 @@ def flip_bit(target, text=None):
 def restored(target, *words):
     """A node on the restored backup, and the finished command."""
     with Cluster(1) as c:
-        done = burrow(None, 'restore', '--from', target, '--data', c[0].data, '--output', 'json', *words)
+        done = offline('restore', '--from', target, '--data', c[0].data, '--output', 'json', *words)
         if done.returncode not in (0, 8):
             raise RuntimeError(done.stderr)
         c.grow()
@@ -56,16 +57,16 @@ def flipped_bit():
         orders = contents(node, 'shop', 'orders')
         flip_bit(target, orders[40][1])
         rest = orders[:40] + orders[41:]
-        fails(checks, 'a restore names the way out', burrow(node, 'restore', '--tenant', 'shop', '--as', 'shop2'), 1, '--accept-loss')
+        fails(checks, 'a restore names the way out', remote(node, 'restore', '--tenant', 'shop', '--as', 'shop2'), 1, '--accept-loss')
         checks.check('another tenant is restored', as_json(node, 'restore', '--tenant', 'bank', '--as', 'bank2')['messages'] == 10)
         fails(checks, '--accept-loss lists the lost message of a tenant',
-              burrow(node, 'restore', '--tenant', 'shop', '--as', 'shop2', '--accept-loss'), 8, 'shop/orders m40:')
+              remote(node, 'restore', '--tenant', 'shop', '--as', 'shop2', '--accept-loss'), 8, 'shop/orders m40:')
         checks.check('and restores the rest', contents(node, 'shop2', 'orders') == rest)
-        fails(checks, 'a dry run for the queue finds it', burrow(node, 'restore', '--queue', 'shop/orders', '--as', 'z', '--dry-run'), 5, 'corrupt')
+        fails(checks, 'a dry run for the queue finds it', remote(node, 'restore', '--queue', 'shop/orders', '--as', 'z', '--dry-run'), 5, 'corrupt')
         again = ('restore', '--from', target, '--data', c.directory + '/again')
-        fails(checks, 'a restore of the cluster fails', burrow(None, *again), 5, '--accept-loss')
-        fails(checks, 'and can be repeated in its directory', burrow(None, *again, '--accept-loss'), 8, 'at least 1 message, in shard 1')
-        fails(checks, 'but not after it has succeeded', burrow(None, *again, '--accept-loss'), 5, 'files of a node')
+        fails(checks, 'a restore of the cluster fails', offline(*again), 5, '--accept-loss')
+        fails(checks, 'and can be repeated in its directory', offline(*again, '--accept-loss'), 8, 'at least 1 message, in shard 1')
+        fails(checks, 'but not after it has succeeded', offline(*again, '--accept-loss'), 5, 'files of a node')
         with restored(target, '--accept-loss') as (new, done):
             loss = json.loads(done.stdout)['loss']
             checks.check('the same for a cluster', done.returncode == 8 and [one['id'] for one in loss['listed']] == ['m40']
@@ -74,8 +75,8 @@ def flipped_bit():
         second = as_json(node, 'backup', 'create')
         checks.check('the next backup finds the damage', second.get('damaged_objects') == 1, second)
         checks.check('and repairs both backups',
-                     all(burrow(None, 'backup', 'verify', target, '--id', one).returncode == 0 for one in (first, second['id'])))
-        checks.check('which are not listed as damaged', burrow(None, 'backup', 'list', target).returncode == 0)
+                     all(offline('backup', 'verify', target, '--id', one).returncode == 0 for one in (first, second['id'])))
+        checks.check('which are not listed as damaged', offline('backup', 'list', target).returncode == 0)
 
 
 def damage_without_repair():
@@ -86,12 +87,12 @@ def damage_without_repair():
         for _ in range(2):
             as_json(node, 'backup', 'create')
         checks.check('damage that stays is still a problem one backup later', metric(node, 'burrow_backup_failing') == 1)
-        fails(checks, 'status shows it', burrow(node, 'status'), 0, 'PROBLEM   backup: objects are missing or corrupt')
+        fails(checks, 'status shows it', remote(node, 'status'), 0, 'PROBLEM   backup: objects are missing or corrupt')
         checks.check('as a warning', as_json(node, 'status')['state'] == 'warn')
-        listed = burrow(None, 'backup', 'list', target)
+        listed = offline('backup', 'list', target)
         states = [line.split()[-1] for line in listed.stdout.splitlines()[-3:]]
         checks.check('list names that backup', listed.returncode == 8 and states == ['damaged', 'complete', 'complete'], listed)
-        fails(checks, 'and so does a dry run', burrow(None, 'restore', '--from', target, '--id', first, '--dry-run'), 5, 'corrupt   bodies/')
+        fails(checks, 'and so does a dry run', offline('restore', '--from', target, '--id', first, '--dry-run'), 5, 'corrupt   bodies/')
         as_json(node, 'backup', 'create')
         checks.check('all of it ends with that backup', first not in backup_ids(target) and as_json(node, 'status')['state'] == 'ok'
                      and not glob.glob(target + '/bodies/*.corrupt'), glob.glob(target + '/*/*'))
@@ -102,13 +103,13 @@ def missing_objects():
         first = as_json(node, 'backup', 'create')['id']
         for path in glob.glob(target + '/bodies/*'):
             os.remove(path)
-        fails(checks, 'list reports missing objects', burrow(None, 'backup', 'list', target), 8, 'damaged')
-        fails(checks, 'so does a dry run', burrow(None, 'restore', '--from', target, '--dry-run'), 5, 'missing   bodies/')
-        burrow(node, 'queue', 'purge', 'bank/payments', '--yes')
+        fails(checks, 'list reports missing objects', offline('backup', 'list', target), 8, 'damaged')
+        fails(checks, 'so does a dry run', offline('restore', '--from', target, '--dry-run'), 5, 'missing   bodies/')
+        remote(node, 'queue', 'purge', 'bank/payments', '--yes')
         second = as_json(node, 'backup', 'create')['id']
         checks.check('a backup that cannot be repaired is a problem', metric(node, 'burrow_backup_failing') == 1)
-        fails(checks, 'delete asks first', burrow(None, 'backup', 'delete', target, '--id', first), 5, '--yes')
-        fails(checks, 'and refuses an unknown id', burrow(None, 'backup', 'delete', target, '--id', '../x', '--yes'), 3, 'no backup')
+        fails(checks, 'delete asks first', offline('backup', 'delete', target, '--id', first), 5, '--yes')
+        fails(checks, 'and refuses an unknown id', offline('backup', 'delete', target, '--id', '../x', '--yes'), 3, 'no backup')
         third = as_json(node, 'backup', 'create')['id']
         for one in (first, second):
             as_json(None, 'backup', 'delete', target, '--id', one, '--yes')
@@ -128,7 +129,7 @@ def missing_objects():
 def encryption():
     with filled_node('--backup-key-file', 'HERE/keys/secret-keys') as (c, node, target):
         key_file = c.directory + '/keys/secret-keys'
-        fails(checks, 'a missing key file stops a backup', burrow(node, 'backup', 'create'), 2, 'secret-keys')
+        fails(checks, 'a missing key file stops a backup', remote(node, 'backup', 'create'), 2, 'secret-keys')
         local = {'sudo ': '', '/etc/burrow/backup-keys': c.directory + '/keys', '-R burrow:': f'-R {os.getuid()}'}
         pasted(checks, replaced(block_with('deploy/manual/backup-storage.md', 'cert secrets'), local), c.directory, 'a key is created')
         first = as_json(node, 'backup', 'create')['id']
@@ -139,14 +140,14 @@ def encryption():
             with open(path, 'rb') as f:
                 stored += f.read()
         checks.check('no body or name is readable', len(stored) > 1_600_000 and orders[0][1].encode() not in stored and b'orders' not in stored)
-        fails(checks, 'verify needs the key', burrow(None, 'backup', 'verify', target), 3, 'is encrypted')
+        fails(checks, 'verify needs the key', offline('backup', 'verify', target), 3, 'is encrypted')
         with open(c.directory + '/wrong', 'w') as f:
             f.write(os.urandom(32).hex() + '\n')
-        fails(checks, 'a wrong key is named', burrow(None, 'restore', '--from', target, '--data', c.directory + '/unused', '--key-file', f.name),
+        fails(checks, 'a wrong key is named', offline('restore', '--from', target, '--data', c.directory + '/unused', '--key-file', f.name),
               3, 'wrong key')
         flip_bit(target)
         checks.check('damage is found', as_json(node, 'backup', 'create').get('damaged_objects') == 1)
-        fails(checks, 'a new key says how backups use it', burrow(None, 'cert', 'secrets', '--out', c.directory + '/keys'), 0, 'backup.key_file')
+        fails(checks, 'a new key says how backups use it', offline('cert', 'secrets', '--out', c.directory + '/keys'), 0, 'backup.key_file')
         as_json(node, 'backup', 'create')
         as_json(node, 'restore', '--tenant', 'shop', '--as', 'shop2')
         checks.check('a tenant is restored after a change of the key', contents(node, 'shop2', 'orders') == orders)
@@ -178,8 +179,8 @@ def missing_mount(size=3):
         start()
         c.wait(lambda: 'mount it' in (c[0].ask('/admin/v1/backup') or {}).get('problem', ''), 120, 'the schedule to fail')
         checks.check('the schedule does not write to an empty mount point', not backup_ids(target))
-        fails(checks, 'status shows the failure', burrow(c[0], 'status'), 0, 'mount it')
-        c.wait(lambda: burrow(c[0], 'backup', 'create').returncode == 0, 60, 'a manual backup between two attempts')
+        fails(checks, 'status shows the failure', remote(c[0], 'status'), 0, 'mount it')
+        c.wait(lambda: remote(c[0], 'backup', 'create').returncode == 0, 60, 'a manual backup between two attempts')
 
 
 def missing_mount_of_single_node():

@@ -10,9 +10,10 @@ import tempfile
 import time
 from unittest import mock
 
-from support.backup_drills import as_json, burrow, contents, fails, fill, job_after_running, metric, run_drills
+from support.backup_drills import as_json, contents, fails, fill, job_after_running, metric, offline, run_drills
 from support.burrow_cluster import Cluster
 from support.burrow_node import Checks
+from support.cli_run import remote
 from support.object_store import ObjectStore, failure
 
 checks = Checks()
@@ -61,11 +62,11 @@ def rules_and_retries():
 
         store.fault = lambda method, key: failure(503, 'ServiceUnavailable')
         as_json(node, 'backup', 'create', '--no-wait')
-        burrow(node, 'backup', 'cancel')
+        remote(node, 'backup', 'cancel')
         checks.check('a cancellation ends the retries', job_after_running(c, node)['state'] == 'cancelled')
         before = set(store.objects)
         store.fault = lambda method, key: not key and (200, b'<ListBucketResult></ListBucketResult>')
-        fails(checks, 'an incomplete listing is an error', burrow(node, 'backup', 'create'), 1, 'not a complete')
+        fails(checks, 'an incomplete listing is an error', remote(node, 'backup', 'create'), 1, 'not a complete')
         checks.check('and deletes nothing', set(store.objects) == before)
 
 
@@ -73,13 +74,13 @@ def denied_deletes(size=1):
     with cluster_with_store(size) as (c, store, _):
         as_json(c[0], 'backup', 'create')
         store.fault = lambda method, key: method == 'DELETE' and failure(403, 'AccessDenied')
-        fails(checks, 'a backup warns of denied deletes', burrow(c[0], 'backup', 'create'), 0, 'AccessDenied')
+        fails(checks, 'a backup warns of denied deletes', remote(c[0], 'backup', 'create'), 0, 'AccessDenied')
         c.wait(lambda: all(metric(member, 'burrow_backup_failing') == 1 for member in c.members), 60, 'the metric')
-        fails(checks, 'so does the status', burrow(c[-1], 'backup', 'status'), 8, 'AccessDenied')
+        fails(checks, 'so does the status', remote(c[-1], 'backup', 'status'), 8, 'AccessDenied')
         c[-1].kill()
         c[-1].start()
         c.wait(lambda: c[-1].ready() and metric(c[-1], 'burrow_backup_failing') == 1, 60, 'the metric after a restart')
-        checks.check('and the doctor, also after a restart', 'AccessDenied' in burrow(c[-1], 'doctor').stdout)
+        checks.check('and the doctor, also after a restart', 'AccessDenied' in remote(c[-1], 'doctor').stdout)
         store.fault = lambda method, key: None
         as_json(c[0], 'backup', 'create')
         c.wait(lambda: all(metric(member, 'burrow_backup_failing') == 0 for member in c.members), 60, 'the metric to clear')
@@ -94,7 +95,7 @@ def failing_schedule():
     with cluster_with_store(1, 'retry_for = 1\n', ['--backup-every', '2s']) as (c, store, _):
         store.fault = lambda method, key: failure(500, 'InternalError')
         c.wait(lambda: metric(c[0], 'burrow_backup_failing') == 1, 60, 'the metric')
-        checks.check('the doctor reports a failed scheduled backup', 'InternalError' in burrow(c[0], 'doctor').stdout)
+        checks.check('the doctor reports a failed scheduled backup', 'InternalError' in remote(c[0], 'doctor').stdout)
 
 
 def files_and_credentials():
@@ -104,7 +105,7 @@ def files_and_credentials():
         def listing(text=None, encoding='utf-8', **variables):
             config = ['--s3-config', write(home + '/s3.conf', text, encoding)] if text is not None else []
             with mock.patch.dict(os.environ, {'HOME': home, **variables}):
-                return burrow(None, 'backup', 'list', TARGET, *config)
+                return offline('backup', 'list', TARGET, *config)
 
         def works(what, done):
             checks.check(what, done.returncode == 0, done.stderr)

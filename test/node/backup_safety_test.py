@@ -9,9 +9,10 @@ import shutil
 import sys
 
 from support import releases
-from support.backup_drills import as_json, as_operator, backup_ids, burrow, contents, fails, fill, run_drills
+from support.backup_drills import as_json, as_operator, backup_ids, contents, fails, fill, offline, run_drills
 from support.burrow_cluster import Cluster
 from support.burrow_node import ROOT, Checks
+from support.cli_run import remote
 from support.manual_pages import run
 
 checks = Checks()
@@ -34,14 +35,14 @@ def deleted_tenant():
         as_json(node, 'backup', 'create', target, '--incremental')
         as_operator(node, 'tenant', 'delete', 'shop', '--yes')
         for words in (('--tenant', 'shop'), ('--tenant', 'other', '--as', 'shop')):
-            done = burrow(node, 'restore', '--from', target, *words)
+            done = remote(node, 'restore', '--from', target, *words)
             checks.check(f'restore {" ".join(words)} is refused with the time to wait',
                          done.returncode != 0 and '10 minutes' in done.stderr, done.stdout + done.stderr)
         sent = node.client().call('PUT', '/v1.0/shop/orders/late', 'x')
         checks.check('so is a message', sent.status == 403 and b'being deleted' in sent.body, (sent.status, sent.body))
         with open(c.directory + '/export.jsonl', 'w') as f:
-            f.write(burrow(node, 'queue', 'export', 'other/orders').stdout)
-        done = burrow(node, 'queue', 'import', 'shop/orders', f.name)
+            f.write(remote(node, 'queue', 'export', 'other/orders').stdout)
+        done = remote(node, 'queue', 'import', 'shop/orders', f.name)
         checks.check('and an import', done.returncode != 0 and 'being deleted' in done.stderr, done.stdout + done.stderr)
         as_json(node, 'restore', '--from', target, '--tenant', 'shop', '--as', 'shop2')
         checks.check('another account receives the tenant', len(contents(node, 'shop2', 'orders')) == 101)
@@ -58,10 +59,10 @@ def failing_stat():
         before = set(glob.glob(target + '/*/*'))
         with open(control, 'w') as f:
             f.write(f'{target}/{kept}/manifest.json')
-        fails(checks, 'a failed stat is reported', burrow(node, 'backup', 'create'), 1, 'Stale file handle')
+        fails(checks, 'a failed stat is reported', remote(node, 'backup', 'create'), 1, 'Stale file handle')
         checks.check('and nothing is deleted', before <= set(glob.glob(target + '/*/*')))
         os.remove(control)
-        checks.check('the kept backup verifies', burrow(None, 'backup', 'verify', target, '--id', kept).returncode == 0)
+        checks.check('the kept backup verifies', offline('backup', 'verify', target, '--id', kept).returncode == 0)
 
 
 def copied_directories(size=1, first_program=None):
@@ -127,14 +128,14 @@ def unfinalized_upgrade():
         as_json(None, 'cert', 'secrets', '--out', c.directory)
         node.arguments += ['--backup-key-file', c.directory + '/secret-keys']
         start(c, node)
-        done = burrow(node, 'backup', 'create')
+        done = remote(node, 'backup', 'create')
         checks.check('encryption waits for it', done.returncode != 0 and 'upgrade finalize' in done.stderr, done.stderr)
         as_json(node, 'restore', '--tenant', 'shop', '--as', 'shop2', '--id', old)
         checks.check('a backup of 0.2.0 is restored', contents(node, 'shop2', 'orders') == orders)
         as_json(node, 'restore', '--queue', 'shop/orders', '--as', 'copy', '--id', old)
         checks.check('and so is one of its queues', contents(node, 'shop', 'copy') == orders)
-        c.wait(lambda: burrow(node, 'upgrade', 'finalize', '--yes').returncode == 0, 60, 'the upgrade to be finalized')
-        c.wait(lambda: burrow(node, 'backup', 'create').returncode == 0, 60, 'an encrypted backup')
+        c.wait(lambda: remote(node, 'upgrade', 'finalize', '--yes').returncode == 0, 60, 'the upgrade to be finalized')
+        c.wait(lambda: remote(node, 'backup', 'create').returncode == 0, 60, 'an encrypted backup')
         fails(checks, 'which 0.2.0 refuses', run(previous, 'backup', 'verify', target), 3, 'later version')
 
 

@@ -4,6 +4,7 @@
 What a backup had acknowledged before it began is exactly what a restore serves; a flipped byte anywhere is noticed; the
 one who writes does not wait for it. usage: backup_test.py
 """
+import functools
 import http.client
 import json
 import os
@@ -14,19 +15,16 @@ import sys
 import threading
 import time
 
-from support.burrow_node import BINARY, TIMING, Checks, Client, Node, latency
+from support import cli_run
+from support.burrow_node import TIMING, Checks, Client, Node, latency
 from support.waiting import eventually
 
 SMALL = ['--shards', '8']
-
-
-def burrow(*arguments, timeout=90):
-    return subprocess.run([BINARY, *arguments], capture_output=True, text=True, timeout=timeout,
-                          env={k: v for k, v in os.environ.items() if not k.startswith('BURROW_')})
+burrow = functools.partial(cli_run.burrow, timeout=90)
 
 
 def on(node, *arguments):
-    return burrow(*arguments, '--endpoint', f'http://127.0.0.1:{node.admin}')
+    return cli_run.remote(node, *arguments, timeout=90)
 
 
 def metric(node, name):

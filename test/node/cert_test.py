@@ -10,15 +10,12 @@ import subprocess
 import sys
 import tempfile
 
-from support.burrow_node import BINARY, Checks, Node
+from support.burrow_node import Checks, Node
+from support.cli_run import burrow
 from support.ports import free_ports
 
 PLACE = tempfile.mkdtemp(prefix='burrow-cert-')
 AT = os.path.join(PLACE, 'certs')
-
-
-def burrow(*arguments):
-    return subprocess.run([BINARY, *arguments], capture_output=True, text=True, timeout=60, stdin=subprocess.DEVNULL)
 
 
 def shown(done):

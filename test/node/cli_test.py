@@ -14,6 +14,7 @@ import tempfile
 import time
 
 from support.burrow_node import BINARY, Checks, Client, Node, latency
+from support.cli_run import burrow
 from support.ports import free_ports
 from support.waiting import eventually, wait
 
@@ -26,10 +27,8 @@ class Done:
         return f'exit {self.code}, out {self.out[-300:]!r}, err {self.err[-300:]!r}'
 
 
-def burrow(*arguments, stdin='', **environment):
-    clean = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
-    return Done(subprocess.run([BINARY, *arguments], input=stdin, capture_output=True, text=True, timeout=60,
-                               env={**clean, **environment}))
+def run(*arguments, stdin='', **environment):
+    return Done(burrow(*arguments, stdin=stdin, env=environment))
 
 
 def on_terminal(*arguments):
@@ -55,7 +54,7 @@ def settings(checks):
         def file_is(name, text, code, *expected):
             with open(path, 'w') as f:
                 f.write(text)
-            done = burrow('config', 'check', path)
+            done = run('config', 'check', path)
             checks.check(name, done.code == code and all(e in done.out + done.err for e in expected), repr(done))
 
         file_is('a good file', 'node = n7\n[limits]\nmax_body = 2 MiB\n', 0, ': valid')
@@ -65,20 +64,20 @@ def settings(checks):
         file_is('no number', 'drain = soon\n', 2, 'drain')
         file_is('a line that is none', 'node n1\n', 2, path)
         file_is('an address', 'http = nowhere\n', 2, 'HOST:PORT')
-        done = burrow('config', 'check', path + '.gone')
+        done = run('config', 'check', path + '.gone')
         checks.check('a file that is not there', done.code == 2 and path in done.err, repr(done))
         with open(path, 'w') as f:
             f.write('node = file\nzone = file\n[limits]\nwaiters = 5\n')
-        done = burrow('config', 'show', path, '--output', 'json', BURROW_ZONE='env', BURROW_LIMITS_WAITERS='7')
+        done = run('config', 'show', path, '--output', 'json', BURROW_ZONE='env', BURROW_LIMITS_WAITERS='7')
         shown = {s['key']: (s['value'], s['source']) for s in json.loads(done.out)}
         checks.check('the environment wins over the file', shown['zone'] == ('env', 'BURROW_ZONE')
                      and shown['node'] == ('file', f'{path}:1') and shown['limits.waiters'][0] == '7'
                      and shown['limits.queues'] == ('10000', 'default'), repr(shown)[:300])
-        example = burrow('config', 'show', '--example').out
+        example = run('config', 'show', '--example').out
         with open(path, 'w') as f:
             f.write(''.join(line.lstrip('#') if line.startswith('#') and ' = ' in line and line[1] != ' ' else line
                             for line in example.splitlines(True)))
-        done = burrow('config', 'check', path)
+        done = run('config', 'check', path)
         checks.check('the example, all lines in force, is in order', done.code == 0, repr(done))
 
 
@@ -86,15 +85,15 @@ def directories_for_files(checks):
     for words in (('config', 'check', '.'), ('config', 'show', '.'), ('serve', '--config', '.'),
                   ('cert', 'show', '.'), ('serve', '--secret-key-file', '.', '--data', '/proc/no/such'),
                   ('queue', 'put', 'a/b', '--file', '.'), ('context', 'add', 'x', 'http://127.0.0.1:1', '--key-file', '.')):
-        done = burrow(*words, HOME='/proc/no/such')
+        done = run(*words, HOME='/proc/no/such')
         good = 0 < done.code < 10 and ' directory' in done.err
         checks.check(f'{" ".join(words)}: a directory is no file', good, done)
     with tempfile.TemporaryDirectory() as scratch:
         os.mkfifo(scratch + '/pipe')
         for name in ('secret-key-file', 'tls-certificate', 'tls-key', 'tls-client-ca', 'cluster-ca'):
-            done = burrow('serve', '--data', '/proc/no/such', '--' + name, scratch + '/pipe')
+            done = run('serve', '--data', '/proc/no/such', '--' + name, scratch + '/pipe')
             checks.check(f'{name}: nor is a pipe', done.code == 2 and 'pipe is a pipe' in done.err, done)
-    done = burrow('status', BURROW_KEY_FILE='.')
+    done = run('status', BURROW_KEY_FILE='.')
     checks.check('nor is it a key', 0 < done.code < 10 and ' directory' in done.err, done)
 
 
@@ -102,8 +101,8 @@ def refused_starts(checks):
     def refuse(name, code, text, *arguments):
         with tempfile.TemporaryDirectory() as scratch:
             http, admin = free_ports(2)
-            done = burrow('serve', '--data', scratch + '/d', '--http', f'127.0.0.1:{http}', '--admin',
-                          f'127.0.0.1:{admin}', *arguments)
+            done = run('serve', '--data', scratch + '/d', '--http', f'127.0.0.1:{http}', '--admin',
+                       f'127.0.0.1:{admin}', *arguments)
             checks.check(name, done.code == code and text in done.err, repr(done))
 
     refuse('HTTP off loopback needs --insecure-http', 2, '--insecure-http', '--http', '0.0.0.0:0')
@@ -136,7 +135,7 @@ def off_loopback(checks):
         checks.check('--insecure-http serves off loopback', node.ready(), node.log_tail())
         wait(lambda: 'ready in' in node.log_tail().partition(f':{port}')[2], 'the banner')
         checks.check('and the banner says INSECURE', 'INSECURE' in node.log_tail(), node.log_tail())
-        done = burrow('status', '--endpoint', f'http://127.0.0.1:{node.admin}')
+        done = run('status', '--endpoint', f'http://127.0.0.1:{node.admin}')
         checks.check('so does status', 'INSECURE' in done.out, repr(done))
 
 
@@ -368,7 +367,7 @@ def main():
             sys.exit(str(e))
 
         def call(*arguments, **more):
-            return burrow(*arguments, '--endpoint', f'http://127.0.0.1:{node.admin}', **more)
+            return run(*arguments, '--endpoint', f'http://127.0.0.1:{node.admin}', **more)
         parts += [lambda c: queues(c, call), lambda c: retries(c, call), lambda c: queue_settings(c, call),
                   lambda c: redrives(c, node, call), lambda c: looking(c, node, call), lambda c: bench(c, node, call)]
         for part in parts:

@@ -1,6 +1,7 @@
 #!/usr/bin/env test/python
 """Client certificates in the place of keys, on three nodes with TLS: which ones count, what else came with the request,
 and that none of them is good between nodes. usage: client_certificate_test.py"""
+import functools
 import http.client
 import json
 import os
@@ -10,19 +11,14 @@ import ssl
 import subprocess
 import sys
 
+from support import cli_run
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, Checks, Client, operator_token
 from support.ports import free_ports
 
 checks = Checks()
 ORDERS = '/v1.0/shop/orders'
-
-
-def burrow(member, *words, endpoint=None):
-    env = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
-    env.update({'HOME': member.data, 'BURROW_DATA': member.data})
-    return subprocess.run([BINARY, *words, '--endpoint', endpoint or f'http://127.0.0.1:{member.admin}'], env=env,
-                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
+cli = functools.partial(cli_run.cli, timeout=60)
 
 
 def make(*commands):
@@ -71,28 +67,28 @@ def ask(member, at, name, method='GET', path=ORDERS, headers=None, body=None):
 
 
 def keys(c, at):
-    done = burrow(c[0], 'tenant', 'create', 'shop')
+    done = cli(c[0], 'tenant', 'create', 'shop')
     checks.check('a tenant', done.returncode == 0, done.stdout + done.stderr)
-    done = burrow(c[0], 'key', 'create', 'shop', '--role', 'consumer', '--certificate', 'CN=till-7')
+    done = cli(c[0], 'key', 'create', 'shop', '--role', 'consumer', '--certificate', 'CN=till-7')
     checks.check('a key with a certificate shows no secret', done.returncode == 0 and 'CN=till-7' in done.stdout
                  and 'secret' not in done.stdout and 'brw_' not in done.stdout, done.stdout + done.stderr)
     key = done.stdout.split()[1]
-    again = burrow(c[1], 'key', 'create', 'shop', '--certificate', 'CN=till-7')
+    again = cli(c[1], 'key', 'create', 'shop', '--certificate', 'CN=till-7')
     checks.check('a certificate belongs to one key', again.returncode == 5 and key in again.stderr, again.stderr)
     for wrong in ('till-7', 'CN = till-7', 'cn=till-7', 'CN=till-7, O=Shop', 'CN=', 'O=x,'):
-        done = burrow(c[0], 'key', 'create', 'shop', '--certificate', wrong)
+        done = cli(c[0], 'key', 'create', 'shop', '--certificate', wrong)
         checks.check(f'"{wrong}" is no subject', done.returncode == 2 and 'cert show' in done.stderr, done.stderr)
-    done = burrow(c[0], 'key', 'rotate', key)
+    done = cli(c[0], 'key', 'rotate', key)
     checks.check('there is no secret to rotate', done.returncode == 5 and 'cert client' in done.stderr, done.stderr)
-    listed = json.loads(burrow(c[2], 'key', 'list', 'shop', '--output', 'json').stdout)
+    listed = json.loads(cli(c[2], 'key', 'list', 'shop', '--output', 'json').stdout)
     checks.check('the list shows whose it is', [k['certificate'] for k in listed] == ['CN=till-7'], listed)
-    short = burrow(c[0], 'key', 'create', 'shop', '--certificate', 'CN=short', '--expires', '3d').stdout.split()[1]
-    said = json.loads(burrow(c[1], 'doctor', '--output', 'json').stdout)
+    short = cli(c[0], 'key', 'create', 'shop', '--certificate', 'CN=short', '--expires', '3d').stdout.split()[1]
+    said = json.loads(cli(c[1], 'doctor', '--output', 'json').stdout)
     found = [f['advice'] for f in said['findings'] if f['check'] == 'keys' and short in f['object']]
     checks.check('the doctor says how to make it last', len(found) == 1 and 'key delete' in found[0], said)
-    again = [burrow(c[0], 'key', 'delete', short), burrow(c[0], 'key', 'create', 'shop', '--certificate', 'CN=short')]
+    again = [cli(c[0], 'key', 'delete', short), cli(c[0], 'key', 'create', 'shop', '--certificate', 'CN=short')]
     checks.check('and that works', all(done.returncode == 0 for done in again), again)
-    burrow(c[0], 'key', 'delete', short)
+    cli(c[0], 'key', 'delete', short)
     return key
 
 
@@ -111,7 +107,7 @@ def roles(c, at):
 
 def beside(c, at):
     """The first credential there is decides alone, and a certificate is the last."""
-    made = json.loads(burrow(c[0], 'key', 'create', 'shop', '--role', 'producer', '--output', 'json').stdout)
+    made = json.loads(cli(c[0], 'key', 'create', 'shop', '--role', 'producer', '--output', 'json').stdout)
     token = made['token']
     bad = token[:-6] + 'aaaaaa'
     for name, headers in (('a bad bearer', {'Authorization': 'Bearer ' + bad}), ('a bad token', {'X-Auth-Token': bad}),
@@ -127,17 +123,17 @@ def beside(c, at):
 
 def command(c, at):
     url, ca = f'https://127.0.0.1:{c[2].https}', ['--tls-ca', at + '/http-ca.pem']
-    done = burrow(c[2], 'queue', 'take', 'shop/orders', '--client-certificate', at + '/till-7.pem', *ca, endpoint=url)
+    done = cli(c[2], 'queue', 'take', 'shop/orders', '--client-certificate', at + '/till-7.pem', *ca, endpoint=url)
     checks.check('the command shows one', done.returncode == 0 and 'x' in done.stdout, done.stdout + done.stderr)
-    done = burrow(c[2], 'queue', 'take', 'shop/orders', '--client-certificate', at + '/old.pem', *ca, endpoint=url)
+    done = cli(c[2], 'queue', 'take', 'shop/orders', '--client-certificate', at + '/old.pem', *ca, endpoint=url)
     checks.check('and says why it is refused', done.returncode == 1 and 'expired' in done.stderr, done.stderr)
     shutil.copy(at + '/till-7.pem', at + '/alone.pem')
-    done = burrow(c[2], 'queue', 'list', 'shop', '--client-certificate', at + '/alone.pem', *ca, endpoint=url)
+    done = cli(c[2], 'queue', 'list', 'shop', '--client-certificate', at + '/alone.pem', *ca, endpoint=url)
     checks.check('without its key it is of no use', done.returncode == 2 and 'alone.key' in done.stderr,
                  done.stderr)
-    done = burrow(c[2], 'key', 'create', '--role', 'operator', '--certificate', 'CN=boss')
-    listed = burrow(c[2], 'key', 'list', '--client-certificate', at + '/boss.pem', *ca,
-                    endpoint=f'https://127.0.0.1:{c[2].safe_admin}')
+    done = cli(c[2], 'key', 'create', '--role', 'operator', '--certificate', 'CN=boss')
+    listed = cli(c[2], 'key', 'list', '--client-certificate', at + '/boss.pem', *ca,
+                 endpoint=f'https://127.0.0.1:{c[2].safe_admin}')
     checks.check('operators may have one, too', done.returncode == 0 and listed.returncode == 0, listed.stderr)
 
 
@@ -145,11 +141,11 @@ def ended(c, at, key):
     """Each request checks the key, on connections that are open too; and a renewed certificate needs no new key."""
     client = safe_client(c[1], at, 'till-7')
     before = client.call('GET', ORDERS + '?on_empty=200').status
-    burrow(c[0], 'key', 'disable', key)
+    cli(c[0], 'key', 'disable', key)
     after = client.call('GET', ORDERS)
     checks.check('a disabled key is refused on an open connection', before == 200 and after.status == 401
                  and b'disabled' in after.body, after.body)
-    burrow(c[0], 'key', 'enable', key)
+    cli(c[0], 'key', 'enable', key)
     make([BINARY, 'cert', 'client', 'till-7', '--out', at, '--force'])
     got = ask(c[1], at, 'till-7', path=ORDERS + '?on_empty=200')
     checks.check('a new certificate of the same subject is let in', got[0] == 200, got)

@@ -10,10 +10,11 @@ import shutil
 import sys
 
 from support import signed_request
-from support.backup_drills import (RESTORE_PAGE, STORAGE_PAGE, as_json, as_operator, burrow, call, contents, fails,
-                                   fill, follow_manual, job_after_running, metric, run_drills, s3_server)
+from support.backup_drills import (RESTORE_PAGE, STORAGE_PAGE, as_json, as_operator, call, contents, fails, fill,
+                                   follow_manual, job_after_running, metric, offline, run_drills, s3_server)
 from support.burrow_cluster import Cluster
 from support.burrow_node import Checks, Client
+from support.cli_run import remote
 from support.cluster_load import Writers, names_stored
 from support.ports import free_ports
 
@@ -58,7 +59,7 @@ def lose_and_restore(size):
         moved = [name for queue in ['jobs', *DEAD_QUEUES] for name in names_stored(new[0].endpoint, 'moving', queue)]
         checks.check('each moving message exists once', sorted(moved) == sorted(f'm{n}' for n in range(1600)), len(moved))
         checks.check('the new cluster is backed up to the same place', as_json(new[-1], 'backup', 'create', target)['state'] == 'done')
-        fails(checks, 'whose latest backup is then ambiguous', burrow(None, 'backup', 'verify', target), 3, '--id')
+        fails(checks, 'whose latest backup is then ambiguous', offline('backup', 'verify', target), 3, '--id')
 
 
 def restore_to_one():
@@ -72,7 +73,7 @@ def restore_to_six():
 def restore_with_keys():
     with Cluster(3, SMALL) as old, Cluster(3) as new:
         target = old.directory + '/backups'
-        burrow(None, 'cert', 'ca', '--out', old.directory + '/certs').check_returncode()
+        offline('cert', 'ca', '--out', old.directory + '/certs').check_returncode()
         for member in old.members + new.members:
             member.arguments += ['--auth', 'keys', '--secret-key-file', old.directory + '/certs/secret-keys',
                                  '--sqs', '127.0.0.1:0']
@@ -116,9 +117,9 @@ def undo_a_purge():
         backups = [as_json(member, 'backup', 'create', target) for member in c.members]
         checks.check('a later backup copies little', backups[0]['bytes_copied'] < first['bytes_copied'] / 3, (first, backups))
         orders = contents(c[0], 'shop', 'orders')
-        fails(checks, 'an account with messages is refused', burrow(c[0], 'restore', '--from', target, '--tenant', 'shop'), 1, '--as')
-        fails(checks, 'so is an unknown tenant', burrow(c[0], 'restore', '--from', target, '--tenant', 'nobody'), 1, 'no queue')
-        burrow(c[0], 'queue', 'purge', 'shop/orders', '--yes')
+        fails(checks, 'an account with messages is refused', remote(c[0], 'restore', '--from', target, '--tenant', 'shop'), 1, '--as')
+        fails(checks, 'so is an unknown tenant', remote(c[0], 'restore', '--from', target, '--tenant', 'nobody'), 1, 'no queue')
+        remote(c[0], 'queue', 'purge', 'shop/orders', '--yes')
         follow_manual(checks, c, c[2], '--as shop2', 'a purged tenant is restored', RESTORE_PAGE, target=target)
         checks.check('with the same messages in order', len(orders) == 2001 and contents(c[1], 'shop2', 'orders') == orders)
         call(c[0], 'POST', 'shop2/orders?hide=60&limit=1')
@@ -141,10 +142,10 @@ def failures():
         def checkpoints():
             return [m.name for m in c.members if m.alive() and os.path.exists(m.data + '/backup-checkpoint')]
 
-        fails(checks, 'a directory with other files is refused', burrow(c[0], 'backup', 'create', c.directory), 2, 'other files')
+        fails(checks, 'a directory with other files is refused', remote(c[0], 'backup', 'create', c.directory), 2, 'other files')
         begin_copying(c[0])
-        fails(checks, 'a second backup is refused on another node', burrow(c[1], 'backup', 'create', target), 5, 'one backup')
-        burrow(c[1], 'backup', 'cancel')
+        fails(checks, 'a second backup is refused on another node', remote(c[1], 'backup', 'create', target), 5, 'one backup')
+        remote(c[1], 'backup', 'cancel')
         checks.check('another node cancels the backup', job_after_running(c, c[0])['state'] == 'cancelled')
         checks.check('which leaves nothing', not glob.glob(target + '/*/*') and not checkpoints(), glob.glob(target + '/*/*'))
 
@@ -167,17 +168,17 @@ def failures():
 
 def damaged_backup(target, data):
     body = max(glob.glob(target + '/bodies/*'), key=os.path.getsize)
-    fails(checks, 'one folder is not a backup', burrow(None, 'backup', 'verify', glob.glob(target + '/2*')[0]), 3, '--id')
+    fails(checks, 'one folder is not a backup', offline('backup', 'verify', glob.glob(target + '/2*')[0]), 3, '--id')
     with open(body, 'r+b') as f:
         f.write(b'damage')
-    fails(checks, 'verify names a damaged object', burrow(None, 'backup', 'verify', target), 5, os.path.basename(body))
+    fails(checks, 'verify names a damaged object', offline('backup', 'verify', target), 5, os.path.basename(body))
     os.remove(body)
-    fails(checks, 'restore names a missing one', burrow(None, 'restore', '--from', target, '--data', data), 5, 'is missing')
-    serve = burrow(None, 'serve', '--data', data, '--http', '127.0.0.1:0', '--admin', '127.0.0.1:0', timeout=30)
+    fails(checks, 'restore names a missing one', offline('restore', '--from', target, '--data', data), 5, 'is missing')
+    serve = offline('serve', '--data', data, '--http', '127.0.0.1:0', '--admin', '127.0.0.1:0', timeout=30)
     checks.check('and no node starts on the result', serve.returncode != 0 and 'restore' in serve.stderr, serve.stderr)
     with open(glob.glob(target + '/*/manifest.json')[0], 'w') as f:
         f.write('{}')
-    fails(checks, 'a file that is not a manifest is refused', burrow(None, 'backup', 'verify', target), 5, 'not a backup manifest')
+    fails(checks, 'a file that is not a manifest is refused', offline('backup', 'verify', target), 5, 'not a backup manifest')
 
 
 def schedule():
@@ -225,7 +226,7 @@ def rolled_back_disk():
         restart(lambda: (shutil.rmtree(node.data), os.rename(image, node.data)))
         fill(node, 'shop/orders', 2000, size=2000, first=100)
         latest = as_json(node, 'backup', 'create', target)
-        done = burrow(None, 'backup', 'verify', target, '--id', latest['id'])
+        done = offline('backup', 'verify', target, '--id', latest['id'])
         checks.check('a backup after a rollback verifies', done.returncode == 0, done.stdout)
 
 
@@ -234,7 +235,7 @@ def full_target():
         c[0].start()
         c.wait(lambda: c[0].ask('/admin/v1/backup'), 60, 'the node')
         target = c.directory + '/backups'
-        done = burrow(c[0], 'backup', 'create', target, '--incremental')
+        done = remote(c[0], 'backup', 'create', target, '--incremental')
         checks.check('a backup without space fails', done.returncode == 1 and re.search('must stay free|lack of space', done.stderr), done.stderr)
         checks.check('and is not listed', as_json(None, 'backup', 'list', target) == [])
 
@@ -259,7 +260,7 @@ def s3():
                                           ('an invalid file', 'secret', 2, 'line 1')):
             with open(config, 'w') as f:
                 f.write(text)
-            fails(checks, f'{what} is reported', burrow(c[0], 'backup', 'create'), code, message)
+            fails(checks, f'{what} is reported', remote(c[0], 'backup', 'create'), code, message)
 
 
 if __name__ == '__main__':

@@ -14,15 +14,11 @@ import time
 
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, SHIM, Checks, Node
+from support.cli_run import remote
 from support.cluster_load import Writers, names_stored
 
 checks = Checks()
 CLOCK_SHIM = os.path.join(os.path.dirname(SHIM), 'clock_offset.so')
-
-
-def burrow(member, *words, timeout=120):
-    return subprocess.run([BINARY, *words, '--endpoint', f'http://127.0.0.1:{member.admin}'], capture_output=True,
-                          text=True, timeout=timeout, stdin=subprocess.DEVNULL)
 
 
 def want(name, done, code, *texts):
@@ -65,15 +61,15 @@ def runs_alone():
                 ('move', 5, ('not part of a cluster',), ('shard', 'move', '7', '--from', 'n1', '--to', 'n2')),
                 ('transfer', 5, ('not part of a cluster',), ('shard', 'transfer-leader', '7', '--to', 'n1')),
                 ('rebalance', 5, ('not part of a cluster',), ('rebalance', '--dry-run'))):
-            want(f'alone: {name}', burrow(node, *words), code, *texts)
-        done = burrow(node, 'doctor', '--output', 'json')
+            want(f'alone: {name}', remote(node, *words), code, *texts)
+        done = remote(node, 'doctor', '--output', 'json')
         checks.check('alone: its findings are its own', {f['node'] for f in findings(done)} == {'n1'}, done.stdout[-300:])
 
 
 # ---- looking ----------------------------------------------------------------------------------------------------------
 
 def doctor(c):
-    done = burrow(c[0], 'doctor', '--output', 'json')
+    done = remote(c[0], 'doctor', '--output', 'json')
     checks.check('doctor of a cluster finds nothing wrong', not worse(done), repr(worse(done)))
     by = {(f['check'], f['node']): f for f in findings(done)}
     for check in ('metadata', 'members', 'links', 'replicas', 'safety', 'zones', 'leaders', 'versions', 'clocks'):
@@ -84,12 +80,12 @@ def doctor(c):
     clocks = by['clocks', None]['evidence']
     apart = float(clocks.split('at most ')[1].split(' ms')[0])
     checks.check('the clocks of one machine are together', apart < 100, clocks)
-    done = burrow(c[2], 'doctor')
+    done = remote(c[2], 'doctor')
     want('doctor to people', done, (0, 5, 8), 'verdict', 'clocks', 'n1')
     checks.check('fits a screen', len(done.stdout.splitlines()) < 40, done.stdout)
-    done = burrow(c[2], 'doctor', '--node', 'n1', '--output', 'json')
+    done = remote(c[2], 'doctor', '--node', 'n1', '--output', 'json')
     checks.check('doctor of one node alone', {f['node'] for f in findings(done)} == {'n1'}, done.stdout[-300:])
-    want('doctor of nobody', burrow(c[0], 'doctor', '--node', 'n9'), 3, 'n9')
+    want('doctor of nobody', remote(c[0], 'doctor', '--node', 'n9'), 3, 'n9')
 
 
 def leaders_even(c):
@@ -104,7 +100,7 @@ def top(c):
     writers = Writers([m.http for m in c.members], account='top', pause=0.001)
     try:
         c.wait(lambda: writers.count() > 50, 20, 'load')
-        done = burrow(c[1], 'top', '--once', '--output', 'json')
+        done = remote(c[1], 'top', '--once', '--output', 'json')
         figures = json.loads(done.stdout)
         rows = {r['node']: r for r in figures['rows']}
         checks.check('top has every node', set(rows) == {'n1', 'n2', 'n3'} and figures['up'] == 3, done.stdout[:500])
@@ -116,15 +112,15 @@ def top(c):
                      repr(figures['queues']))
         checks.check('and of shards', figures['shards'] and figures['shards'][0]['changes_per_s'] > 0
                      and figures['shards'][0]['leader'] in rows, repr(figures['shards'][:2]))
-        done = burrow(c[0], 'top', '--once', '--filter', 'n2', '--rows', '2')
+        done = remote(c[0], 'top', '--once', '--filter', 'n2', '--rows', '2')
         want('top to people', done, 0, 'REQ/S', 'can lose 1 zone', 'n2')
         checks.check('fits 100 columns, without control characters', '\033' not in done.stdout and
                      max(map(len, done.stdout.splitlines())) <= 100, done.stdout)
         checks.check('and is filtered', not any(x.startswith('n1') for x in done.stdout.splitlines()), done.stdout)
-        done = burrow(c[0], 'top', '--frames', '2', '--interval', '1', '--output', 'jsonl', '--rows', '0')
+        done = remote(c[0], 'top', '--frames', '2', '--interval', '1', '--output', 'jsonl', '--rows', '0')
         checks.check('in a pipe a line of JSON a frame', [json.loads(x)['up'] for x in done.stdout.splitlines()] == [3, 3],
                      done.stdout[-300:])
-        want('a sort that is none', burrow(c[0], 'top', '--sort', 'colour'), 2, '--sort')
+        want('a sort that is none', remote(c[0], 'top', '--sort', 'colour'), 2, '--sort')
         closed = subprocess.Popen([BINARY, 'top', '--interval', '1', '--endpoint', f'http://127.0.0.1:{c[0].admin}'],
                                   stdout=subprocess.PIPE)
         closed.stdout.readline()
@@ -192,29 +188,29 @@ def on_terminal(c):
 
 
 def events(c):
-    everything = json.loads(burrow(c[0], 'events', '--output', 'json').stdout)
+    everything = json.loads(remote(c[0], 'events', '--output', 'json').stdout)
     checks.check('events', len(everything) > 3, repr(everything)[:300])
-    about = json.loads(burrow(c[0], 'events', '--about', 'N2', '--output', 'json').stdout)
+    about = json.loads(remote(c[0], 'events', '--about', 'N2', '--output', 'json').stdout)
     checks.check('--about picks some', 0 < len(about) < len(everything) and all('n2' in e['text'] for e in about),
                  repr(about)[:300])
-    last = json.loads(burrow(c[0], 'events', '--limit', '2', '--output', 'json').stdout)
+    last = json.loads(remote(c[0], 'events', '--limit', '2', '--output', 'json').stdout)
     checks.check('--limit the newest', last == everything[-2:], repr(last))
-    since = json.loads(burrow(c[0], 'events', '--since', everything[-2]['at'], '--output', 'json').stdout)
+    since = json.loads(remote(c[0], 'events', '--since', everything[-2]['at'], '--output', 'json').stdout)
     checks.check('--since those from then on', since == [e for e in everything if e['at'] >= everything[-2]['at']],
                  repr(since))
-    checks.check('--since 1h', len(json.loads(burrow(c[0], 'events', '--since', '1h', '--output', 'json').stdout)) > 3)
-    want('--since soon', burrow(c[0], 'events', '--since', 'soon'), 2, '--since')
+    checks.check('--since 1h', len(json.loads(remote(c[0], 'events', '--since', '1h', '--output', 'json').stdout)) > 3)
+    want('--since soon', remote(c[0], 'events', '--since', 'soon'), 2, '--since')
     with open(os.path.join(c.directory, 'events'), 'w+', encoding='utf-8') as out:
         following = subprocess.Popen([BINARY, 'events', '-f', '--about', 'n3', '--endpoint',
                                       f'http://127.0.0.1:{c[0].admin}'], stdout=out, stderr=subprocess.PIPE, text=True)
         seen = lambda: open(out.name, encoding='utf-8').read()  # noqa: E731
         c.wait(seen, 10, 'what there was to be shown')
-        want('drain', burrow(c[1], 'node', 'drain', 'n3'), 0, 'leads no shards')
-        done = burrow(c[1], 'doctor', '--output', 'json')
+        want('drain', remote(c[1], 'node', 'drain', 'n3'), 0, 'leads no shards')
+        done = remote(c[1], 'doctor', '--output', 'json')
         checks.check('doctor says that a node is drained', ('members', None, 'n3', 'warn') in worse(done), worse(done))
-        want('drain in a second zone at a time', burrow(c[0], 'node', 'drain', 'n1'), 5, 'one zone at a time', '--force')
-        want('drain --check says so, too', burrow(c[0], 'node', 'drain', 'n1', '--check'), 5, 'one zone at a time')
-        want('undone', burrow(c[1], 'node', 'drain', 'n3', '--undo'), 0)
+        want('drain in a second zone at a time', remote(c[0], 'node', 'drain', 'n1'), 5, 'one zone at a time', '--force')
+        want('drain --check says so, too', remote(c[0], 'node', 'drain', 'n1', '--check'), 5, 'one zone at a time')
+        want('undone', remote(c[1], 'node', 'drain', 'n3', '--undo'), 0)
         c.wait(lambda: any(w in seen() for w in ('n3 was set to', 'n3')), 10, 'what is new')
         following.send_signal(signal.SIGINT)
         err = following.communicate(timeout=10)[1]
@@ -231,16 +227,16 @@ def refuses(c):
                         ('decommission', ('node', 'decommission', 'n1', '--yes')),
                         ('decommission --dry-run', ('node', 'decommission', 'n1', '--dry-run')),
                         ('decommission by force', ('node', 'decommission', 'n1', '--yes', '--force', 'no reason'))):
-        want(f'{name} of one of three', burrow(c[0], *words), 5, 'error: ', 'three voters without n1')
-    want('leave of another node', burrow(c[0], 'node', 'leave', 'n2', '--yes'), 2, 'n1', 'endpoint of n2')
-    want('leave unasked', burrow(c[0], 'node', 'leave'), 5, 'error: ')
-    want('rebalance', burrow(c[0], 'rebalance', '--dry-run'), 0, 'to move')
-    plan = json.loads(burrow(c[0], 'rebalance', '--dry-run', '--output', 'json').stdout)
+        want(f'{name} of one of three', remote(c[0], *words), 5, 'error: ', 'three voters without n1')
+    want('leave of another node', remote(c[0], 'node', 'leave', 'n2', '--yes'), 2, 'n1', 'endpoint of n2')
+    want('leave unasked', remote(c[0], 'node', 'leave'), 5, 'error: ')
+    want('rebalance', remote(c[0], 'rebalance', '--dry-run'), 0, 'to move')
+    plan = json.loads(remote(c[0], 'rebalance', '--dry-run', '--output', 'json').stdout)
     checks.check('rebalance as JSON', plan['allowed'] and plan['replicas'] == [], repr(plan)[:300])
     c.wait(c[0].leaders_at_rest, 60, 'the leaders to come to rest')
     shard = c[0].ask('/admin/v1/shards')['shards'][7]
-    want('transfer to who leads', burrow(c[0], 'shard', 'transfer-leader', '7', '--to', shard['leader']), 5, 'already')
-    want('move to a node that has it', burrow(c[0], 'shard', 'move', '7', '--from', 'n1', '--to', 'n2'), 5, 'already')
+    want('transfer to who leads', remote(c[0], 'shard', 'transfer-leader', '7', '--to', shard['leader']), 5, 'already')
+    want('move to a node that has it', remote(c[0], 'shard', 'move', '7', '--from', 'n1', '--to', 'n2'), 5, 'already')
     log = os.path.join(c[0].data, 'audit.log')
     checks.check('what was refused before it began is no order', not os.path.exists(log) or
                  'cluster-leave' not in open(log, encoding='utf-8').read())
@@ -251,12 +247,12 @@ def leaves(c):
     c[3].start('--join', c[0].address)
     c.wait(c[3].ready, 60, 'n4 to be ready')
     c.wait(lambda: (c[3].ask('/admin/v1/status') or {'shards': {'count': 0}})['shards']['count'] > 20, 60, 'copies on n4')
-    c.wait(lambda: burrow(c[0], 'shards', '--problems').returncode == 0, 60, 'no problems')
+    c.wait(lambda: remote(c[0], 'shards', '--problems').returncode == 0, 60, 'no problems')
     writers = Writers([m.http for m in c.members[:3]], account='leave', pause=0.002)
     c.wait(lambda: writers.count() > 50, 20, 'load')
-    want('leave --dry-run shows the plan', burrow(c[3], 'node', 'leave', '--dry-run'), 0, 'n4 holds', 'keeps n1')
+    want('leave --dry-run shows the plan', remote(c[3], 'node', 'leave', '--dry-run'), 0, 'n4 holds', 'keeps n1')
     c[3].may_end = True
-    done = burrow(c[3], 'node', 'leave', 'n4', '--yes')
+    done = remote(c[3], 'node', 'leave', 'n4', '--yes')
     want('leave', done, 0, 'has left the cluster permanently')
     checks.check('the node ends with 0', ends(c[3].process, 30) and c[3].process.returncode == 0, c[3].log_tail(500))
     writers.stop()
@@ -266,7 +262,7 @@ def leaves(c):
     names = [m['node'] for m in c[0].ask('/admin/v1/members')['members']]
     checks.check('it is no member any more', names == ['n1', 'n2', 'n3'], repr(names))
     checks.check('every shard has three voters', c.has_voters(3))
-    done = burrow(c[0], 'doctor', '--output', 'json')
+    done = remote(c[0], 'doctor', '--output', 'json')
     checks.check('and the doctor does not miss it', not worse(done), repr(worse(done)))
     run = subprocess.run([BINARY, 'serve', '--node', 'n4', '--zone', 'a', '--data', c[3].data, '--http', '127.0.0.1:0',
                           '--admin', '127.0.0.1:0', '--cluster', c[3].address, '--join', c[0].address],
@@ -278,22 +274,22 @@ def leaves(c):
 
 def one_is_down(c):
     c[1].kill()
-    c.wait(lambda: burrow(c[0], 'members').returncode == 8, 30, 'n2 to be missed')
+    c.wait(lambda: remote(c[0], 'members').returncode == 8, 30, 'n2 to be missed')
     c.wait(lambda: any(m['answers'] == 'dead' for m in c[0].ask('/admin/v1/members')['members']), 30, 'n2 to be dead')
-    done = burrow(c[2], 'doctor', '--output', 'json')
+    done = remote(c[2], 'doctor', '--output', 'json')
     found = worse(done)
     checks.check('doctor: a dead node is bad', ('members', None, 'n2', 'bad') in found and done.returncode == 5,
                  repr(found))
     checks.check('doctor: one loss away', any(f[0] == 'safety' for f in found), repr(found))
     checks.check('doctor: copies that do not answer', any(f[0] == 'replicas' for f in found), repr(found))
-    want('doctor to people says what to do', burrow(c[2], 'doctor'), 5, 'do: start it')
-    want('shards --problems', burrow(c[0], 'shards', '--problems'), 8, 'n2(down)')
-    want('drain of what is needed now', burrow(c[0], 'node', 'drain', 'n1'), 5, 'would become unavailable without n1')
-    want('top without it', burrow(c[0], 'top', '--once', '--interval', '1'), 0, '2 of 3 nodes', 'dead')
+    want('doctor to people says what to do', remote(c[2], 'doctor'), 5, 'do: start it')
+    want('shards --problems', remote(c[0], 'shards', '--problems'), 8, 'n2(down)')
+    want('drain of what is needed now', remote(c[0], 'node', 'drain', 'n1'), 5, 'would become unavailable without n1')
+    want('top without it', remote(c[0], 'top', '--once', '--interval', '1'), 0, '2 of 3 nodes', 'dead')
     c[1].start()
     c.wait(c[1].ready, 60, 'n2 to be back')
-    c.wait(lambda: burrow(c[0], 'shards', '--problems').returncode == 0, 60, 'no problems')
-    c.wait(lambda: not worse(burrow(c[0], 'doctor', '--output', 'json')), 60, 'the doctor to be content again')
+    c.wait(lambda: remote(c[0], 'shards', '--problems').returncode == 0, 60, 'no problems')
+    c.wait(lambda: not worse(remote(c[0], 'doctor', '--output', 'json')), 60, 'the doctor to be content again')
     checks.check('and all is well when it is back', True)
 
 
@@ -332,7 +328,7 @@ def three_and_one():
         c.wait(lambda: c.settled(3), 90, 'three voters in every shard')
         for m in c.members[:3]:
             c.wait(m.ready, 30, f'{m.name} to be ready')
-        c.wait(lambda: not worse(burrow(c[0], 'doctor', '--output', 'json')), 60, 'the doctor to be content')
+        c.wait(lambda: not worse(remote(c[0], 'doctor', '--output', 'json')), 60, 'the doctor to be content')
         for part in (doctor, top, events, refuses, redrives_a_part, completes, leaves, one_is_down):
             part(c)
 
@@ -353,14 +349,14 @@ def wrong_clock_and_certificate():
             c.wait(m.ready, 60, f'{m.name} to be ready')
         c.wait(lambda: len((c[0].ask('/admin/v1/members') or {'members': []})['members']) == 2, 30, 'two members')
         for m in c.members:
-            found = lambda m=m: [f for f in findings(burrow(m, 'doctor', '--output', 'json'))  # noqa: E731
+            found = lambda m=m: [f for f in findings(remote(m, 'doctor', '--output', 'json'))  # noqa: E731
                                  if f['check'] == 'clocks']
             c.wait(lambda: found()[0]['severity'] == 'warn', 30, 'the clock to be found')
             one = found()
             checks.check(f'asked of {m.name}, the doctor names the clock that is ahead', len(one) == 1
                          and one[0]['object'] == 'n2' and '0.9' in one[0]['evidence'] and 'ahead' in one[0]['evidence']
                          and 'n2' in one[0]['advice'], repr(one))
-        done = burrow(c[0], 'doctor', '--output', 'json')
+        done = remote(c[0], 'doctor', '--output', 'json')
         ends_soon = {(f['node'], f['severity']) for f in findings(done) if f['check'] == 'certificates'}
         checks.check('a certificate that ends within 14 days is a warning', ends_soon == {('n1', 'ok'), ('n2', 'warn')},
                      repr(ends_soon))

@@ -2,6 +2,7 @@
 """A cluster of real processes: forming, growing under load, any node answers, kill -9 of the leader, all at once,
 rolling restart, drain, bad input on the cluster's ports. Prints `N passed, N failed`."""
 import collections
+import functools
 import http.client
 import json
 import os
@@ -14,21 +15,13 @@ import sys
 import threading
 import time
 
+from support import cli_run
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, Checks, Client, latency
 from support.cluster_load import Writers, names_stored
 
-class Named(Checks):
-    def equal(self, name, got, wanted):
-        return self.check(name, got == wanted, f'{str(got)[:600]}, not {str(wanted)[:200]}')
-
-
-checks = Named()
-
-
-def burrow(member, *words, timeout=60):
-    return subprocess.run([BINARY, *words, '--endpoint', f'http://127.0.0.1:{member.admin}'], capture_output=True,
-                          text=True, timeout=timeout)
+checks = Checks()
+remote = functools.partial(cli_run.remote, timeout=60)
 
 
 def grows_under_load():
@@ -47,7 +40,7 @@ def grows_under_load():
         status = c[1].ask('/admin/v1/status')
         checks.equal('status says what may be lost', status['can_lose'], '1 zone, or any 1 node')
         metrics = Client(c[2].admin).call('GET', '/metrics').body.decode()
-        listed = json.loads(burrow(c[2], 'config', 'metrics', '--output', 'json').stdout)
+        listed = json.loads(remote(c[2], 'config', 'metrics', '--output', 'json').stdout)
         missing = [m['name'] for m in listed if m['name'] not in metrics
                    and 'certificate' not in m['name'] and 'keystone' not in m['name']]
         checks.check('a member shows every metric that is listed', not missing, str(missing))
@@ -86,20 +79,20 @@ def any_node_answers(c):
 
 
 def commands(c):
-    members = burrow(c[0], 'members', '--output', 'json')
+    members = remote(c[0], 'members', '--output', 'json')
     checks.equal('burrow members', members.returncode, 0)
-    shards = burrow(c[2], 'shards', '--problems')
+    shards = remote(c[2], 'shards', '--problems')
     checks.equal('burrow shards --problems', shards.returncode, 0)
-    refused = burrow(c[1], 'node', 'decommission', 'n2', '--yes')
+    refused = remote(c[1], 'node', 'decommission', 'n2', '--yes')
     checks.equal('decommission of one of three is refused', refused.returncode, 5)
     checks.check('with the reason', 'error:' in refused.stderr)
-    nobody = burrow(c[1], 'node', 'drain', 'n9')
+    nobody = remote(c[1], 'node', 'drain', 'n9')
     checks.equal('a node that is not there', nobody.returncode, 3)
-    drained = burrow(c[1], 'node', 'drain', 'n2', '--timeout', '30')
+    drained = remote(c[1], 'node', 'drain', 'n2', '--timeout', '30')
     checks.equal('drain', (drained.returncode, drained.stderr[-200:] if drained.returncode else ''), (0, ''))
-    backup = burrow(c[0], 'backup', 'create', os.path.join(c.directory, 'backup'))
+    backup = remote(c[0], 'backup', 'create', os.path.join(c.directory, 'backup'))
     checks.check('the cluster is backed up while a node is drained', backup.returncode == 0, backup.stderr[-300:])
-    undone = burrow(c[0], 'node', 'drain', 'n2', '--undo')
+    undone = remote(c[0], 'node', 'drain', 'n2', '--undo')
     checks.equal('undone', undone.returncode, 0)
 
 
@@ -282,21 +275,21 @@ def grows_to_six():
         c.wait(balanced, 90, 'replicas spread over six nodes')
         writers = Writers([m.http for m in c.members], account='six', pause=0.005)
         for m in c.members:
-            seen = burrow(m, 'members')
+            seen = remote(m, 'members')
             checks.equal(f'{m.name} knows the members', (seen.returncode, seen.stderr), (0, ''))
         moved = next(s for s in c[5].ask('/admin/v1/shards')['shards'] if s['shard'] > 0 and 'n1' in s['voters'])
-        to = burrow(c[5], 'shard', 'move', str(moved['shard']), '--from', 'n1', '--to', 'n4')
+        to = remote(c[5], 'shard', 'move', str(moved['shard']), '--from', 'n1', '--to', 'n4')
         checks.equal('a replica is moved', to.returncode, 0)
         c.wait(lambda: 'n4' in shard(c[5], moved['shard'])['voters'], 30, 'the move')
-        same = burrow(c[5], 'shard', 'move', str(moved['shard']), '--from', 'n4', '--to', 'n4')
+        same = remote(c[5], 'shard', 'move', str(moved['shard']), '--from', 'n4', '--to', 'n4')
         checks.equal('to where it is: refused', same.returncode, 5)
         c.wait(c[4].leaders_at_rest, 60, 'the leaders to come to rest')
         nine = shard(c[4], 9)
         target = next(n for n in nine['voters'] if n != nine['leader'])
         c.wait(lambda: c[4].plan(action='transfer', shard=9, to=target).get('allowed'), 30, f'{target} to catch up')
-        checks.equal('a leader is moved', burrow(c[4], 'shard', 'transfer-leader', '9', '--to', target).returncode, 0)
+        checks.equal('a leader is moved', remote(c[4], 'shard', 'transfer-leader', '9', '--to', target).returncode, 0)
         c.wait(lambda: shard(c[4], 9)['leader'] == target, 20, 'the transfer')
-        emptied = burrow(c[3], 'node', 'decommission', 'n6', '--yes', '--timeout', '90', timeout=120)
+        emptied = remote(c[3], 'node', 'decommission', 'n6', '--yes', '--timeout', '90', timeout=120)
         checks.equal('a node is emptied', (emptied.returncode, emptied.stderr[-200:] if emptied.returncode else ''),
                      (0, ''))
         c[5].kill(signal.SIGTERM)
@@ -313,8 +306,8 @@ def wiped(c, m):
     c.wait(m.ready, 60, f'{m.name} to be ready without its old disk')
     c.wait(lambda: c.settled(3) and state_of(c[0], m.name) == 'ok', 60, 'its copies')
     checks.check('a wiped node is a new one under its old name', state_of(c[0], m.name) == 'ok')
-    problems = burrow(c[0], 'shards', '--problems')
-    c.wait(lambda: burrow(c[0], 'shards', '--problems').returncode == 0, 60, problems.stdout)
+    problems = remote(c[0], 'shards', '--problems')
+    c.wait(lambda: remote(c[0], 'shards', '--problems').returncode == 0, 60, problems.stdout)
 
 
 def shard(member, number):

@@ -12,6 +12,7 @@ import tty
 import urllib.parse
 
 from support.burrow_node import BINARY, Checks, Client, Node
+from support.cli_run import clean_environment
 from support.waiting import wait
 
 checks = Checks()
@@ -31,8 +32,7 @@ def controls_in(data):
 
 
 def run(node, words, out):
-    env = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
-    return subprocess.Popen([BINARY, *words, '--endpoint', f'http://127.0.0.1:{node.admin}'], env=env,
+    return subprocess.Popen([BINARY, *words, '--endpoint', f'http://127.0.0.1:{node.admin}'], env=clean_environment(),
                             stdin=subprocess.DEVNULL, stdout=out, stderr=out)
 
 

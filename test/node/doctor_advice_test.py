@@ -11,13 +11,13 @@ import re
 import shlex
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
 
 from support import releases
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, ROOT, Checks, Node
+from support.cli_run import burrow, operator_variables
 from support.manual_pages import read
 from support.waiting import wait
 import damage_test
@@ -30,15 +30,14 @@ LAST_SETTINGS = 'SETTINGS'
 followed = set()
 
 
-def cli(node, *words):
-    environment = {name: value for name, value in os.environ.items() if not name.startswith('BURROW_')}
-    environment.update(BURROW_ENDPOINT=f'http://127.0.0.1:{node.admin}', BURROW_DATA=node.data, HOME=os.path.dirname(node.data))
-    return subprocess.run([BINARY, *words], env=environment, cwd=os.path.dirname(node.data), capture_output=True, text=True,
-                          timeout=PATIENCE, stdin=subprocess.DEVNULL)
+def run_cli(node, *words):
+    """The advice has no --endpoint, and its paths may be relative."""
+    env = {**operator_variables(node), 'BURROW_ENDPOINT': f'http://127.0.0.1:{node.admin}'}
+    return burrow(*words, env=env, cwd=os.path.dirname(node.data), timeout=PATIENCE)
 
 
 def all_advice(node, *flags):
-    printed = cli(node, 'doctor', '--output', 'json', *flags).stdout
+    printed = run_cli(node, 'doctor', '--output', 'json', *flags).stdout
     return [one['advice'] for one in json.loads(printed)['findings']] if printed else []
 
 
@@ -52,7 +51,7 @@ def advised(node, pattern, *flags):
 
 
 def run(node, words, *more, status=(0,)):
-    done = cli(node, *words, *more)
+    done = run_cli(node, *words, *more)
     checks.check('burrow ' + ' '.join(words), done.returncode in status, f'exit {done.returncode}: {done.stdout}{done.stderr}')
 
 
@@ -77,7 +76,7 @@ def single_node():
         words = advised(node, r'queue settings \S+ partitions=\d+')
         client.call('DELETE', '/v1.0/shop/grown/m')
         run(node, words)
-        cli(node, 'tenant', 'create', 'first').check_returncode()
+        run_cli(node, 'tenant', 'create', 'first').check_returncode()
         client.call('PUT', '/v1.0/shop/q/m', 'x')
         follow(node, 'tenant create NAME', NAME='shop')
         follow(node, 'key create', 'shop')
@@ -130,8 +129,8 @@ def damaged_store():
 def certificates():
     with tempfile.TemporaryDirectory(prefix='burrow-test-') as directory, Cluster(1, ['--shards', '2']) as c:
         node = c[0]
-        cli(node, 'cert', 'ca', '--out', directory).check_returncode()
-        cli(node, 'cert', 'node', 'n1', '--ca', directory, '--out', directory, '--days', '5').check_returncode()
+        run_cli(node, 'cert', 'ca', '--out', directory).check_returncode()
+        run_cli(node, 'cert', 'node', 'n1', '--ca', directory, '--out', directory, '--days', '5').check_returncode()
         node.start('--cluster-ca', directory + '/ca.pem', '--cluster-certificate', directory + '/n1.pem', '--cluster-key',
                    directory + '/n1.key')
         c.wait(node.ready, PATIENCE, 'the node')
@@ -183,7 +182,7 @@ def zone_advice(c):
     follow(c[0], 'members')
     shard, = c[0].ask('/admin/v1/shards?queue=a/zoned')['shards']
     other = next(m for m in c.members[:3] if m.name != shard['leader'])
-    c.wait(lambda: cli(c[0], 'shard', 'transfer-leader', str(shard['shard']), '--to', other.name).returncode == 0, PATIENCE, 'a pin')
+    c.wait(lambda: run_cli(c[0], 'shard', 'transfer-leader', str(shard['shard']), '--to', other.name).returncode == 0, PATIENCE, 'a pin')
     prefer(next(m.zone for m in c.members if m.zone != other.zone))
     c.wait(lambda: client.call('PUT', queue + '/m', 'x') and any('unpin' in one for one in all_advice(c[0])), PATIENCE, 'a conflict')
     follow(c[0], r'shard unpin \d+')
@@ -207,7 +206,7 @@ def cluster():
         start_as_advised(c, c[2], advised(c[0], r'serve --node NAME --zone ZONE --join \S+'))
         c.wait(c.settled, PATIENCE, 'three voters')
         zone_advice(c)
-        cli(c[0], 'node', 'drain', 'n2', '--yes').check_returncode()
+        run_cli(c[0], 'node', 'drain', 'n2', '--yes').check_returncode()
         follow(c[0], r'node drain \S+ --undo')
         c[2].kill()
         follow(c[0], 'shards --problems', status=(0, 1))

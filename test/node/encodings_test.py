@@ -3,30 +3,25 @@
 
 usage: encodings_test.py
 """
+import functools
 import json
 import os
-import subprocess
 import sys
 
-from support.burrow_node import BINARY, Checks, Client, Node
+from support import cli_run
+from support.burrow_node import Checks, Client, Node
 
 checks = Checks()
 DOCUMENT = '{"city": "Zürich"}\r\n'
 JSON = {'Content-Type': 'application/json'}
-
-
-def burrow(node, *arguments, stdin=b''):
-    env = {k: v for k, v in os.environ.items() if not k.startswith(('BURROW_', 'XDG_'))}
-    env.update(HOME=os.path.dirname(node.data), BURROW_DATA=node.data)
-    return subprocess.run([BINARY, *arguments, '--endpoint', f'http://127.0.0.1:{node.admin}'], input=stdin, env=env,
-                          capture_output=True, timeout=60)
+cli = functools.partial(cli_run.cli, stdin=b'', timeout=60)
 
 
 def bodies(node):
     cases = [(encoding, 'application/json') for encoding in ('utf-8', 'utf-8-sig', 'cp1252', 'utf-16', 'utf-16-be')]
     for encoding, content_type in [*cases, ('utf-8', 'Application/JSON')]:
         body = DOCUMENT.encode(encoding)
-        done = burrow(node, 'queue', 'put', 'demo/jobs', '--type', content_type, stdin=body)
+        done = cli(node, 'queue', 'put', 'demo/jobs', '--type', content_type, stdin=body)
         stored = node.client().call('GET', f'/v1.0/demo/jobs/{done.stdout.decode().strip() or "none"}?detail=body').body
         checks.check(f'queue put stores {content_type} in {encoding} unchanged', stored == body, (done, stored))
     node.client().call('POST', '/v1.0/demo/jobs/~raw', DOCUMENT.encode('cp1252'), JSON)
@@ -38,17 +33,17 @@ def bodies(node):
 def arguments(node):
     city = 'Zürich'.encode('cp1252')
     for words in (('queue', 'settings', 'demo/jobs', b'labels.city=' + city), ('tenant', 'create', 'x', '--label', city)):
-        done = burrow(node, *words)
+        done = cli(node, *words)
         checks.check(f'{words[0]} {words[1]} refuses an argument in Windows-1252',
                      done.returncode == 2 and b'Windows-1252' in done.stderr, done)
 
 
 def secrets(node):
-    burrow(node, 'tenant', 'create', 'shop')
+    cli(node, 'tenant', 'create', 'shop')
     secret = 'a0secret0of0forty0characters000000000000'
     for n, encoding in enumerate(('utf-8-sig', 'utf-16')):
         key_id = f'imported000000000{n}'
-        done = burrow(node, 'key', 'import', 'shop', '--id', key_id, stdin=(secret + '\r\n').encode(encoding))
+        done = cli(node, 'key', 'import', 'shop', '--id', key_id, stdin=(secret + '\r\n').encode(encoding))
         # The right secret is recognised, but its role may not list keys. Any other secret is not recognised.
         headers = [{'Authorization': f'Bearer brw_{key_id}_{text}'} for text in (secret, secret + 'x')]
         statuses = [Client(node.admin).call('GET', '/admin/v1/keys', None, one).status for one in headers]
@@ -70,7 +65,7 @@ def documents(node):
     os.makedirs(os.path.dirname(path))
     with open(path, 'w', encoding='utf-8-sig') as file:
         file.write('{\n"contexts": {,}}')
-    done = burrow(node, 'context', 'list')
+    done = cli(node, 'context', 'list')
     checks.check('so does the file of contexts', b'line 2, column 14' in done.stderr, done)
 
 

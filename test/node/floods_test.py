@@ -14,7 +14,8 @@ import sys
 import threading
 import time
 
-from support.burrow_node import BINARY, TIMING, Checks, Node, burrow
+from support.burrow_node import BINARY, TIMING, Checks, Node
+from support.cli_run import cli, start_cli
 
 SECONDS, ROUNDS = (3, 3) if TIMING else (0, 1)
 CONNECTIONS, MIB = 64, 1 << 20
@@ -34,9 +35,10 @@ class Bench:
     """Inserts with a key that is refused, as fast as they are answered."""
 
     def __init__(self, node, key, size=1024):
-        self.process = burrow(node, 'bench', f'--endpoint=http://127.0.0.1:{node.http}', '--mode', 'insert',
-                              '--connections', str(CONNECTIONS), '--size', str(size), '--seconds', str(SECONDS + 1),
-                              '--account', 'loud', '--yes', '--no-verify', '--keep', '--output', 'json', key=key)
+        self.process = start_cli(node, 'bench', '--mode', 'insert',
+                                 '--connections', str(CONNECTIONS), '--size', str(size), '--seconds', str(SECONDS + 1),
+                                 '--account', 'loud', '--yes', '--no-verify', '--keep', '--output', 'json',
+                                 endpoint=f'http://127.0.0.1:{node.http}', key=key)
         give_way(self.process.pid)
 
     def runs(self):
@@ -117,10 +119,9 @@ def signed(key_id):
 def made_key(node, tenant, *bounds):
     out = os.path.join(node.scratch, tenant + '.key')
     for words in (('tenant', 'create', tenant, *bounds), ('key', 'create', tenant, '--out', out)):
-        process = burrow(node, *words, f'--endpoint=http://127.0.0.1:{node.admin}')
-        said = process.communicate(timeout=30)
-        if process.returncode != 0:
-            raise RuntimeError(f'{words}: {said}')
+        done = cli(node, *words, timeout=30)
+        if done.returncode != 0:
+            raise RuntimeError(f'{words}: {done.stdout}{done.stderr}')
     with open(out, encoding='utf-8') as f:
         return out, [line.split(' = ')[1].strip() for line in f if line.startswith('token')][0]
 

@@ -6,9 +6,10 @@ usage: foreign_cluster_test.py [--full]     with --full, also nodes that start l
 import shutil
 import sys
 
-from support.backup_drills import burrow, contents, fill
+from support.backup_drills import contents, fill, offline
 from support.burrow_cluster import Cluster
 from support.burrow_node import Checks, Node
+from support.cli_run import remote
 
 MESSAGES, ARGUMENTS = 5, ['--shards', '2']
 checks = Checks()
@@ -22,14 +23,14 @@ def create_backups(node):
     fill(node, 'shop/orders', MESSAGES)
     backups = [node.scratch + '/cluster', node.scratch + '/single']
     for words in ([backups[1]], [backups[0], '--incremental']):
-        done = burrow(node, 'backup', 'create', *words)
+        done = remote(node, 'backup', 'create', *words)
         assert done.returncode == 0, done.stderr
     node.kill()
     return backups
 
 
 def restore(member, backup):
-    done = burrow(None, 'restore', '--from', backup, '--data', member.data, '--yes')
+    done = offline('restore', '--from', backup, '--data', member.data, '--yes')
     assert done.returncode == 0, done.stderr
 
 
@@ -89,7 +90,7 @@ def restored_everywhere(backups):
         for member in cluster.members:
             check_report(cluster, member, [one for one in cluster.members if one is not member])
             check_on_hold(member)
-        doctor = burrow(cluster[0], 'doctor')
+        doctor = remote(cluster[0], 'doctor')
         check('doctor fails with advice', doctor.returncode == 5 and 'restore on one node only' in doctor.stdout, doctor.stdout)
 
         # The node with the first address would create a new cluster, so it is the hardest one to start empty.

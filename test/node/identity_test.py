@@ -15,7 +15,7 @@ import time
 
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, TIMING, Checks, Client, Node, latency
-from support.cli_run import cli as burrow
+from support.cli_run import cli
 
 checks = Checks()
 JSON = {'Content-Type': 'application/json'}
@@ -24,7 +24,7 @@ secrets = []  # every one that was shown or sent: none may be found anywhere aft
 
 def made(member, *words):
     """What `key create` and its like say, as JSON."""
-    done = burrow(member, 'key', *words, '--output', 'json')
+    done = cli(member, 'key', *words, '--output', 'json')
     if done.returncode not in (0, 8):
         raise RuntimeError(f'key {words}: {done.returncode} {done.stderr}')
     out = json.loads(done.stdout)
@@ -51,7 +51,7 @@ def everywhere(cluster, *request):
 def first_steps(c):
     """All three began at once, on empty directories."""
     for m in c.members:
-        done = burrow(m, 'status', '--output', 'json')  # exits with 1 while a shard is changing its leader
+        done = cli(m, 'status', '--output', 'json')  # exits with 1 while a shard is changing its leader
         shown = done.returncode in (0, 1) and done.stdout and json.loads(done.stdout).get('node')
         checks.check(f'{m.name}: burrow is operator at once', shown == m.name, done.stdout + done.stderr)
         mode = os.stat(os.path.join(m.data, 'operator.key')).st_mode & 0o777
@@ -75,7 +75,7 @@ def first_steps(c):
 
 def keys_and_roles(c):
     for name in ('shop', 'bank'):
-        done = burrow(c[0], 'tenant', 'create', name)
+        done = cli(c[0], 'tenant', 'create', name)
         checks.check(f'tenant create {name}', done.returncode == 0, done.stderr)
     keys = {role: made(c[i % 3], 'create', 'shop', '--role', role, '--label', role)
             for i, role in enumerate(('reader', 'producer', 'consumer', 'owner'))}
@@ -104,10 +104,10 @@ def keys_and_roles(c):
                  there.status == 200 and there.json()['name'] == boss['id'], there.body)
     far = made(c[0], 'create', 'shop')
     status(c[2], 'GET', '/v1.0/shop/orders', far)
-    listed = {k['id']: k['last_used'] for k in json.loads(burrow(c[0], 'key', 'list', '--output', 'json').stdout)}
+    listed = {k['id']: k['last_used'] for k in json.loads(cli(c[0], 'key', 'list', '--output', 'json').stdout)}
     checks.check('a list says when a key was last used, at whatever node', listed[far['id']], repr(listed))
-    done = burrow(c[1], 'key', 'reseal')
-    said = burrow(c[1], 'doctor', '--output', 'json').stdout
+    done = cli(c[1], 'key', 'reseal')
+    said = cli(c[1], 'doctor', '--output', 'json').stdout
     checks.check('all nodes seal secrets by the same file', done.returncode == 0 and done.stdout.startswith('0 ') and
                  '"secrets"' not in said, done.stderr + said)
     return keys
@@ -150,7 +150,7 @@ def revoked(c, keys):
     c.wait(lambda: Client(c[0].http).call('GET', stats, headers=bearer(keys['owner'])).json()['waiters'] >= 2, 10,
            'the requests to be held')
     begin = time.monotonic()
-    done = burrow(c[0], 'key', 'disable', key['id'])
+    done = cli(c[0], 'key', 'disable', key['id'])
     took = time.monotonic() - begin
     checks.check('disable names nobody, and answers within a second', done.returncode == 0 and took < latency(1.5, 8),
                  f'{took:.2f} s {done.stderr}')
@@ -162,7 +162,7 @@ def revoked(c, keys):
     status(c[1], 'PUT', '/v1.0/shop/empty/1', keys['owner'], b'x')
     seen = Client(c[1].http).call('GET', '/v1.0/shop/empty?detail=full', headers=bearer(keys['owner'])).json()
     checks.check('and has claimed nothing', seen[0]['claims'] == 0 and seen[0]['hide'] == 0, repr(seen))
-    checks.check('enable lets it in again', burrow(c[2], 'key', 'enable', key['id']).returncode == 0 and
+    checks.check('enable lets it in again', cli(c[2], 'key', 'enable', key['id']).returncode == 0 and
                  everywhere(c, 'GET', '/v1.0/shop/orders', key) == [200] * 3)
     fresh = made(c[1], 'rotate', key['id'])
     both = [status(c[0], 'GET', '/v1.0/shop/orders', one) for one in (key, fresh)]
@@ -170,13 +170,13 @@ def revoked(c, keys):
 
 
 def listed_tenants(member):
-    return json.loads(burrow(member, 'tenant', 'list', '--output', 'json').stdout)
+    return json.loads(cli(member, 'tenant', 'list', '--output', 'json').stdout)
 
 
 def tenants(c, keys):
-    checks.check('suspend', burrow(c[0], 'tenant', 'suspend', 'bank').returncode == 0 and
+    checks.check('suspend', cli(c[0], 'tenant', 'suspend', 'bank').returncode == 0 and
                  everywhere(c, 'GET', '/v1.0/bank', keys['bank']) == [403] * 3)
-    checks.check('resume', burrow(c[1], 'tenant', 'resume', 'bank').returncode == 0 and
+    checks.check('resume', cli(c[1], 'tenant', 'resume', 'bank').returncode == 0 and
                  everywhere(c, 'GET', '/v1.0/bank', keys['bank']) == [200] * 3)
     vault, old = '/v1.0/bank/vault', Client(c[0].http)
     for i in range(3):
@@ -185,13 +185,13 @@ def tenants(c, keys):
     page = old.call('GET', vault + '?limit=1&detail=id&match_hidden=true', headers=bearer(keys['bank']))
     cursor = re.search(r'[?&]cursor=([^&>]+)', page.headers.get('link', ''))
     number = [t['number'] for t in listed_tenants(c[0]) if t['tenant'] == 'bank']
-    done = burrow(c[1], 'tenant', 'delete', 'bank')
+    done = cli(c[1], 'tenant', 'delete', 'bank')
     checks.check('delete asks first', done.returncode == 5 and '--yes' in done.stderr, done.stderr)
-    done = burrow(c[1], 'tenant', 'delete', 'bank', '--yes')
+    done = cli(c[1], 'tenant', 'delete', 'bank', '--yes')
     checks.check('a tenant is deleted with its messages', done.returncode == 0, done.stderr)
     checks.check('its keys end everywhere', everywhere(c, 'GET', '/v1.0/bank', keys['bank']) == [401] * 3)
     c.wait(lambda: 'bank' not in [t['tenant'] for t in listed_tenants(c[2])], 30, 'the name to be free')
-    checks.check('then its name is free', burrow(c[2], 'tenant', 'create', 'bank').returncode == 0)
+    checks.check('then its name is free', cli(c[2], 'tenant', 'create', 'bank').returncode == 0)
     again = [t['number'] for t in listed_tenants(c[0]) if t['tenant'] == 'bank']
     checks.check('for another number', len(number + again) == 2 and number != again, repr((number, again)))
     fresh = made(c[0], 'create', 'bank')
@@ -211,7 +211,7 @@ def cut_off(c, keys):
     """One node stands still, then goes on: it hears what was revoked meanwhile, before it lets anybody in for long."""
     key = made(c[0], 'create', 'shop', '--role', 'reader')
     c[2].send(signal.SIGSTOP)
-    done = burrow(c[0], 'key', 'delete', key['id'])
+    done = cli(c[0], 'key', 'delete', key['id'])
     checks.check('a node that does not answer is named', done.returncode == 8 and 'n3' in done.stderr, done.stderr)
     c[2].send(signal.SIGCONT)
     c.wait(lambda: status(c[2], 'GET', '/v1.0/shop/orders', key) == 401, 10, 'n3 to refuse the key')
@@ -221,15 +221,15 @@ def cut_off(c, keys):
 
 def removed_by_another(c):
     """The node that removes a tenant is killed at it: another one finishes."""
-    burrow(c[0], 'tenant', 'create', 'gone')
+    cli(c[0], 'tenant', 'create', 'gone')
     key = made(c[0], 'create', 'gone')
     patched = status(c[0], 'PATCH', '/v1.0/gone/q/~settings', key, b'{"dedupe_window": 4}',
                      {'Content-Type': 'application/merge-patch+json'})
     for i in range(20):  # what is remembered of these keeps the removal busy for four seconds
         status(c[0], 'PUT', f'/v1.0/gone/q/{i}', key, b'x', {'Idempotency-Key': f'k{i}'})
-    shards = json.loads(burrow(c[0], 'shards', '--output', 'json').stdout)
+    shards = json.loads(cli(c[0], 'shards', '--output', 'json').stdout)
     leader = next(m for m in c.members if m.name == next(s['leader'] for s in shards if s['shard'] == 0))
-    done = burrow(leader, 'tenant', 'delete', 'gone', '--yes', '--no-wait')
+    done = cli(leader, 'tenant', 'delete', 'gone', '--yes', '--no-wait')
     leader.kill()
     other = next(m for m in c.members if m is not leader)
     c.wait(lambda: 'gone' not in [t['tenant'] for t in listed_tenants(other)], 40, 'another node to remove the tenant')
@@ -248,7 +248,7 @@ def no_way_back(c):
                  code == 2 and 'auth off' in c[1].log_tail(), f'{code} {c[1].log_tail(500)}')
     c[1].start()
     c.wait(c[1].ready, 30, 'n2 to be ready')
-    checks.check('as it was it starts', burrow(c[1], 'key', 'list').returncode == 0)
+    checks.check('as it was it starts', cli(c[1], 'key', 'list').returncode == 0)
 
 
 def nothing_leaks(c, keys):
@@ -272,7 +272,7 @@ def nothing_leaks(c, keys):
             with open(path, 'rb') as f:
                 texts[path] = f.read()
     for words in (('events',), ('config', 'show'), ('key', 'list', '--output', 'json'), ('doctor',)):
-        done = burrow(c[0], *words)
+        done = cli(c[0], *words)
         texts[words[0]] = (done.stdout + done.stderr).encode()
     found = [(where, i) for where, text in texts.items() for i, s in enumerate(secrets) if s.encode() in text]
     checks.check(f'{len(secrets)} secrets are in none of {len(texts)} places', not found and len(secrets) > 8,
@@ -311,15 +311,15 @@ def turned_on():
         checks.check('auth = none asks nobody', client.call('PUT', '/v1.0/shop/q/1', b'x').status == 201)
         order = Client(node.admin).call('POST', '/admin/v1/keys', {'action': 'create'})
         checks.check('but for making keys', order.status == 401)
-        refused = burrow(node, 'tenant', 'revoke-urls', 'shop', '--yes')
+        refused = cli(node, 'tenant', 'revoke-urls', 'shop', '--yes')
         checks.check('revoking the URLs of an account without a tenant says what to do',
                      refused.returncode == 3 and 'then repeat this request' in refused.stderr, refused.stderr)
         checks.check('tenant create takes over an account with its messages',
-                     burrow(node, 'tenant', 'create', 'shop').returncode == 0)
+                     cli(node, 'tenant', 'create', 'shop').returncode == 0)
         key = made(node, 'create', 'shop')
         given = 'a-secret-of-a-deployment-of-thirty-two-or-more'
         secrets.append(given)
-        imported = burrow(node, 'key', 'import', 'shop', '--id', 'deployment0000000001', stdin=given + '\n')
+        imported = cli(node, 'key', 'import', 'shop', '--id', 'deployment0000000001', stdin=given + '\n')
         checks.check('a secret of one\'s own comes from standard input', imported.returncode == 0, imported.stderr)
         early = client.call('GET', '/v1.0/shop/q', headers=bearer(key))
         checks.check('clients that send keys already go on', early.status == 200)
@@ -331,7 +331,7 @@ def turned_on():
                    for fields in ({}, bearer(key), bearer({'token': f'brw_deployment0000000001_{given}'}))]
         checks.check('turned on, keys are asked for', answers == [401, 200, 200], repr(answers))
         out = os.path.join(os.path.dirname(node.data), 'anna.key')
-        done = burrow(node, 'key', 'create', '--role', 'operator', '--label', 'anna', '--out', out)
+        done = cli(node, 'key', 'create', '--role', 'operator', '--label', 'anna', '--out', out)
         checks.check('nobody else may read a key on a file',
                      done.returncode == 0 and os.stat(out).st_mode & 0o777 == 0o600)
         env = {**os.environ, 'HOME': os.path.dirname(node.data), 'BURROW_DATA': '/nonexistent'}
@@ -340,8 +340,8 @@ def turned_on():
         run = [subprocess.run([BINARY, *words], env=env, capture_output=True, text=True, timeout=20)
                for words in commands]
         checks.check('a context holds a key', [r.returncode for r in run] == [4, 0, 0], repr([r.stderr for r in run]))
-        burrow(node, 'queue', 'peek', 'shop/q')
-        checks.check('auth off takes the note away', burrow(node, 'auth', 'off', '--force', 'a test').returncode == 0)
+        cli(node, 'queue', 'peek', 'shop/q')
+        checks.check('auth off takes the note away', cli(node, 'auth', 'off', '--force', 'a test').returncode == 0)
         node.kill(signal.SIGTERM)
         with open(node.data + '/audit.log', encoding='utf-8') as f:
             read = [json.loads(line) for line in f if '"bodies-read"' in line]
@@ -357,7 +357,7 @@ def kept_from_bodies():
     """dashboard.bodies = false: operators see everything of a message but what it says; its account's keys see that."""
     with Node(arguments=['--auth', 'keys', '--dashboard-bodies=false']) as node:
         node.start()
-        burrow(node, 'tenant', 'create', 'shop')
+        cli(node, 'tenant', 'create', 'shop')
         owner, anna = made(node, 'create', 'shop', '--role', 'owner'), made(node, 'create', '--role', 'operator')
         client, admin = node.client(), Client(node.admin)
         client.call('PUT', '/v1.0/shop/q/1?ttl=0', b'hush', bearer(owner))
@@ -378,7 +378,7 @@ def kept_from_bodies():
                      admin.call('GET', '/admin/v1/session', headers=bearer(anna)).json()['bodies'] is False, rest)
         checks.check('the account reads what it put', client.call('GET', '/v1.0/shop/q/1?detail=body',
                                                                   headers=bearer(owner)).body == b'hush')
-        shown = burrow(node, 'queue', 'messages', 'shop/q')
+        shown = cli(node, 'queue', 'messages', 'shop/q')
         checks.check('and the command shows the same', shown.returncode == 0 and '4 B' in shown.stdout, shown.stderr)
 
 

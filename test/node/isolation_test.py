@@ -3,14 +3,13 @@
 as another account and with a pattern of queues; then all answers searched for what is another's.
 usage: isolation_test.py [--timing]    --timing also compares refusal times, and needs an otherwise idle machine"""
 import json
-import os
 import random
 import re
-import subprocess
 import sys
 import time
 
-from support.burrow_node import BINARY, TIMING, Checks, Client, Node
+from support.burrow_node import TIMING, Checks, Client, Node
+from support.cli_run import cli
 from support.waiting import wait
 
 checks = Checks()
@@ -59,8 +58,6 @@ class World:
 
     def __init__(self, node):
         self.node, self.public, self.admin = node, node.client(), Client(node.admin)
-        self.env = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
-        self.env.update({'HOME': os.path.dirname(node.data), 'BURROW_DATA': node.data})
         for name in ('shop', MARK + '-bank'):
             self.burrow('tenant', 'create', name, '--label', name)
         self.keys = {role: self.made('--role', role, *(['shop'] if role not in ('operator', 'monitor') else []))
@@ -71,8 +68,9 @@ class World:
                           (self.admin, self.call('GET', '/admin/v1/openapi.json', 'operator', self.admin).json())]
 
     def burrow(self, *words):
-        return subprocess.run([BINARY, *words, '--endpoint', f'http://127.0.0.1:{self.node.admin}'], env=self.env,
-                              capture_output=True, text=True, timeout=60, check=True).stdout
+        done = cli(self.node, *words, timeout=60)
+        done.check_returncode()
+        return done.stdout
 
     def made(self, *words):
         return json.loads(self.burrow('key', 'create', *words, '--output', 'json'))['token']

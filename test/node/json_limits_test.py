@@ -6,7 +6,8 @@ import os
 import sys
 import threading
 
-from support.burrow_node import Checks, Client, Node, burrow, operator_token
+from support.burrow_node import Checks, Client, Node, operator_token
+from support.cli_run import burrow, operator_variables
 from support.ports import free_ports
 
 checks = Checks()
@@ -25,9 +26,8 @@ BODIES = {
 
 
 def run(node, *words):
-    process = burrow(node, *words)
-    errors = process.communicate(timeout=60)[1]
-    return process.returncode, errors
+    done = burrow(*words, env=operator_variables(node))
+    return done.returncode, done.stderr
 
 
 def admin_routes(node):

@@ -10,15 +10,15 @@ import sys
 import time
 
 from support.burrow_cluster import Cluster
-from support.burrow_node import BINARY, Checks, Client, burrow, operator_token
+from support.burrow_node import BINARY, Checks, Client, operator_token
+from support.cli_run import cli
 
 checks = Checks()
 
 
 def run(member, *words):
-    process = burrow(member, *words, f'--endpoint=http://127.0.0.1:{member.admin}')
-    out, errors = process.communicate(timeout=180)
-    return process.returncode, out, errors
+    done = cli(member, *words)
+    return done.returncode, done.stdout, done.stderr
 
 
 def states(member):

@@ -19,7 +19,8 @@ import uuid
 
 from support.browser import Browser
 from support.burrow_cluster import Cluster
-from support.burrow_node import BINARY, Checks, Client, Node, burrow, operator_token
+from support.burrow_node import BINARY, Checks, Client, Node, operator_token
+from support.cli_run import cli
 from support.manual_pages import blocks, pasted
 from support.openstack_cloud import PAGE, Cloud, sqs, with_token
 from support.ports import free_ports
@@ -65,8 +66,8 @@ class Site:
 
 
 def command(node, *words, **more):
-    process = burrow(node, *words, '--endpoint', f'http://127.0.0.1:{node.admin}', **more)
-    return ''.join(process.communicate())
+    done = cli(node, *words, **more)
+    return done.stdout + done.stderr
 
 
 def metrics_of(node):

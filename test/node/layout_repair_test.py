@@ -6,7 +6,7 @@ are lost. No check opens a view of all queues, so the repair has to run by itsel
 """
 import sys
 
-from support.backup_drills import burrow
+from support.backup_drills import offline
 from support.burrow_cluster import Cluster
 from support.burrow_node import Checks
 from support.partitioned import call_when_led, configure, stats_of
@@ -60,7 +60,7 @@ def reachable(member, queues):
 def recover(cluster, *survivors):
     for member in cluster.members:
         member.kill()
-    done = burrow(None, 'recover', *(one.data for one in survivors), '--reason', 'test', '--yes')
+    done = offline('recover', *(one.data for one in survivors), '--reason', 'test', '--yes')
     assert done.returncode in (0, 8), done.stderr
     for member in survivors:
         member.start()

@@ -3,13 +3,13 @@
 import sys
 
 from support.burrow_cluster import Cluster
-from support.burrow_node import Checks, burrow
+from support.burrow_node import Checks
+from support.cli_run import cli
 
 
 def leave(member, *flags):
-    process = burrow(member, 'node', 'leave', *flags, f'--endpoint=http://127.0.0.1:{member.admin}')
-    errors = process.communicate(timeout=120)[1]
-    return process.returncode, errors
+    done = cli(member, 'node', 'leave', *flags, timeout=120)
+    return done.returncode, done.stderr
 
 
 def names(member):

@@ -10,16 +10,16 @@ import time
 
 from support import signed_request
 from support.burrow_cluster import Cluster
-from support.burrow_node import Checks, Client, burrow, operator_token
+from support.burrow_node import Checks, Client, operator_token
+from support.cli_run import cli
 
 STALE_S = 5  # auth.stale, as short as it may be
 checks = Checks()
 
 
 def order(member, *words):
-    process = burrow(member, *words, '--output=json', f'--endpoint=http://127.0.0.1:{member.admin}')
-    said, wrong = process.communicate(timeout=60)
-    return process.returncode, json.loads(said) if said.startswith('{') else said, wrong
+    done = cli(member, *words, '--output=json', timeout=60)
+    return done.returncode, json.loads(done.stdout) if done.stdout.startswith('{') else done.stdout, done.stderr
 
 
 def ask(member, token):

@@ -7,7 +7,8 @@ import os
 import shutil
 import sys
 
-from support.burrow_node import ROOT, Checks, Client, Node, burrow, operator_token
+from support.burrow_node import ROOT, Checks, Client, Node, operator_token
+from support.cli_run import cli
 from support.manual_pages import block_with, pasted, read, replaced
 from support.openstack_cloud import PAGE, Cloud, sqs, with_token
 from support.ports import free_ports
@@ -28,7 +29,7 @@ def paste(cloud, node, text, what, user='alice', project='alpha', page=PAGE):
 
 
 def keystone_finding(node):
-    output = burrow(node, 'doctor', '--endpoint', f'http://127.0.0.1:{node.admin}').communicate()[0]
+    output = cli(node, 'doctor').stdout
     return ' '.join(line for line in output.splitlines() if 'keystone' in line.lower())
 
 

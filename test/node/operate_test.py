@@ -14,18 +14,18 @@ import tempfile
 import time
 
 from support.burrow_node import BINARY, Checks, Client, Node
+from support.cli_run import burrow, clean_environment
 from support.ports import free_ports
 from support.waiting import wait
 
 HOME = tempfile.mkdtemp(prefix='burrow-home-')
-CLEAN = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
-CLEAN.update(XDG_CONFIG_HOME=HOME, HOME=HOME)
+OWN_HOME = {'XDG_CONFIG_HOME': HOME, 'HOME': HOME}
+CLEAN = clean_environment(**OWN_HOME)
 PATCH = {'Content-Type': 'application/merge-patch+json'}
 
 
-def burrow(*arguments, **environment):
-    return subprocess.run([BINARY, *arguments], capture_output=True, text=True, timeout=60, stdin=subprocess.DEVNULL,
-                          env={**CLEAN, **environment})
+def run(*arguments, **environment):
+    return burrow(*arguments, env={**OWN_HOME, **environment})
 
 
 def shown(done):
@@ -86,9 +86,9 @@ def doctor(checks, node, call):
     checks.check('with one all is in order', not left and done.returncode in (0, 8), repr(left))
     done = call('doctor')
     checks.check('to people it says what to do', 'verdict ' in done.stdout and 'disk' in done.stdout, shown(done))
-    done = burrow('doctor', '--data', node.data)
+    done = run('doctor', '--data', node.data)
     checks.check('a directory in use is left alone', done.returncode == 5 and 'another node' in done.stderr, shown(done))
-    done = burrow('doctor', '--endpoint', f'http://127.0.0.1:{free_ports(1)[0]}')
+    done = run('doctor', '--endpoint', f'http://127.0.0.1:{free_ports(1)[0]}')
     checks.check('no node: exit 7', done.returncode == 7, shown(done))
 
 
@@ -97,25 +97,25 @@ def doctor_of_stopped(checks):
         node.start()
         node.client().call('PUT', '/v1.0/a/q/m?ttl=0', b'needle' * 10_000)
         node.kill(signal.SIGTERM)
-        ports = findings(burrow('doctor', '--data', node.data, '--output', 'json')).get(('ports', 'ok'), {})
+        ports = findings(run('doctor', '--data', node.data, '--output', 'json')).get(('ports', 'ok'), {})
         checks.check('a stopped node is looked at with its own ports', f'127.0.0.1:{node.http}' in ports.get('object', '')
                      and f'127.0.0.1:{node.admin}' in ports['object'], repr(ports))
         http, admin = free_ports(2)
         more = ('--data', node.data, '--output', 'json')
         env = {'BURROW_HTTP': f'127.0.0.1:{http}', 'BURROW_ADMIN': f'127.0.0.1:{admin}'}
-        done = burrow('doctor', *more, '--shards', **env)
+        done = run('doctor', *more, '--shards', **env)
         out = findings(done)
         checks.check('a stopped node', done.returncode == 8 and ('store', 'ok') in out and ('ports', 'ok') in out
                      and ('shards', 'ok') in out, shown(done))
         with Node() as other:
             other.start()
-            done = burrow('doctor', *more, BURROW_HTTP=f'127.0.0.1:{other.http}', BURROW_ADMIN=f'127.0.0.1:{admin}')
+            done = run('doctor', *more, BURROW_HTTP=f'127.0.0.1:{other.http}', BURROW_ADMIN=f'127.0.0.1:{admin}')
             checks.check('a port that is taken', done.returncode == 5 and ('ports', 'bad') in findings(done), shown(done))
-        done = burrow('doctor', *more, **{**env, 'BURROW_INSECURE_HTTP': 'true', 'BURROW_DISK_LOW': '300 MiB',
-                                          'BURROW_DISK_STOP': '256 MiB'})
+        done = run('doctor', *more, **{**env, 'BURROW_INSECURE_HTTP': 'true', 'BURROW_DISK_LOW': '300 MiB',
+                                       'BURROW_DISK_STOP': '256 MiB'})
         config = [f['object'] for f in json.loads(done.stdout)['findings'] if f['check'] == 'config']
         checks.check('settings that are worth a warning', config == ['insecure_http', 'disk.low'], repr(config))
-        done = burrow('doctor', *more, **{**env, 'BURROW_DISK_LOW': '1000000 GiB'})
+        done = run('doctor', *more, **{**env, 'BURROW_DISK_LOW': '1000000 GiB'})
         checks.check('a disk that is too full', done.returncode == 5 and ('disk', 'bad') in findings(done), shown(done))
         for name in os.listdir(os.path.join(node.data, 'rocks')):
             path = os.path.join(node.data, 'rocks', name)
@@ -125,15 +125,15 @@ def doctor_of_stopped(checks):
                 with open(path, 'r+b') as f:
                     f.seek(at + 3)
                     f.write(b'X')
-        done = burrow('doctor', *more, '--shards', **env)
+        done = run('doctor', *more, '--shards', **env)
         checks.check('a flipped byte is found, and what to do', done.returncode == 5 and any(
             f['severity'] == 'bad' and f['check'] in ('shards', 'store') and ('repair' in f['advice'] or 'accept-loss' in
             f['advice']) for f in json.loads(done.stdout)['findings']), shown(done))
         with open(os.path.join(node.data, 'RESTORING'), 'w'):
             pass
-        done = burrow('doctor', *more, **env)
+        done = run('doctor', *more, **env)
         checks.check('a restore that was cut short', done.returncode == 5 and 'did not finish' in done.stdout, shown(done))
-        done = burrow('doctor', '--data', node.data + '-none')
+        done = run('doctor', '--data', node.data + '-none')
         checks.check('no directory: exit 3, and none is made', done.returncode == 3
                      and not os.path.exists(node.data + '-none'), shown(done))
 
@@ -141,7 +141,7 @@ def doctor_of_stopped(checks):
 def astray(checks, node):
     """Administration asked of the port for clients."""
     for words in (('status',), ('members',), ('doctor',), ('events',), ('top', '--once'), ('backup', 'status')):
-        done = burrow(*words, '--endpoint', f'http://127.0.0.1:{node.http}')
+        done = run(*words, '--endpoint', f'http://127.0.0.1:{node.http}')
         checks.check(f'{words[0]} on the public port names the admin port', done.returncode != 0
                      and f'port {node.admin} ' in done.stderr, shown(done))
 
@@ -150,7 +150,7 @@ def context(checks, node):
     url, dead = f'http://127.0.0.1:{node.admin}', f'http://127.0.0.1:{free_ports(1)[0]}'
 
     def want(name, code, text, *arguments, **environment):
-        done = burrow(*arguments, **environment)
+        done = run(*arguments, **environment)
         return checks.check(name, done.returncode == code and text in done.stdout + done.stderr, shown(done))
 
     want('no context yet', 0, 'no contexts', 'context', 'list')
@@ -169,7 +169,7 @@ def context(checks, node):
     want('show says which and why', 0, f'{dead}  from context dead', 'context', 'show')
     want('the bench honours it too', 7, 'cannot reach', 'bench', '--seconds', '1')
     want('list marks it', 0, 'in use', 'context', 'list')
-    rows = json.loads(burrow('context', 'list', '--output', 'json').stdout)
+    rows = json.loads(run('context', 'list', '--output', 'json').stdout)
     checks.check('list as JSON', [(r['name'], r['current']) for r in rows] == [('blue', False), ('dead', True)], rows)
     want('a typo', 2, 'did you mean blue?', 'status', '--context', 'bleu')
     want('use of none', 3, 'unknown context', 'context', 'use', 'none')
@@ -192,7 +192,7 @@ def tail(checks):
         for name in ('a', 'b', 'c'):
             client.call('PUT', f'/v1.0/t/q/{name}?ttl=0', f'body {name}')
         call = ('--endpoint', f'http://127.0.0.1:{node.admin}')
-        done = burrow('queue', 'tail', 't/q', '--limit', '3', '--output', 'jsonl', *call)
+        done = run('queue', 'tail', 't/q', '--limit', '3', '--output', 'jsonl', *call)
         checks.check('tail from the start', done.returncode == 0 and [json.loads(x)['id'] for x in
                      done.stdout.splitlines()] == ['a', 'b', 'c'], shown(done))
         out = open(os.path.join(node.scratch, 'tail'), 'w+')
@@ -219,7 +219,7 @@ def tail(checks):
         err = following.communicate(timeout=10)[1]
         checks.check('Ctrl-C ends it with 130', following.returncode == 130 and 'stopped watching' in err
                      and 'retrying' in err and 'reconnected' in err, f'{following.returncode} {err}')
-        done = burrow('queue', 'tail', 't/q', '--from', 'then', *call)
+        done = run('queue', 'tail', 't/q', '--from', 'then', *call)
         checks.check('--from is start or now', done.returncode == 2 and 'start or now' in done.stderr, shown(done))
         # The end of a queue of one, and of none.
         client = node.client()
@@ -307,7 +307,7 @@ def main():
         node.start()
 
         def call(*arguments):
-            return burrow(*arguments, '--endpoint', f'http://127.0.0.1:{node.admin}')
+            return run(*arguments, '--endpoint', f'http://127.0.0.1:{node.admin}')
         for part in (logs, lambda c: doctor(c, node, call), doctor_of_stopped, lambda c: astray(c, node),
                      lambda c: context(c, node), tail,
                      lambda c: usage(c, node, call), lambda c: completion(c, node)):

@@ -11,8 +11,9 @@ import sys
 import time
 
 from support.burrow_node import BINARY, Checks, Client, Node
+from support.cli_run import clean_environment
 
-CLEAN = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
+CLEAN = clean_environment()
 NO_READER = 141
 COMMANDS = [tuple(words.split()) for words in (
     '--help', 'version', 'cert --help', 'queue put --help', 'serve --help', 'status', 'members', 'shards',

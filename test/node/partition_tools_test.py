@@ -9,10 +9,10 @@ import subprocess
 import sys
 import threading
 
-from support.backup_drills import JSON, as_json, burrow, call
+from support.backup_drills import JSON, as_json, call, offline
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, Checks, Client, Node
-from support.cli_run import cli
+from support.cli_run import cli, remote
 from support.manual_pages import block_with, pasted
 from support.waiting import wait
 from support.zone_cluster import metric
@@ -37,7 +37,7 @@ def send(node, path, messages):
 
 
 def configure(node, path, *changes):
-    done = burrow(node, 'queue', 'settings', path, *changes)
+    done = remote(node, 'queue', 'settings', path, *changes)
     assert done.returncode == 0, done.stderr
     return done
 
@@ -77,7 +77,7 @@ def views(nodes):
     layout = [one['shard'] for one in stats(node, 'shop/orders')['by_partition']]
     check('the queue has six partitions', len(set(layout)) == 6, layout)
     check('shards lists them in order', [s['shard'] for s in admin(node, 'shards?account=shop&queue=orders')['shards']] == layout)
-    shown = burrow(node, 'queue', 'show', 'shop/orders')
+    shown = remote(node, 'queue', 'show', 'shop/orders')
     check('queue show has a row for each', len(shown.stdout.partition('PARTITION')[2].splitlines()) == 7, shown.stdout)
     wait(lambda: [(q['queue'], q['visible'], q['partitions']) for q in admin(node, 'queues?account=shop').get('queues', [])]
          == [('orders', ORDERS, 6)], 'one row in the survey')
@@ -109,15 +109,15 @@ def advice(node):
 
 def transfer(node, directory):
     lines, expected = directory + '/orders.jsonl', contents(node, 'shop/orders')
-    burrow(node, 'queue', 'export', 'shop/orders', '--out', lines)
+    remote(node, 'queue', 'export', 'shop/orders', '--out', lines)
     configure(node, 'moved/orders', 'partitions=4')
     runs = [as_json(node, 'queue', 'import', 'moved/orders', lines) for _ in range(2)]
     check('an import into other partitions stores each line once',
           [(run['imported'], run['skipped']) for run in runs] == [(ORDERS, 0), (0, ORDERS)], runs)
     check('and keeps the order of groups', contents(node, 'moved/orders') == expected)
-    again = burrow(node, 'queue', 'import', 'moved/orders', lines, '--id', 'again')
+    again = remote(node, 'queue', 'import', 'moved/orders', lines, '--id', 'again')
     check('an import warns of the messages that it replaces', f'{ORDERS} lines replaced' in again.stderr, again.stderr)
-    refused = burrow(node, 'queue', 'settings', 'moved/orders', 'partitions=2')
+    refused = remote(node, 'queue', 'settings', 'moved/orders', 'partitions=2')
     check('a lower number is refused, with the reason once', refused.stderr.count('not lowered') == 1, refused.stderr)
 
     def apply(settings):
@@ -137,7 +137,7 @@ def large_export(node, directory):
     configure(node, 'moved/large', 'partitions=2')
     for n in range(100):
         send(node, 'moved/large', [{'id': f'm{n}', 'body': 'x' * 200_000}])
-    burrow(node, 'queue', 'export', 'moved/large', '--out', directory + '/large.jsonl')
+    remote(node, 'queue', 'export', 'moved/large', '--out', directory + '/large.jsonl')
     with open(directory + '/large.jsonl') as lines:
         ids = [json.loads(line)['id'] for line in lines]
     check('an export has each large message once', sorted(ids) == sorted(f'm{n}' for n in range(100)), len(ids))
@@ -194,7 +194,7 @@ def redrive(nodes):
           and all(m['body'] == 'replaced' for m in messages(node, 'work/source')))
 
     fill(node, 'work/source')
-    done = burrow(node, 'queue', 'purge', 'work/source', '--older-than', '0', '--yes')
+    done = remote(node, 'queue', 'purge', 'work/source', '--older-than', '0', '--yes')
     check('a purge by age empties all partitions', done.returncode == 0 and not messages(node, 'work/source'), done.stderr)
 
 
@@ -277,9 +277,9 @@ def lost_home():
             if member.name in down:
                 member.kill()
         survivor, target = next(m for m in c.members if m.name not in down), c.directory + '/partial'
-        wait(lambda: burrow(survivor, 'backup', 'create', target, '--partial').returncode == 8, 'a partial backup')
+        wait(lambda: remote(survivor, 'backup', 'create', target, '--partial').returncode == 8, 'a partial backup')
         with Node() as copy:
-            done = burrow(None, 'restore', '--from', target, '--data', copy.data, '--yes')
+            done = offline('restore', '--from', target, '--data', copy.data, '--yes')
             assert done.returncode in (0, 8), done.stderr
             copy.start()
             wait(lambda: stats(copy, path)['partitions'] == 16, 'the home to get its layout back')

@@ -3,25 +3,18 @@
 
 usage: pinned_leader_test.py [--full]     prints `N passed, N failed`
        --full adds a drain and, if BURROW_RELEASED_BINARY names the program of 0.1.0, a mixed cluster"""
+import functools
 import os
-import subprocess
 import sys
 
+from support import cli_run
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, Checks
 
 checks = Checks()
 PATIENCE = 90
 SHARDS = ('--shards', '5')
-
-
-def check_equal(name, got, wanted):
-    checks.check(name, got == wanted, f'{got!r}, not {wanted!r}')
-
-
-def burrow(m, *words):
-    return subprocess.run([BINARY, *words, '--endpoint', f'http://127.0.0.1:{m.admin}'], capture_output=True, text=True,
-                          timeout=PATIENCE, stdin=subprocess.DEVNULL, check=False)
+remote = functools.partial(cli_run.remote, timeout=PATIENCE)
 
 
 def shards(c, field):
@@ -42,8 +35,8 @@ def await_rest(c):
 
 def transfer(c, asked, shard, to):
     c.wait(lambda: asked.plan(action='transfer', shard=shard, to=to).get('allowed'), PATIENCE, f'{to} to catch up')
-    done = burrow(asked, 'shard', 'transfer-leader', str(shard), '--to', to)
-    check_equal(f'{asked.name} transfers shard {shard} to {to}', done.returncode, 0)
+    done = remote(asked, 'shard', 'transfer-leader', str(shard), '--to', to)
+    checks.equal(f'{asked.name} transfers shard {shard} to {to}', done.returncode, 0)
     c.wait(lambda: shards(c, 'leader')[shard] == to, PATIENCE, f'{to} to lead shard {shard}')
     return done.stdout
 
@@ -61,27 +54,27 @@ def pins(full):
 
         def check_pinned(what):
             now = await_rest(c)
-            check_equal(what, [now[n] for n in pinned], [to] * len(pinned))
+            checks.equal(what, [now[n] for n in pinned], [to] * len(pinned))
         check_pinned('the leaders stay under a new coordinator')
-        check_equal('the API shows the pins', shards(c, 'pinned'), [to if n in pinned else None for n in range(6)])
-        checks.check('the CLI shows the pin', f'pinned to {to}' in burrow(c[0], 'shards', '0').stdout)
+        checks.equal('the API shows the pins', shards(c, 'pinned'), [to if n in pinned else None for n in range(6)])
+        checks.check('the CLI shows the pin', f'pinned to {to}' in remote(c[0], 'shards', '0').stdout)
 
         for m in c.members:
             m.kill()
         c.form()
         check_pinned('the pins survive kill -9 of all nodes')
         if full:
-            check_equal('a pinned node is drained', burrow(c[0], 'node', 'drain', to, '--timeout', '60').returncode, 0)
+            checks.equal('a pinned node is drained', remote(c[0], 'node', 'drain', to, '--timeout', '60').returncode, 0)
             checks.check('it leads nothing', to not in shards(c, 'leader'))
-            burrow(c[0], 'node', 'drain', to, '--undo').check_returncode()
+            remote(c[0], 'node', 'drain', to, '--undo').check_returncode()
             c.wait(lambda: all(shards(c, 'leader')[n] == to for n in pinned), PATIENCE, 'the leaders to return')
 
-        check_equal('unpin', [burrow(c[n % 3], 'shard', 'unpin', str(n)).returncode for n in pinned], [0] * len(pinned))
-        again = burrow(c[0], 'shard', 'unpin', '0')
+        checks.equal('unpin', [remote(c[n % 3], 'shard', 'unpin', str(n)).returncode for n in pinned], [0] * len(pinned))
+        again = remote(c[0], 'shard', 'unpin', '0')
         checks.check('unpin without a pin is refused', again.returncode == 5 and 'not pinned' in again.stderr,
                      again.stderr)
-        check_equal('unpin of no shard is refused', burrow(c[0], 'shard', 'unpin', '99').returncode, 2)
-        check_equal('the leaders spread again', sorted(await_rest(c)), ['n1', 'n1', 'n2', 'n2', 'n3', 'n3'])
+        checks.equal('unpin of no shard is refused', remote(c[0], 'shard', 'unpin', '99').returncode, 2)
+        checks.equal('the leaders spread again', sorted(await_rest(c)), ['n1', 'n1', 'n2', 'n2', 'n3', 'n3'])
 
 
 def mixed(released):
@@ -100,7 +93,7 @@ def mixed(released):
         shard = next(n for n in range(5, 0, -1) if leaders[n] != 'n3')
         output = transfer(c, c[1], shard, 'n3')
         checks.check('mixed: the plan warns that the pin can be lost', 'The pin is lost if' in output, output)
-        check_equal('mixed: the leader stays on the old node', await_rest(c)[shard], 'n3')
+        checks.equal('mixed: the leader stays on the old node', await_rest(c)[shard], 'n3')
         checks.check('mixed: the old node reads the map', c[2].ask('/admin/v1/shards')['complete'])
         transfer(c, c[1], 0, 'n3')
         output = transfer(c, c[0], shard, 'n1')

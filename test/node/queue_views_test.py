@@ -3,12 +3,12 @@
 import functools
 import json
 import random
-import subprocess
 import sys
 import time
 
 from support import waiting
-from support.burrow_node import BINARY, Checks, Client, Node
+from support.burrow_node import Checks, Client, Node
+from support.cli_run import remote
 
 MERGE = {'Content-Type': 'application/merge-patch+json'}
 checks = Checks()
@@ -262,10 +262,7 @@ def many_purges(client, admin):
 
 
 def commands(node):
-    def burrow(*words):
-        command = [BINARY, *words, '--endpoint', f'http://127.0.0.1:{node.admin}']
-        return subprocess.run(command, capture_output=True, text=True, timeout=60, stdin=subprocess.DEVNULL)
-
+    burrow = functools.partial(remote, node, timeout=60)
     done = burrow('queue', 'list', '--all', '--sort', 'visible')
     check('queue list --all', done.returncode == 0 and 'GROWTH' in done.stdout and 'shop/long' in done.stdout,
           done.stdout + done.stderr)

@@ -3,43 +3,23 @@
 All of it is asked from outside; the load comes from `burrow bench`. Prints `N passed, N failed`."""
 import json
 import os
-import subprocess
 import sys
 import time
 
 from support.burrow_cluster import Cluster
-from support.burrow_node import BINARY, Checks, Client
+from support.burrow_node import Checks, Client
+from support.cli_run import cli, start_cli
 
 RATE, SECONDS = 400, 6
 checks = Checks()
 
 
-def burrow(member, *words, key=None, wait=True):
-    """The command as whoever may read the node's directory, or with a key on a file."""
-    env = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
-    env.update({'HOME': os.path.dirname(member.data), 'BURROW_DATA': member.data})
-    if key:
-        env['BURROW_KEY_FILE'] = key
-    process = subprocess.Popen([BINARY, *words], env=env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                               stderr=subprocess.PIPE, text=True)
-    return finished(process) if wait else process
-
-
-def finished(process):
-    process.out, process.err = process.communicate(timeout=60)
-    return process
-
-
-def admin(member):
-    return f'--endpoint=http://127.0.0.1:{member.admin}'
-
-
 def load(members, key):
     """Inserts through these nodes at once, far over the rate. Returns how many were taken in all, and in what time."""
-    running = [burrow(m, 'bench', f'--endpoint=http://127.0.0.1:{m.http}', '--mode', 'insert', '--connections', '4',
-                      '--size', '16', '--seconds', str(SECONDS), '--account', 'shop', '--yes',
-                      '--no-verify', '--keep', '--output', 'json', key=key, wait=False) for m in members]
-    done = [json.loads(finished(process).out) for process in running]
+    running = [start_cli(m, 'bench', '--mode', 'insert', '--connections', '4', '--size', '16', '--seconds', str(SECONDS),
+                         '--account', 'shop', '--yes', '--no-verify', '--keep', '--output', 'json',
+                         endpoint=f'http://127.0.0.1:{m.http}', key=key) for m in members]
+    done = [json.loads(process.communicate(timeout=60)[0]) for process in running]
     return sum(d['messages'] for d in done), max(d['seconds'] for d in done)
 
 
@@ -53,8 +33,8 @@ def main():
         c.wait(lambda: all(m.ready() for m in c.members), 40, 'all to be ready')
         key = os.path.join(c.directory, 'shop.key')
         for words in (('tenant', 'create', 'shop', '--requests', str(RATE)), ('key', 'create', 'shop', '--out', key)):
-            done = burrow(c[0], *words, admin(c[0]))
-            checks.check(f'burrow {words[0]} {words[1]}', done.returncode == 0, done.err)
+            done = cli(c[0], *words, timeout=60)
+            checks.check(f'burrow {words[0]} {words[1]}', done.returncode == 0, done.stderr)
         with open(key, encoding='utf-8') as f:
             token = [line.split(' = ')[1].strip() for line in f if line.startswith('token')][0]
         for name, members in (('all nodes', c.members), ('one node', c.members[:1])):
@@ -70,10 +50,10 @@ def main():
         said = shown.json().get('requests', {})
         checks.check('~limits tells of it on a node that got none of that', said.get('limit') == RATE, shown.body)
         checks.check('set is known on every node at once',
-                     burrow(c[1], 'tenant', 'set', 'shop', '--requests', '7', admin(c[1])).returncode == 0 and
+                     cli(c[1], 'tenant', 'set', 'shop', '--requests', '7', timeout=60).returncode == 0 and
                      all('q=7;' in limits(m, token).headers.get('ratelimit-policy', '') for m in c.members))
-        done = burrow(c[0], 'tenant', 'set', 'shop', '--bytes', 'many', admin(c[0]))
-        checks.check('a rate that is none is refused', done.returncode == 2 and '--bytes' in done.err, done.err)
+        done = cli(c[0], 'tenant', 'set', 'shop', '--bytes', 'many', timeout=60)
+        checks.check('a rate that is none is refused', done.returncode == 2 and '--bytes' in done.stderr, done.stderr)
     return checks.finish()
 
 

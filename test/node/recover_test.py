@@ -6,11 +6,11 @@ import hashlib
 import json
 import os
 import shutil
-import subprocess
 import sys
 
 from support.burrow_cluster import Cluster, Member
-from support.burrow_node import BINARY, Checks
+from support.burrow_node import Checks
+from support.cli_run import burrow
 from support.cluster_load import names_stored
 from support.ports import free_ports
 
@@ -20,8 +20,7 @@ checks = Checks()
 
 
 def recover(*arguments):
-    return subprocess.run([BINARY, 'recover', *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                          timeout=60, check=False)
+    return burrow('recover', *arguments)
 
 
 def fill(member):

@@ -12,8 +12,8 @@ import sys
 import time
 
 from support import burrow_node, waiting
-from support.burrow_node import BINARY, Checks, Client, Node, burrow
-from support.cli_run import cli
+from support.burrow_node import BINARY, Checks, Client, Node
+from support.cli_run import burrow, cli, operator_variables
 
 ARGUMENTS = ['--shards', '1']
 BACKLOG = 20_000
@@ -56,13 +56,8 @@ def purge(node, timeout=30):
 def backup_verifies(node):
     """Verification compares the state of each shard with its hash."""
     directory = os.path.join(node.scratch, f'backup-{time.monotonic_ns()}')
-    for verb in ('create', 'verify'):
-        command = burrow(node, 'backup', verb, directory,
-                         *(['--endpoint', f'http://127.0.0.1:{node.admin}'] if verb == 'create' else []))
-        command.communicate(timeout=120)
-        if command.returncode != 0:
-            return False
-    return True
+    return (cli(node, 'backup', 'create', directory, timeout=120).returncode == 0
+            and burrow('backup', 'verify', directory, env=operator_variables(node), timeout=120).returncode == 0)
 
 
 def check_working(name, node):

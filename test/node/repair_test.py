@@ -7,10 +7,10 @@ usage: repair_test.py
 """
 import json
 import os
-import subprocess
 import sys
 
-from support.burrow_node import BINARY, Checks, Node
+from support.burrow_node import Checks, Node
+from support.cli_run import burrow
 from support.waiting import wait
 from damage_test import (OTHERS, SMALL, VICTIM, accepted, audited, count, files, fill, flip_last,
                          is_in_a_table, mark, others, put, put_alone, put_needle, read, refused, status,
@@ -18,8 +18,7 @@ from damage_test import (OTHERS, SMALL, VICTIM, accepted, audited, count, files,
 
 
 def repair(node, *arguments):
-    return subprocess.run([BINARY, 'shard', 'repair', *map(str, arguments), '--data', node.data], capture_output=True,
-                          text=True, timeout=60, stdin=subprocess.DEVNULL)
+    return burrow('shard', 'repair', *map(str, arguments), '--data', node.data)
 
 
 def shown(done):

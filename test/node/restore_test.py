@@ -8,10 +8,11 @@ import os
 import sys
 
 from support import releases
-from support.backup_drills import (RESTORE_PAGE, as_json, backup_ids, burrow, call, contents, fails, fill,
-                                   follow_manual, job_after_running, metric, run_drills)
+from support.backup_drills import (RESTORE_PAGE, as_json, backup_ids, call, contents, fails, fill, follow_manual,
+                                   job_after_running, metric, offline, run_drills)
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, Checks
+from support.cli_run import remote
 from support.cluster_load import names_stored, stored
 
 checks = Checks()
@@ -77,11 +78,11 @@ def undo_a_purge(size=1):
 
         call(node, 'PUT', 'shop/other/~settings', {'dead_letter': {'queue': 'dead', 'max_claims': 1}})
         as_json(node, 'backup', 'create')
-        fails(checks, 'a dead-letter rule that cannot stay is named', burrow(node, 'restore', '--queue', 'shop/other', '--as', 'mall/dead'),
+        fails(checks, 'a dead-letter rule that cannot stay is named', remote(node, 'restore', '--queue', 'shop/other', '--as', 'mall/dead'),
               0, 'dead_letter is left out')
         if size == 1:
             as_json(node, 'backup', 'create', c.directory + '/copy')
-            fails(checks, 'a copy of a store is explained', burrow(node, 'restore', '--from', c.directory + '/copy', '--queue', 'shop/other'),
+            fails(checks, 'a copy of a store is explained', remote(node, 'restore', '--from', c.directory + '/copy', '--queue', 'shop/other'),
                   2, 'cannot restore one queue')
 
         for words, code, text in ((['--queue', 'orders'], 2, 'ACCOUNT/QUEUE'),
@@ -91,7 +92,7 @@ def undo_a_purge(size=1):
                                   (['--queue', 'shop/orders', '--as', 'a/b/c'], 2, 'valid queue names'),
                                   (['--queue', 'shop/unknown'], 1, 'no message or setting of this queue'),
                                   (['--tenant', 'shop'], 1, '--queue')):
-            fails(checks, f'restore {" ".join(words[:3])} is refused', burrow(node, 'restore', *words), code, text)
+            fails(checks, f'restore {" ".join(words[:3])} is refused', remote(node, 'restore', *words), code, text)
 
 
 def undo_a_purge_in_cluster():
@@ -143,7 +144,7 @@ def interrupt(c, member, account, *words, kills=True):
     if kills:
         member.kill()
     else:
-        burrow(member, 'backup', 'cancel').check_returncode()
+        remote(member, 'backup', 'cancel').check_returncode()
     if len(c.members) == 1 and kills:
         member.start()
         c.wait(member.ready, 60, member.name)
@@ -166,7 +167,7 @@ def interrupted(size=1):
             if not kept:
                 as_json(last, 'backup', 'create')
             as_json(last, 'restore', '--queue', 'shop/orders', '--as', f'between/{account}', '--id', backup)
-            fails(checks, 'it does not continue with another ttl', burrow(last, 'restore', *words, '--ttl', 'restart'), 1, '--start-over')
+            fails(checks, 'it does not continue with another ttl', remote(last, 'restore', *words, '--ttl', 'restart'), 1, '--start-over')
             job = as_json(last, 'restore', *words)
             checks.check(f'restore {words[0]} continues with its backup',
                          job['id'] == backup and job['restored_earlier'] == len(processed) - kept, job)
@@ -194,7 +195,7 @@ def retention_after_interruption():
         later = [as_json(node, 'backup', 'create') for _ in range(2)][-1]
         checks.check('retention keeps the backup of an interrupted restore, and says so',
                      backup_ids(target) == {needed, later['id']} and needed in later.get('warning', ''), later)
-        fails(checks, 'a dry run counts what is left', burrow(node, 'restore', *words, '--dry-run'), 0, f'would restore {1200 - restored:,} messages')
+        fails(checks, 'a dry run counts what is left', remote(node, 'restore', *words, '--dry-run'), 0, f'would restore {1200 - restored:,} messages')
         as_json(node, 'restore', *words)
         checks.check('the restore continues', names_stored(node.endpoint, 'shop', 'orders') == names(restored, 1200))
         latest = as_json(node, 'backup', 'create')
@@ -221,7 +222,7 @@ def interrupted_by_previous_release():
         as_json(c[0], 'restore', *words)
         checks.check('every message is processed once', processed + names_stored(c[1].endpoint, 'shop2', 'orders') == names(0, 1200))
         call(c[1], 'DELETE', 'shop/orders?limit=50')
-        fails(checks, 'a node of 0.2.0 refuses --queue', burrow(c[1], 'restore', '--queue', 'shop/orders', '--as', 'new/orders'), 2, 'field')
+        fails(checks, 'a node of 0.2.0 refuses --queue', remote(c[1], 'restore', '--queue', 'shop/orders', '--as', 'new/orders'), 2, 'field')
         checks.check('a queue is restored in a mixed cluster', as_json(c[0], 'restore', '--queue', 'shop/orders')['messages'] == 50)
 
 
@@ -242,14 +243,14 @@ def new_volume_and_new_ttl():
                 with open(new[0].data + '/notes', 'w') as f:
                     f.write('a new volume')
                 restore = ('restore', '--from', source, '--data', new[0].data)
-                fails(checks, 'an unknown ttl mode is refused', burrow(None, *restore, '--ttl', 'again'), 2, 'keep or restart')
+                fails(checks, 'an unknown ttl mode is refused', offline(*restore, '--ttl', 'again'), 2, 'keep or restart')
                 as_json(None, *restore, '--ttl', 'restart')
                 new.grow()
                 checks.check(f'a {kind} brings back an expired message', names_stored(new[0].endpoint, 'shop', 'brief') == ['m0'])
                 checks.check('and all others', names_stored(new[0].endpoint, 'shop', 'orders') == names(0, 600))
                 as_json(new[0], 'backup', 'create', new.directory + '/next', '--incremental')
                 checks.check('its state matches its hash', as_json(None, 'backup', 'verify', new.directory + '/next')['good'])
-                fails(checks, "a node's directory is refused", burrow(None, *restore), 5, 'files of a node')
+                fails(checks, "a node's directory is refused", offline(*restore), 5, 'files of a node')
         os.rmdir(copy + '/lost+found')
 
 

@@ -8,9 +8,9 @@ import shutil
 import sys
 import tempfile
 
-from support.backup_drills import as_json, burrow, fails, run_drills
+from support.backup_drills import as_json, fails, offline, run_drills
 from support.burrow_node import ROOT, Checks, Client, Node, operator_token
-from support.cli_run import cli
+from support.cli_run import cli, remote
 from support.manual_pages import blocks, pasted, read, replaced
 from support.ports import free_ports
 from support.resource_usage import series
@@ -104,7 +104,7 @@ def commands():
                                   (['set', 'cli/q', 's', '--cron', '@daily', '--time-zone', 'berlin', 'x'], 2, 'Europe/Berlin'),
                                   (['set', 'cli/q', 's', '--cron', '@daily', '--time-zone', 'utc', 'x'], 2, '`UTC`'),
                                   (['show', 'cli/q', 's'], 3, 'schedule'), (['pause', 'cli/q'], 2, '--all')):
-            fails(checks, f'schedule {" ".join(words)} is refused', burrow(node, 'schedule', *words), code, text)
+            fails(checks, f'schedule {" ".join(words)} is refused', remote(node, 'schedule', *words), code, text)
         output(node, 'schedule', 'pause', 'cli', '--all', '--yes')
         paused = {item['account']: item['paused'] for item in output(node, 'schedule', 'list')}
         check('--all pauses the schedules of one account', paused == {'cli': True, 'shop': False}, paused)
@@ -152,7 +152,7 @@ def backups():
         node.kill()
         for kind in ('cluster', 'local'):
             with Node() as restored:
-                done = burrow(None, 'restore', '--from', f'{scratch}/{kind}', '--data', restored.data, '--yes')
+                done = offline('restore', '--from', f'{scratch}/{kind}', '--data', restored.data, '--yes')
                 check(f'also that of a {kind} backup', 'burrow schedule resume --all' in done.stderr, done)
                 restart_at(restored, '2031-01-03T12:00:00Z')
                 check(f'so does the restore of a {kind} backup', shown(restored, 'shop/q/s') == {**original, 'paused': True, 'next': []}, done)

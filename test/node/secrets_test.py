@@ -14,18 +14,14 @@ import time
 
 from support import signed_request
 from support.burrow_node import BINARY, Checks, Client, Node
-from support.cli_run import cli as burrow
+from support.cli_run import burrow, cli
 
 checks = Checks()
 KEYS = ['--auth', 'keys', '--shards', '4', '--sqs', '127.0.0.1:0']
 
 
-def offline(*words):
-    return subprocess.run([BINARY, *words], capture_output=True, text=True, timeout=60)
-
-
 def made(node, *words):
-    return json.loads(burrow(node, 'key', 'create', *words, '--output', 'json').stdout)
+    return json.loads(cli(node, 'key', 'create', *words, '--output', 'json').stdout)
 
 
 def ask(node, key, queue='/v1.0/shop/orders'):
@@ -38,7 +34,7 @@ def signed(node, key):
 
 
 def findings(node, check):
-    said = json.loads(burrow(node, 'doctor', '--output', 'json').stdout)
+    said = json.loads(cli(node, 'doctor', '--output', 'json').stdout)
     return [f for f in said['findings'] if f['check'] == check]
 
 
@@ -60,35 +56,35 @@ def bytes_below(directory):
 
 def sealed(node, place):
     """First by the key that the cluster keeps, then by one on a file."""
-    burrow(node, 'tenant', 'create', 'shop')
+    cli(node, 'tenant', 'create', 'shop')
     key, boss = made(node, 'shop'), made(node, '--role', 'operator')
     node.client().call('PUT', '/v1.0/shop/orders/1', b'x', {'Authorization': 'Bearer ' + key['token']})
     got = [signed(node, key), signed(node, {**key, 'secret': boss['secret']}), signed(node, boss)]
     checks.check('signatures are checked with the sealed secret; operators have none', got == [200, 403, 403], got)
     found = findings(node, 'secrets')
     checks.check('doctor says who can read secrets', len(found) == 1 and '1 keys' in found[0]['object'], found)
-    done = burrow(node, 'backup', 'create', place + '/first')
+    done = cli(node, 'backup', 'create', place + '/first')
     checks.check('and so does a backup', done.returncode == 0 and '1 keys are not encrypted' in done.stderr,
                  done.stderr)
     copy = bytes_below(place + '/first')
     checks.check('which holds none as text', not any(k['secret'].encode() in copy for k in (key, boss)))
     file = place + '/secret-keys'
-    wrote = offline('cert', 'secrets', '--out', place)
+    wrote = burrow('cert', 'secrets', '--out', place)
     checks.check('a file of secret keys is for its owner alone',
                  wrote.returncode == 0 and os.stat(file).st_mode & 0o777 == 0o600, wrote.stderr)
     again(node, '--secret-key-file', file)
-    done = burrow(node, 'key', 'reseal')
+    done = cli(node, 'key', 'reseal')
     checks.check('reseal moves every secret to its key',
                  done.returncode == 0 and done.stdout.startswith('1 secrets') and not findings(node, 'secrets'),
                  done.stdout + done.stderr)
-    checks.check('and is done then', burrow(node, 'key', 'reseal').stdout.startswith('0 secrets'))
-    offline('cert', 'secrets', '--out', place)
+    checks.check('and is done then', cli(node, 'key', 'reseal').stdout.startswith('0 secrets'))
+    burrow('cert', 'secrets', '--out', place)
     again(node, '--secret-key-file', file)
-    checks.check('a second key takes over from the first', burrow(node, 'key', 'reseal').stdout.startswith('1 secrets'))
+    checks.check('a second key takes over from the first', cli(node, 'key', 'reseal').stdout.startswith('1 secrets'))
     got = [ask(node, key).status, signed(node, key)]
     checks.check('the key still works, signatures too', got == [200, 200], got)
     again(node)
-    found, done = findings(node, 'secrets'), burrow(node, 'key', 'reseal')
+    found, done = findings(node, 'secrets'), cli(node, 'key', 'reseal')
     checks.check('without the file the node says what it cannot open',
                  len(found) == 1 and '503' in found[0]['evidence'] and done.returncode == 8, f'{found} {done}')
     got = [signed(node, key), ask(node, key).status]
@@ -98,13 +94,13 @@ def sealed(node, place):
 
 def on_a_file_alone(place):
     """A node that has had the file from the start."""
-    offline('cert', 'ca', '--out', place + '/ca')
+    burrow('cert', 'ca', '--out', place + '/ca')
     file = place + '/ca/secret-keys'
     with Node(arguments=[*KEYS, '--secret-key-file', file]) as node:
         node.start()
-        burrow(node, 'tenant', 'create', 'shop')
+        cli(node, 'tenant', 'create', 'shop')
         made(node, 'shop')
-        done = burrow(node, 'backup', 'create', place + '/sealed')
+        done = cli(node, 'backup', 'create', place + '/sealed')
         checks.check('whoever has its backup has no secrets', done.returncode == 0 and 'secrets' not in done.stderr,
                      done.stderr)
         with open(file, encoding='ascii') as f:
@@ -136,16 +132,16 @@ def signed_in(node, cookie):
 def restored(node, place, key, boss):
     """Backup, delete a key, restore: it does not work there, nor does any other at first."""
     shut = made(node, 'shop')
-    burrow(node, 'key', 'disable', shut['id'])
-    checks.check('a backup', burrow(node, 'backup', 'create', place + '/second').returncode == 0)
+    cli(node, 'key', 'disable', shut['id'])
+    checks.check('a backup', cli(node, 'backup', 'create', place + '/second').returncode == 0)
     cookie = cookie_of(node, boss)
     checks.check('a session is good in its cluster', signed_in(node, cookie) == 200)
-    burrow(node, 'key', 'delete', key['id'])
+    cli(node, 'key', 'delete', key['id'])
     for name, flags, says in (('other', (), '2 disabled; enable them with: burrow key enable --restored'),
                               ('kept', ('--keys', 'keep'), None)):
         data = f'{place}/{name}/data'
         os.makedirs(data)
-        done = offline('restore', '--from', place + '/second', '--data', data, *flags)
+        done = burrow('restore', '--from', place + '/second', '--data', data, *flags)
         checks.check(f'restore {" ".join(flags)}'.strip(), done.returncode == 0 and
                      (says in done.stdout if says else 'keys' not in done.stdout), done.stdout + done.stderr)
         with Node(data=data, arguments=KEYS) as copy:
@@ -161,21 +157,21 @@ def restored(node, place, key, boss):
                          got == [401] * 3 and b'backup' in answers[0].body, (got, answers[0].body))
             fresh = made(copy, 'shop')
             checks.check('a new one does', ask(copy, fresh).status == 200)
-            listed = burrow(copy, 'key', 'list').stdout
+            listed = cli(copy, 'key', 'list').stdout
             checks.check('the list says so', listed.count('off since a restore') == 2, listed)
-            done = burrow(copy, 'key', 'enable', '--restored')
+            done = cli(copy, 'key', 'enable', '--restored')
             got = [ask(copy, one).status for one in (key, boss, shut, fresh)]
             checks.check('enable --restored lets them in, but for those disabled before',
                          done.stdout.startswith('enabled 3 keys') and got == [200, 200, 401, 200], (done.stdout, got))
-    done = offline('restore', '--from', place + '/second', '--data', place + '/x', '--keys', 'all')
+    done = burrow('restore', '--from', place + '/second', '--data', place + '/x', '--keys', 'all')
     checks.check('--keys all is refused', done.returncode == 2 and 'off or keep' in done.stderr, done.stderr)
-    done = burrow(node, 'key', 'enable')
+    done = cli(node, 'key', 'enable')
     checks.check('enable needs to know which', done.returncode == 2 and '--restored' in done.stderr, done.stderr)
 
 
 def removed(node):
     """A tenant is deleted, and the node killed while it removes what it held."""
-    burrow(node, 'tenant', 'create', 'gone')
+    cli(node, 'tenant', 'create', 'gone')
     key, client = made(node, 'gone'), node.client()
     fields = {'Authorization': 'Bearer ' + key['token']}
     for queue in range(20):
@@ -183,23 +179,23 @@ def removed(node):
                     {**fields, 'Content-Type': 'application/merge-patch+json'})
         for i in range(20):
             client.call('PUT', f'/v1.0/gone/q{queue}/{i}', b'x', {**fields, 'Idempotency-Key': f'k{i}'})
-    done = burrow(node, 'tenant', 'delete', 'gone', '--yes', '--no-wait')
+    done = cli(node, 'tenant', 'delete', 'gone', '--yes', '--no-wait')
     checks.check('a tenant is being removed', done.returncode == 0 and 'being removed' in done.stdout, done)
     node.kill()
     node.start()
     checks.check('its keys are refused at once', ask(node, key, '/v1.0/gone/q1').status == 401)
-    again = burrow(node, 'tenant', 'create', 'gone')
+    again = cli(node, 'tenant', 'create', 'gone')
     until = time.monotonic() + 60
     while again.returncode != 0 and time.monotonic() < until:
         checks.check('the name is not free yet', again.returncode == 5 and 'being deleted' in again.stderr, again)
         time.sleep(1)
-        again = burrow(node, 'tenant', 'create', 'gone')
+        again = cli(node, 'tenant', 'create', 'gone')
     checks.check('after a crash the removal goes on, and the name is free', again.returncode == 0, again.stderr)
     fresh = made(node, 'gone')
     fields = {'Authorization': 'Bearer ' + fresh['token'], 'Idempotency-Key': 'k1'}
     put = node.client().call('PUT', '/v1.0/gone/q1/1', b'x', fields)
     checks.check('whoever has it next is answered nothing of before', put.status == 201, put.status)
-    listed = burrow(node, 'key', 'list', 'gone', '--output', 'json').stdout
+    listed = cli(node, 'key', 'list', 'gone', '--output', 'json').stdout
     checks.check('the keys are gone', key['id'] not in listed and fresh['id'] in listed)
 
 
@@ -210,7 +206,7 @@ def of_no_use(node):
                                (('create', 'shop', '--queue', '~stats'), '', 'reserved'),
                                (('create', 'shop', '--expires', '0s'), '', '--expires'),
                                (('import', 'shop', '--id', 'deployment0000000002'), two, 'more than one line')):
-        done = burrow(node, 'key', *words, stdin=given)
+        done = cli(node, 'key', *words, stdin=given)
         checks.check(f'key {" ".join(words)} is refused', done.returncode != 0 and says in done.stderr, done)
     boss = made(node, '--role', 'operator')
     done = Client(node.admin).call('POST', '/admin/v1/keys', '{"action": "create", "tenant": "shop", "role": "owner", '
@@ -226,7 +222,7 @@ def used(node):
     for _ in range(30):
         node.client().call('GET', '/v1.0/shop/orders', headers={'Authorization': 'Bearer brw_nobody_nothing'})
         ask(node, key, '/v1.0/other/orders')
-    listed = {k['id']: k['last_used'] for k in json.loads(burrow(node, 'key', 'list', '--output', 'json').stdout)}
+    listed = {k['id']: k['last_used'] for k in json.loads(cli(node, 'key', 'list', '--output', 'json').stdout)}
     checks.check('the list says when a key was last used', listed[key['id']] and listed[idle['id']] is None, listed)
     env = {**os.environ, 'BURROW_DATA': node.data, 'BURROW_ENDPOINT': f'http://127.0.0.1:{node.admin}'}
     offered = [subprocess.run([BINARY, 'completion', 'candidates', '--', *words, ''], env=env, capture_output=True,
@@ -234,8 +230,8 @@ def used(node):
                for words in (('key', 'disable'), ('tenant', 'suspend'), ('restore', '--keys'))]
     checks.check('shells complete ids, tenants and words', idle['id'] in offered[0] and 'shop' in offered[1] and
                  offered[2] == ['keep', 'off'], offered)
-    burrow(node, 'key', 'disable', idle['id'])
-    seen = burrow(node, 'events', '--about', idle['id']).stdout
+    cli(node, 'key', 'disable', idle['id'])
+    seen = cli(node, 'events', '--about', idle['id']).stdout
     checks.check('events show changes of keys', 'was created' in seen and 'was disabled' in seen, seen)
     node.kill(signal.SIGTERM)
     with open(os.path.join(node.data, 'audit.log'), encoding='utf-8') as f:
@@ -257,14 +253,14 @@ def paths_with(key, is_of_burrow):
 
 def told_nowhere(place):
     """Requests of all forms, good and bad, then every place where a secret could have gone."""
-    offline('cert', 'secrets', '--out', place + '/told')
+    burrow('cert', 'secrets', '--out', place + '/told')
     flags = ['--secret-key-file', place + '/told/secret-keys', '--log-access', 'true', '--log-level', 'debug']
     with Node(arguments=[*KEYS, *flags]) as node:
         node.start()
-        burrow(node, 'tenant', 'create', 'shop')
+        cli(node, 'tenant', 'create', 'shop')
         keys = [made(node, 'shop'), made(node, '--role', 'operator')]
         given = 'a-secret-of-a-deployment-of-thirty-two-or-more'
-        burrow(node, 'key', 'import', 'shop', '--id', 'deployment0000000001', stdin=given + '\n')
+        cli(node, 'key', 'import', 'shop', '--id', 'deployment0000000001', stdin=given + '\n')
         keys.append({'id': 'deployment0000000001', 'secret': given, 'token': f'brw_deployment0000000001_{given}'})
         answers, exposed = b'', []
         for key in keys:
@@ -303,7 +299,7 @@ def told_nowhere(place):
         waiting.wait()
         for words in (('events',), ('config', 'show'), ('key', 'list', '--output', 'json'), ('doctor',), ('status',),
                       ('backup', 'create', place + '/told/backup')):
-            done = burrow(node, *words)
+            done = cli(node, *words)
             texts[' '.join(words[:2])] = (done.stdout + done.stderr).encode()
         node.kill(signal.SIGTERM)
         os.remove(os.path.join(node.data, 'operator.key'))  # which is there to hold one

@@ -5,7 +5,7 @@ usage: shards_per_account_test.py [--full]
 """
 import sys
 
-from support.backup_drills import as_json, burrow, call
+from support.backup_drills import as_json, call, offline
 from support.burrow_cluster import Cluster
 from support.burrow_node import Checks, Client, Node
 from support.cli_run import cli
@@ -69,7 +69,7 @@ def check_removal(node, when):
 
 def serve_fails(data, *arguments):
     """The error of a start that must be refused."""
-    done = burrow(None, 'serve', '--data', data, '--http', '127.0.0.1:0', '--admin', '127.0.0.1:0', *arguments)
+    done = offline('serve', '--data', data, '--http', '127.0.0.1:0', '--admin', '127.0.0.1:0', *arguments)
     return done.stderr if done.returncode == 2 else ''
 
 

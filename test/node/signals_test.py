@@ -5,7 +5,8 @@ import signal
 import stat
 import sys
 
-from support.burrow_node import Checks, Client, Node, burrow, operator_token
+from support.burrow_node import Checks, Client, Node, operator_token
+from support.cli_run import burrow, operator_variables
 from support.waiting import wait
 
 checks = Checks()
@@ -45,9 +46,8 @@ def modes(node):
                 ('cert', 'server', 'localhost', '--out', top + '/certificates/https'),
                 ('context', 'add', 'here', f'http://127.0.0.1:{node.admin}'))
     for words in commands:
-        process = burrow(node, *words)
-        errors = process.communicate(timeout=60)[1]
-        checks.check(f'burrow {words[0]} succeeds', process.returncode == 0, errors)
+        done = burrow(*words, env=operator_variables(node))
+        checks.check(f'burrow {words[0]} succeeds', done.returncode == 0, done.stderr)
     found = {path: oct(stat.S_IMODE(os.stat(path).st_mode)) for path, _, _ in os.walk(top)}
     checks.check('every directory has mode 0700', len(found) > 10 and set(found.values()) == {'0o700'}, found)
     checks.check('a certificate stays public', os.stat(top + '/certificates/cluster/ca.pem').st_mode & 0o777 == 0o644)

@@ -7,7 +7,8 @@ import sys
 import time
 
 from support import matrix
-from support.burrow_node import Checks, burrow
+from support.burrow_node import Checks
+from support.cli_run import cli
 from support.waiting import eventually
 
 RATE = 100000
@@ -41,8 +42,7 @@ def slow_readers(check, node):
         client.call('PUT', f'/v1.0/shop/backlog/m{n}', b'x' * 1000000)
     for action in ('disable', 'delete', 'expire'):
         words = ['--expires', '3s'] if action == 'expire' else []
-        made = burrow(node, 'key', 'create', 'shop', *words, '--output', 'json',
-                      '--endpoint', f'http://127.0.0.1:{node.admin}').communicate()[0]
+        made = cli(node, 'key', 'create', 'shop', *words, '--output', 'json').stdout
         key_id, token = (re.search(rf'"{name}": *"([^"]+)"', made)[1] for name in ('id', 'token'))
         connection = request(node, 'GET /v1.0/shop/backlog', token)
         begun = connection.recv(12)

@@ -9,7 +9,7 @@ import sys
 import time
 
 from support import releases
-from support.backup_drills import as_json, burrow, run_drills
+from support.backup_drills import as_json, offline, run_drills
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, Checks
 from support.cli_run import cli
@@ -184,7 +184,7 @@ def restored():
         wait(lambda: shop.task(path)['moved'] > 130, 'a part to run')
         as_json(old[0], 'backup', 'create', target)
         old[0].kill()
-        restore = burrow(None, 'restore', '--from', target, '--data', new[0].data)
+        restore = offline('restore', '--from', target, '--data', new[0].data)
         assert restore.returncode == 0, restore.stderr
         new.grow()
         shop = Shop(new)

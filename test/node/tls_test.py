@@ -4,22 +4,17 @@ import os
 import shutil
 import socket
 import ssl
-import subprocess
 import sys
 import tempfile
 import threading
 import time
 
-from support.burrow_node import BINARY, Checks, Client, Node
+from support.burrow_node import Checks, Client, Node
+from support.cli_run import burrow
 from support.waiting import eventually
 
 QUEUE = '/v1.0/acme/jobs'
 MIB = 1 << 20
-
-
-def burrow(*arguments, **more):
-    return subprocess.run([BINARY, *arguments], capture_output=True, text=True, timeout=60,
-                          stdin=subprocess.DEVNULL, **more)
 
 
 def issue(directory, *names, force=False):
@@ -118,7 +113,7 @@ def command(checks, node):
                  done.stderr)
     done = burrow('queue', 'put', 'acme/cli', 'hello', '--endpoint', url, '--tls-ca', ca)
     checks.check('it does when the CA is named', done.returncode == 0, done.stderr)
-    done = burrow('queue', 'take', 'acme/cli', '--endpoint', url, env={**os.environ, 'BURROW_TLS_CA': ca})
+    done = burrow('queue', 'take', 'acme/cli', '--endpoint', url, env={'BURROW_TLS_CA': ca})
     checks.check('or stands in BURROW_TLS_CA', done.returncode == 0 and 'hello' in done.stdout,
                  done.stdout + done.stderr)
 

@@ -10,7 +10,7 @@ import sys
 from support import signed_request
 from support.burrow_cluster import Cluster
 from support.burrow_node import Checks, Client
-from support.cli_run import cli as burrow
+from support.cli_run import cli
 from support.cluster_load import Writers
 
 checks = Checks()
@@ -32,7 +32,7 @@ class KeyedWorkers(Writers):
 
 def warnings_of(member, check):
     """(object, evidence) of the doctor's warnings."""
-    done = burrow(member, 'doctor', '--all', '--output', 'json')
+    done = cli(member, 'doctor', '--all', '--output', 'json')
     return [(f['object'], f['evidence']) for f in json.loads(done.stdout)['findings']
             if f['check'] == check and f['severity'] != 'ok']
 
@@ -63,8 +63,8 @@ def prepared(c):
     put = c[0].client().call('PUT', '/v1.0/late/jobs/1', b'x').status
     checks.check('nobody is asked yet', put == 201, put)
     checks.check('without tenants the doctor speaks of none', warnings_of(c[0], 'tenants') == [])
-    made = burrow(c[0], 'tenant', 'create', 'load', '--requests', '100000')  # the load can exceed the default
-    key = burrow(c[1], 'key', 'import', 'load', '--id', ID, '--role', 'owner', stdin=SECRET + '\n')
+    made = cli(c[0], 'tenant', 'create', 'load', '--requests', '100000')  # the load can exceed the default
+    key = cli(c[1], 'key', 'import', 'load', '--id', ID, '--role', 'owner', stdin=SECRET + '\n')
     checks.check('tenant and key are made meanwhile', made.returncode == 0 and key.returncode == 0,
                  made.stderr + key.stderr)
     for m in c.members:

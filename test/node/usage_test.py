@@ -2,17 +2,14 @@
 """The `burrow` command as people type it: help, misspelt words, and what a message may be made of. usage: usage_test.py
 """
 import json
-import os
 import re
-import subprocess
 import sys
 
-from support.burrow_node import BINARY, Checks, Node
+from support.burrow_node import Checks, Node
 from support.cli_help import commands, help_of, nouns
+from support.cli_run import burrow
 from support.ports import free_ports
 from support.stand_in import StandIn
-
-CLEAN = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
 
 
 class Done:
@@ -24,14 +21,13 @@ class Done:
         return f'exit {self.code}, out {self.out[-300:]!r}, err {self.err[-300:]!r}'
 
 
-def burrow(*arguments, stdin=b'', **environment):
-    return Done(subprocess.run([BINARY, *arguments], input=stdin, capture_output=True, timeout=60,
-                               env={**CLEAN, **environment}))
+def run(*arguments, stdin=b'', **environment):
+    return Done(burrow(*arguments, stdin=stdin, env=environment))
 
 
 def usage(checks):
     def want(name, code, text, *arguments, **environment):
-        done = burrow(*arguments, **environment)
+        done = run(*arguments, **environment)
         checks.check(name, done.code == code and text in done.out + done.err, repr(done))
 
     want('no command prints the overview', 2, 'queue put')
@@ -59,7 +55,7 @@ def usage(checks):
     want('a simulated world', 0, 'truncations', 'simulate', '--seed', '4711')
     want('a world of replicas', 0, 'histories', 'simulate', '--world', 'replicas', '--seed', '4711')
     want('a world that there is not', 2, 'raft or replicas', 'simulate', '--world', 'flat', '--seed', '4711')
-    twice = [json.loads(burrow('simulate', '--seed', '4711', '--output', 'json').out) for _ in range(2)]
+    twice = [json.loads(run('simulate', '--seed', '4711', '--output', 'json').out) for _ in range(2)]
     checks.check('the same world each time', all(t['violation'] is None and t['steps'] > 1000 for t in twice) and
                  twice[0]['steps'] == twice[1]['steps'] and twice[0]['messages'] == twice[1]['messages'], repr(twice))
     want('version', 0, 'burrow 0.', 'version')
@@ -68,7 +64,7 @@ def usage(checks):
 
 def completions(*words):
     """What the command table accepts after these words, independently of the help."""
-    return set(burrow('completion', 'candidates', '--', *words).out.split())
+    return set(run('completion', 'candidates', '--', *words).out.split())
 
 
 def width(text):
@@ -84,7 +80,7 @@ def help_levels(checks):
         verbs = {name.split()[1] for name in commands() if name.startswith(noun + ' ')}
         text = help_of(noun)
         checks.check(f'{noun} --help lists its verbs', verbs == completions(noun, '') and width(text) <= 100, text)
-        checks.check(f'{noun} -h and help {noun} print the same', burrow(noun, '-h').out == burrow('help', noun).out == text)
+        checks.check(f'{noun} -h and help {noun} print the same', run(noun, '-h').out == run('help', noun).out == text)
 
 
 def described_flags(text):
@@ -110,7 +106,7 @@ def command_helps(checks):
 
 def messages(checks, node):
     def call(*arguments, stdin=b''):
-        return burrow('queue', *arguments, '--endpoint', f'http://127.0.0.1:{node.admin}', stdin=stdin)
+        return run('queue', *arguments, '--endpoint', f'http://127.0.0.1:{node.admin}', stdin=stdin)
 
     for name, body in (('bytes that are no text', b'\xff\x00\n\xfe'), ('text', 'gr\u00fc\u00dfe'.encode())):
         call('put', 'demo/bytes', '-', stdin=body)
@@ -128,7 +124,7 @@ def messages(checks, node):
     checks.check('so is a setting that there is not, the nearest', done.code == 2
                  and ': /max_mesages: There is no such setting; did you mean max_messages?' in done.err, repr(done))
     call('put', 'demo/times', 'x')
-    line = [x for x in burrow('status', '--endpoint', f'http://127.0.0.1:{node.admin}').out.splitlines()
+    line = [x for x in run('status', '--endpoint', f'http://127.0.0.1:{node.admin}').out.splitlines()
             if x.startswith('backlog')]
     checks.check('one queue is no queues', line[0].split('  ')[-1].strip().startswith('2 messages in 1 queue, '), line)
 
@@ -137,10 +133,10 @@ def older_node(checks, node):
     """One that is yet to be upgraded has not all routes."""
     older = StandIn(node.admin, prefix='')
     older.rules['/admin/v1/accounts'] = 404
-    done = burrow('tenant', 'usage', '--endpoint', older.url)
+    done = run('tenant', 'usage', '--endpoint', older.url)
     older.close()
     checks.check('an older node tells what accounts hold', done.code == 0 and 'demo' in done.out, repr(done))
-    done = burrow('tenant', 'usage', 'nobody', '--endpoint', f'http://127.0.0.1:{node.admin}')
+    done = run('tenant', 'usage', 'nobody', '--endpoint', f'http://127.0.0.1:{node.admin}')
     checks.check('an account that there is not', done.code == 3 and 'no queue' in done.err, repr(done))
 
 

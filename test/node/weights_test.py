@@ -5,7 +5,8 @@ import json
 import os
 import sys
 
-from support.burrow_node import SHIM, Checks, Node, burrow
+from support.burrow_node import SHIM, Checks, Node
+from support.cli_run import cli, start_cli
 
 # A shard has 32 MiB of messages under way and as many waiting for their turn: both tenants together keep it full, each
 # of them with more than its share, which is 96 of 128 for a weight of 3. Slow syncs do that with few messages.
@@ -14,17 +15,17 @@ checks = Checks()
 
 
 def order(node, *words):
-    process = burrow(node, *words, f'--endpoint=http://127.0.0.1:{node.admin}')
-    said = process.communicate(timeout=30)
-    if process.returncode != 0:
-        raise RuntimeError(f'{words}: {said}')
+    done = cli(node, *words, timeout=30)
+    if done.returncode != 0:
+        raise RuntimeError(f'{words}: {done.stdout}{done.stderr}')
 
 
 def taken(node):
     """How many messages of each tenant, while both send as fast as they are answered."""
-    floods = [burrow(node, 'bench', f'--endpoint=http://127.0.0.1:{node.http}', '--mode', 'insert', '--connections',
-                     str(connections), '--size', str(SIZE), '--seconds', str(SECONDS), '--account', tenant, '--yes',
-                     '--no-verify', '--output', 'json', key=os.path.join(node.scratch, tenant + '.key'))
+    floods = [start_cli(node, 'bench', '--mode', 'insert', '--connections',
+                        str(connections), '--size', str(SIZE), '--seconds', str(SECONDS), '--account', tenant, '--yes',
+                        '--no-verify', '--output', 'json', endpoint=f'http://127.0.0.1:{node.http}',
+                        key=os.path.join(node.scratch, tenant + '.key'))
               for tenant, connections in TENANTS.items()]
     done = [json.loads(f.communicate(timeout=60)[0]) for f in floods]
     # Each connection's last message is answered after the time is over, whatever its tenant weighs.

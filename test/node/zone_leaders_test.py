@@ -6,34 +6,27 @@ usage: zone_leaders_test.py [--timing]     prints `N passed, N failed`
 A vote takes half a minute, so the cases run side by side, each on a shard of its own. If BURROW_RELEASED_BINARY names
 the program of 0.1.0, a mixed cluster is tested too."""
 import contextlib
+import functools
 import http.client
 import itertools
 import json
 import os
-import subprocess
 import sys
 import threading
 import time
 
+from support import cli_run
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, Checks, Client, latency
 
 checks = Checks()
 PATIENCE = 150
 ZONES = 'abc'
-
-
-def check_equal(name, got, wanted):
-    checks.check(name, got == wanted, f'{got!r}, not {wanted!r}')
+remote = functools.partial(cli_run.remote, timeout=PATIENCE)
 
 
 def check_contains(name, text, *parts):
     checks.check(name, all(part in text for part in parts), text)
-
-
-def burrow(member, *words):
-    return subprocess.run([BINARY, *words, '--endpoint', f'http://127.0.0.1:{member.admin}'], capture_output=True,
-                          text=True, timeout=PATIENCE, stdin=subprocess.DEVNULL, check=False)
 
 
 def running(c):
@@ -128,10 +121,10 @@ def leader_moves(c, reason):
 
 def check_moved(c, case, reason, event):
     now = case.now()
-    check_equal(f'{reason}: the leader moved once', case.moves(), 1)
-    check_equal(f'{reason}: the API says why', (now['preferred_zone'], now['leader_reason']), (case.away, reason))
-    check_equal(f'{reason}: the move is counted', leader_moves(c, reason), 1)
-    row = burrow(c[1], 'shards', case.queue, '--no-headers').stdout.split()
+    checks.equal(f'{reason}: the leader moved once', case.moves(), 1)
+    checks.equal(f'{reason}: the API says why', (now['preferred_zone'], now['leader_reason']), (case.away, reason))
+    checks.equal(f'{reason}: the move is counted', leader_moves(c, reason), 1)
+    row = remote(c[1], 'shards', case.queue, '--no-headers').stdout.split()
     checks.check(f'{reason}: burrow shards finds the queue', row[:2] == [str(case.shard), now['leader']] and
                  row[-3:-1] == [case.away, reason], row)
     for m in c.members:
@@ -140,29 +133,29 @@ def check_moved(c, case, reason, event):
 
 
 def check_inputs(c):
-    check_equal('a queue without an account', Client(c[0].admin).call('GET', '/admin/v1/shards?queue=q').status, 400)
-    check_equal('burrow shards with half a name', burrow(c[0], 'shards', 't1/').returncode, 2)
-    check_equal('burrow shards --zones with a shard', burrow(c[0], 'shards', '1', '--zones').returncode, 2)
-    zones = json.loads(burrow(c[0], 'shards', '--zones', '--output', 'json').stdout)
-    check_equal('burrow shards --zones', ([z['zone'] for z in zones], sum(z['leads'] for z in zones)),
-                (list(ZONES), len(shards(c))))
-    check_equal('it shows bytes to both other zones',
-                [''.join(to for to, sent in z['zone_bytes'].items() if sent and to in ZONES) for z in zones],
-                ['bc', 'ac', 'ab'])
+    checks.equal('a queue without an account', Client(c[0].admin).call('GET', '/admin/v1/shards?queue=q').status, 400)
+    checks.equal('burrow shards with half a name', remote(c[0], 'shards', 't1/').returncode, 2)
+    checks.equal('burrow shards --zones with a shard', remote(c[0], 'shards', '1', '--zones').returncode, 2)
+    zones = json.loads(remote(c[0], 'shards', '--zones', '--output', 'json').stdout)
+    checks.equal('burrow shards --zones', ([z['zone'] for z in zones], sum(z['leads'] for z in zones)),
+                 (list(ZONES), len(shards(c))))
+    checks.equal('it shows bytes to both other zones',
+                 [''.join(to for to, sent in z['zone_bytes'].items() if sent and to in ZONES) for z in zones],
+                 ['bc', 'ac', 'ab'])
 
 
 def check_planner_killed(c, cases):
     planner = next(m for m in c.members if m.name == shards(c)[0]['leader'])
     planner.kill()
     c.wait(lambda: shards(c)[0]['leader'] != planner.name, PATIENCE, 'another planner')
-    check_equal('preferred zones survive kill -9 of the planner', [case.now()['preferred_zone'] for case in cases],
-                [case.away for case in cases])
+    checks.equal('preferred zones survive kill -9 of the planner', [case.now()['preferred_zone'] for case in cases],
+                 [case.away for case in cases])
     for m in running(c):
         m.kill()
     c.form()
     await_rest(c)
-    check_equal('the leaders return after kill -9 of all nodes', [case.now()['leader_zone'] for case in cases],
-                [case.away for case in cases])
+    checks.equal('the leaders return after kill -9 of all nodes', [case.now()['leader_zone'] for case in cases],
+                 [case.away for case in cases])
 
 
 def six_nodes():
@@ -195,14 +188,14 @@ def six_nodes():
             check_contains('doctor names a zone without a node', zone_findings(c, unknown), 'warn', 'has no node')
             check_contains('doctor names an outvoted zone and the remedy', zone_findings(c, outvoted), 'warn',
                            'outvoted', f'burrow shard transfer-leader {outvoted.shard}')
-            check_equal('doctor does not warn of a zone in effect', zone_findings(c, setting), '')
+            checks.equal('doctor does not warn of a zone in effect', zone_findings(c, setting), '')
             for name, case in (('traffic that changes zone', shifting), ('two equal accounts', equal)):
                 now = case.now()
                 checks.check(f'{name}: both zones get votes', now['votes'][case.away] and now['votes'][case.third], now)
-                check_equal(f'{name}: no move', (case.moves(), now['preferred_zone']), (0, None))
+                checks.equal(f'{name}: no move', (case.moves(), now['preferred_zone']), (0, None))
             unknown.set_zone(None)
             c.wait(lambda: not zone_findings(c, unknown), PATIENCE, 'doctor to see the changed setting')
-        check_equal('no request failed', load.failures[:5], [])
+        checks.equal('no request failed', load.failures[:5], [])
         check_planner_killed(c, [traffic, setting])
 
 
@@ -217,8 +210,8 @@ def without_follow():
             load.add(traffic.queue, traffic.away)
             setting.await_leader('the setting of an idle queue')
             now = traffic.now()
-            check_equal('leaders.follow = false: traffic does not vote',
-                        (sum(now['votes'].values()), now['preferred_zone']), (0, None))
+            checks.equal('leaders.follow = false: traffic does not vote',
+                         (sum(now['votes'].values()), now['preferred_zone']), (0, None))
 
 
 def mixed(released):
@@ -240,16 +233,16 @@ def mixed(released):
         with Producers(c) as load:
             load.add(case.queue, old.zone)
             case.await_leader('the clients of the old node')
-        check_equal('mixed: no request failed', load.failures[:5], [])
+        checks.equal('mixed: no request failed', load.failures[:5], [])
         old.kill()
         old.start()
         await_rest(c)
-        check_equal('mixed: the old node restarts with that map, and leads again', case.now()['leader'], old.name)
-        burrow(c[0], 'shard', 'transfer-leader', '0', '--to', old.name).check_returncode()
+        checks.equal('mixed: the old node restarts with that map, and leads again', case.now()['leader'], old.name)
+        remote(c[0], 'shard', 'transfer-leader', '0', '--to', old.name).check_returncode()
         c.wait(lambda: shards(c)[0]['leader'] == old.name, PATIENCE, 'the old node to plan')
         await_rest(c)
-        check_equal('mixed: an old planner reads that map, and spreads the leaders evenly',
-                    [sum(s['leader'] == m.name for s in shards(c)) for m in c.members], [4, 4, 4])
+        checks.equal('mixed: an old planner reads that map, and spreads the leaders evenly',
+                     [sum(s['leader'] == m.name for s in shards(c)) for m in c.members], [4, 4, 4])
 
 
 def main():

@@ -1,16 +1,17 @@
 """What the tests of cluster backups share: the CLI, the manual's commands, test data, and an S3 server."""
 import contextlib
+import functools
 import json
 import os
 import re
 import subprocess
 import sys
 
-from support import burrow_node
-from support.burrow_node import BINARY, Client
+from support.burrow_node import Client
+from support.cli_run import burrow, cli, remote
 from support.cluster_load import stored
 from support.conda_tools import conda_tools
-from support.manual_pages import block_with, blocks, pasted, replaced, run
+from support.manual_pages import block_with, blocks, pasted, replaced
 from support.ports import free_ports
 from support.waiting import wait
 
@@ -18,29 +19,23 @@ PAGE = 'deploy/manual/backup.md'
 RESTORE_PAGE = 'deploy/manual/restore.md'
 STORAGE_PAGE = 'deploy/manual/backup-storage.md'
 JSON = {'Content-Type': 'application/json'}
+offline = functools.partial(burrow, timeout=120)  # for commands that read a whole backup
 
 
-def burrow(member, *words, timeout=120):
-    """Runs the CLI against this member, or without a node."""
-    endpoint = ['--endpoint', f'http://127.0.0.1:{member.admin}'] if member else []
-    env = {name: value for name, value in os.environ.items() if not name.lower().endswith('_proxy')}
-    return run(BINARY, *words, *endpoint, timeout=timeout, env=env)
+def _json_of(done):
+    if done.returncode != 0:
+        raise RuntimeError(f'{done.args[1:]} exited with {done.returncode}: {done.stdout}{done.stderr}')
+    return json.loads(done.stdout)
 
 
 def as_json(member, *words):
-    done = burrow(member, *words, '--output', 'json')
-    if done.returncode != 0:
-        raise RuntimeError(f'{words} exited with {done.returncode}: {done.stdout}{done.stderr}')
-    return json.loads(done.stdout)
+    """Runs the CLI against this member, or without a node."""
+    return _json_of(remote(member, *words, '--output', 'json') if member else offline(*words, '--output', 'json'))
 
 
 def as_operator(member, *words):
     """Runs the CLI with this member's operator.key."""
-    process = burrow_node.burrow(member, *words, '--output=json', f'--endpoint=http://127.0.0.1:{member.admin}')
-    output, errors = process.communicate(timeout=120)
-    if process.returncode != 0:
-        raise RuntimeError(f'{words} exited with {process.returncode}: {output}{errors}')
-    return json.loads(output)
+    return _json_of(cli(member, *words, '--output=json', timeout=120))
 
 
 def fails(checks, what, done, code, text):

@@ -79,16 +79,6 @@ def operator_token(data):
         return None
 
 
-def burrow(node, *words, key=None):
-    """`burrow WORDS` as whoever sits at the node's machine types it, or with the key in that file."""
-    env = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
-    env.update({'HOME': os.path.dirname(node.data), 'BURROW_DATA': node.data})
-    if key:
-        env['BURROW_KEY_FILE'] = key
-    return subprocess.Popen([BINARY, *words], env=env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                            stderr=subprocess.PIPE, text=True)
-
-
 class Node:
     """A node over `data`, which outlives it: kill() and start() again for a crash. Use as a context manager.
 
@@ -175,6 +165,9 @@ class Checks:
         self.passed, self.failed = self.passed + bool(ok), self.failed + (not ok)
         print(('ok   ' if ok else 'FAIL ') + name + ('' if ok or not why else f'  {why}'), flush=True)
         return bool(ok)
+
+    def equal(self, name, got, wanted):
+        return self.check(name, got == wanted, f'{got!r:.600}, not {wanted!r:.600}')
 
     def skip(self, name, why):
         self.skipped += 1

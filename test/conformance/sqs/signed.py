@@ -1,12 +1,11 @@
 """Signatures and roles (proto/api/sqs.md section 3), on a node with auth = keys: signed by botocore, then changed."""
 import contextlib
 import json
-import os
 import subprocess
 import time
 import urllib.parse
 
-from support.burrow_node import BINARY
+from support.cli_run import cli
 from support.matrix import Client, Node, connect, direct, http_connection
 from conformance.sqs.clients import HERE, PYTHON
 
@@ -20,8 +19,6 @@ ACTIONS = {  # what each role may do
 class World:
     def __init__(self, node, port):
         self.node, self.port, self.host = node, port, f'127.0.0.1:{port}'
-        self.env = {k: v for k, v in os.environ.items() if not k.startswith('BURROW_')}
-        self.env.update({'HOME': os.path.dirname(node.data), 'BURROW_DATA': node.data})
         for name in ('shop', 'bank'):
             self.burrow('tenant', 'create', name)
         self.keys = {role: self.burrow('key', 'create', 'shop', '--role', role)
@@ -30,8 +27,7 @@ class World:
         self.keys['bank'] = self.burrow('key', 'create', 'bank')
 
     def burrow(self, *words):
-        done = subprocess.run([BINARY, *words, '--output', 'json', '--endpoint', f'http://127.0.0.1:{self.node.admin}'],
-                              env=self.env, capture_output=True, text=True, timeout=60)
+        done = cli(self.node, *words, '--output', 'json', timeout=60)
         if done.returncode != 0:
             raise RuntimeError(f'{words}: {done.stderr}')
         return json.loads(done.stdout or '{}')
