@@ -12,6 +12,7 @@ import time
 from support import matrix
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY
+from support.cli_run import burrow
 from chaos import net
 from chaos import power
 
@@ -77,7 +78,7 @@ class World(Cluster):
     def secure(self, between_nodes):
         at, names = self.certificates, [m.name for m in self.members]
         for words in (('ca',), *(('node', n, '--ca', at) for n in names), ('server', *{m.host for m in self.members})):
-            subprocess.run([BINARY, 'cert', *words, '--out', at], check=True, capture_output=True)
+            burrow('cert', *words, '--out', at).check_returncode()
         for m in self.members:
             if self.tls:
                 m.scheme, m.context = 'https://', ssl.create_default_context(cafile=at + '/http-ca.pem')

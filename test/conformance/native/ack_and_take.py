@@ -1,7 +1,8 @@
 """~ack?take=true: native.md section 9.2 (check 62)."""
+from support.assertions import eq, that
 from support.matrix import connect
 from support.pipelined import request
-from conformance.native.harness import check, eq, near, that, want
+from conformance.native.harness import check, near, want
 
 
 def entries(messages):

@@ -1,7 +1,8 @@
 """~messages, ~ack and ~extend (native.md section 9; checks 27 and 37)."""
 import json
 
-from conformance.native.harness import JSON, check, eq, near, that, want
+from support.assertions import eq, that
+from conformance.native.harness import JSON, check, near, want
 
 
 def statuses(answer):

@@ -3,8 +3,9 @@
 import concurrent.futures
 import time
 
+from support.assertions import eq, that
 from support.matrix import Client, Node
-from conformance.native.harness import Case, JSON, check, eq, latency, next_of, resident, that, token, want
+from conformance.native.harness import JSON, Case, check, latency, next_of, resident, token, want
 
 MIB = 1 << 20
 

@@ -1,6 +1,7 @@
 """What a web page can make its reader's browser send, and what a browser makes of an answer (native.md section 13.1)."""
+from support.assertions import eq, that
 from support.matrix import Client, Node
-from conformance.native.harness import check, eq, that, want
+from conformance.native.harness import check, want
 from conformance.native.surface import raw
 
 PAGES = ({'Sec-Fetch-Site': 'cross-site'}, {'Sec-Fetch-Site': 'same-site'}, {'Origin': 'https://evil.test'},

@@ -2,7 +2,8 @@
 import re
 import time
 
-from conformance.native.harness import check, eq, flipped, near, that, want
+from support.assertions import eq, that
+from conformance.native.harness import check, flipped, near, want
 
 
 @check('claim, extend, finish')

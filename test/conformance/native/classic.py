@@ -4,8 +4,9 @@ import base64
 import threading
 import time
 
+from support.assertions import eq, that
 from support.matrix import Client, connect
-from conformance.native.harness import check, eq, latency, near, that, want
+from conformance.native.harness import check, latency, near, want
 
 
 def shown(name, body=None):

@@ -1,5 +1,6 @@
 """Conditional requests (native.md sections 10 and 15.1; check 28)."""
-from conformance.native.harness import check, eq, that, want
+from support.assertions import eq, that
+from conformance.native.harness import check, want
 from conformance.native.surface import raw
 
 ANY = {'If-None-Match': '*'}

@@ -1,8 +1,9 @@
 """Cursors (native.md section 8; checks 23 and 51's second half)."""
 import threading
 
+from support.assertions import eq, that
 from support.matrix import Client
-from conformance.native.harness import check, eq, flipped, next_of, that, token, want
+from conformance.native.harness import check, flipped, next_of, token, want
 
 
 @check('a cursor goes on after its message, which may be gone')

@@ -1,7 +1,8 @@
 """Dead letters (native.md section 12): when a message leaves, what it keeps, where it arrives (checks 26, 37, 41)."""
 import json
 
-from conformance.native.harness import check, eq, near, that, want
+from support.assertions import eq, that
+from conformance.native.harness import check, near, want
 
 PATCH = {'Content-Type': 'application/merge-patch+json'}
 TRACE = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'

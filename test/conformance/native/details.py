@@ -2,7 +2,8 @@
 import datetime
 import re
 
-from conformance.native.harness import check, eq, near, that, want
+from support.assertions import eq, that
+from conformance.native.harness import check, near, want
 
 FULL = {'id', 'ttl', 'hide', 'body', 'content_type', 'created', 'expires', 'claims', 'claims_total', 'cursor',
         'priority', 'group', 'persistent', 'meta', 'sender', 'producer', 'trace', 'etag', 'dead_letter'}

@@ -6,9 +6,10 @@ import re
 import yaml
 from jsonschema import Draft4Validator, Draft202012Validator
 
+from support.assertions import eq, that
 from support.matrix import Client, Node
 from conformance.native.document import document_of
-from conformance.native.harness import KNOWN, Case, check, eq, that, want
+from conformance.native.harness import KNOWN, Case, check, want
 
 # The packaged schema of OpenAPI 3.0. What 3.1 changed of the envelope (webhooks, paths that may be left out, new members
 # of info) is not used here; schemas became JSON Schema 2020-12, which they are checked against by themselves.

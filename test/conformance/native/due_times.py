@@ -2,7 +2,8 @@
 import datetime
 import urllib.parse
 
-from conformance.native.harness import check, eq, near, want
+from support.assertions import eq
+from conformance.native.harness import check, near, want
 
 DAY = 86400
 

@@ -1,7 +1,8 @@
 """ttl and hide running out (native.md sections 1, 1.2, 4.2; checks 13 and 43)."""
 import time
 
-from conformance.native.harness import check, eq, latency, near, that, want
+from support.assertions import eq, that
+from conformance.native.harness import check, latency, near, want
 
 
 @check('ttl=1 is gone, hide=1 is back, 1000 of each')

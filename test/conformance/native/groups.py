@@ -1,7 +1,8 @@
 """Groups (native.md section 11.3)."""
 import time
 
-from conformance.native.harness import check, eq, that, want
+from support.assertions import eq, that
+from conformance.native.harness import check, want
 from conformance.native.restart import fresh, reborn
 
 

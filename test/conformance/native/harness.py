@@ -10,6 +10,7 @@ import re
 import threading
 import time
 
+from support.assertions import Failed, eq, that
 from support.matrix import Client
 from support.waiting import eventually
 from support.burrow_node import latency  # noqa: F401
@@ -56,19 +57,6 @@ def check(name, where='shared', heavy=False, direct=False, bulk=False):
         REGISTRY.append((name, function, where, heavy))
         return function
     return keep
-
-
-class Failed(Exception):
-    pass
-
-
-def that(truth, why):
-    if not truth:
-        raise Failed(why)
-
-
-def eq(got, expected, what=''):
-    that(got == expected, f'{what + ": " if what else ""}expected {expected!r}, got {str(got)[:300]!r}')
 
 
 def near(got, expected, slack=2):

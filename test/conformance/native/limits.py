@@ -4,8 +4,9 @@ import json
 import select
 import threading
 
+from support.assertions import Failed, eq, that
 from support.matrix import Node, connect, corner, direct
-from conformance.native.harness import Case, Failed, check, eq, problem_rules, that, want
+from conformance.native.harness import Case, check, problem_rules, want
 
 MIB = 1048576
 

@@ -6,9 +6,10 @@ import random
 import threading
 import time
 
+from support.assertions import eq, that
 from support.matrix import Client, Node
 from conformance.native.dead_letters import rule, settings, stats
-from conformance.native.harness import Case, check, eq, that, want
+from conformance.native.harness import Case, check, want
 from conformance.native.redrive import counts, start
 
 PAIRS, EACH = 4, 250  # of queues, and messages in each: some of them lie on one shard, most on two

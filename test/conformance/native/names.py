@@ -1,6 +1,7 @@
 """Names (native.md section 2.2), paths with `~` and parameters (native.md sections 2.1 and 3)."""
+from support.assertions import eq, that
 from support.matrix import Node
-from conformance.native.harness import check, eq, that, want
+from conformance.native.harness import check, want
 
 BAD = ('a%2Fb', '%2f', '%00', '%01', '%1F', '%7F', '%FF', '%C3', '%ED%A0%80', '%C0%AF', '.', '..', '%2E', '%2E%2E', '%2e.',
        'x' * 256, '%C3%A9' * 128, '%', '%4', '%zz')

@@ -1,9 +1,10 @@
 """~settle, back-off, rates and if_claimed: native.md sections 5.4, 9.5 and 11.6."""
 import time
 
+from support.assertions import eq, that
 from support.matrix import connect
 from support.pipelined import Pipeline, request
-from conformance.native.harness import SEEN, check, eq, near, that, want
+from conformance.native.harness import SEEN, check, near, want
 
 RULE = {'queue': 'dead', 'max_claims': 3}
 

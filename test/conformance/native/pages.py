@@ -1,5 +1,6 @@
 """limit, marker, order and the caps of an answer (native.md sections 3, 5.3, 8; checks 7, 8, 10, 12, 18, 19)."""
-from conformance.native.harness import check, eq, next_of, that, want
+from support.assertions import eq, that
+from conformance.native.harness import check, next_of, want
 
 
 def three_places(t, path, names, more=''):

@@ -1,5 +1,6 @@
 """Partitioned queues: lists, cursors, streams and moves (native.md section 11.5; checks 71 and 72)."""
-from conformance.native.harness import check, eq, flipped, next_of, that, token, want
+from support.assertions import eq, that
+from conformance.native.harness import check, flipped, next_of, token, want
 from conformance.native.partitions import PATIENCE, claim_each, fill, partition, receipts, refused, spread, stats
 from conformance.native.redrive import counts, ended, start
 from conformance.native.streams import Stream

@@ -1,9 +1,10 @@
 """Partitioned queues: settings, inserts, takes and receipts (native.md section 11.5; checks 67 to 70)."""
 import random
 
+from support.assertions import eq, that
 from support.matrix import Node
 from support.pipelined import request
-from conformance.native.harness import Case, check, eq, flipped, that, want
+from conformance.native.harness import Case, check, flipped, want
 from conformance.native.pipelining import essence, pipeline, random_request
 
 COUNT = 4

@@ -1,9 +1,10 @@
 """Pipelined requests: native.md section 2 (check 63)."""
 import random
 
+from support.assertions import eq
 from support.matrix import connect
 from support.pipelined import Pipeline, request
-from conformance.native.harness import check, eq, want
+from conformance.native.harness import check, want
 
 
 def pipeline(t):

@@ -1,5 +1,6 @@
 """~raw, and the encoding of JSON requests (native.md sections 2 and 9.3)."""
-from conformance.native.harness import JSON, check, eq, near, that, want
+from support.assertions import eq, that
+from conformance.native.harness import JSON, check, near, want
 
 BOM = b'\xef\xbb\xbf'
 

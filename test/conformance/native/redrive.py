@@ -2,8 +2,9 @@
 import json
 import time
 
+from support.assertions import eq, that
 from conformance.native.dead_letters import arrived, claim, full, release, rule, settings, stats
-from conformance.native.harness import JSON, check, eq, near, that, want
+from conformance.native.harness import JSON, check, near, want
 
 MEMBERS = {'task', 'state', 'moved', 'skipped', 'failed', 'remaining', 'started', 'finished'}
 

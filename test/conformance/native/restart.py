@@ -3,8 +3,9 @@ import contextlib
 import signal
 import time
 
+from support.assertions import eq, that
 from support.matrix import Node
-from conformance.native.harness import Case, check, eq, flipped, latency, near, that, token, want
+from conformance.native.harness import Case, check, flipped, latency, near, token, want
 
 
 @contextlib.contextmanager

@@ -2,8 +2,9 @@
 import http.client
 import time
 
+from support.assertions import eq, that
 from support.matrix import Client, Node, connect, http_connection
-from conformance.native.harness import Case, check, eq, near, that, want
+from conformance.native.harness import Case, check, near, want
 from conformance.native.restart import fresh, reborn
 
 KEY = 'Idempotency-Key'

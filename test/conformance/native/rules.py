@@ -2,8 +2,9 @@
 import json
 import time
 
+from support.assertions import eq, that
 from support.matrix import http_connection
-from conformance.native.harness import check, eq, flipped, near, that, token, want
+from conformance.native.harness import check, flipped, near, token, want
 from conformance.native.settings import patch, put
 
 MIB = 1 << 20

@@ -2,7 +2,8 @@
 import base64
 import datetime
 
-from conformance.native.harness import check, eq, next_of, that, want
+from support.assertions import eq, that
+from conformance.native.harness import check, next_of, want
 
 YEARLY = {'cron': '0 0 29 2 *', 'message': {'body': 'x'}}
 MERGE_PATCH = {'Content-Type': 'application/merge-patch+json'}

@@ -1,8 +1,9 @@
 """The service and its accounts (native.md section 5.1; checks 2, 7 and 14), on a node where nothing else is."""
 import threading
 
+from support.assertions import eq, that
 from support.matrix import Client
-from conformance.native.harness import check, eq, that, token, want
+from conformance.native.harness import check, token, want
 
 
 @check('an empty service has nothing', where='alone')

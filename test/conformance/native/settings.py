@@ -1,8 +1,9 @@
 """~settings: the resource itself (native.md section 11; checks 36, 47, 56)."""
 import json
 
+from support.assertions import eq, that
 from support.matrix import Node
-from conformance.native.harness import Case, JSON, check, eq, near, that, want
+from conformance.native.harness import JSON, Case, check, near, want
 
 PATCH = {'Content-Type': 'application/merge-patch+json'}
 SHIPPED = {

@@ -1,7 +1,8 @@
 """~stats (native.md section 12)."""
 import time
 
-from conformance.native.harness import check, eq, that, want
+from support.assertions import eq, that
+from conformance.native.harness import check, want
 
 MEMBERS = {'visible', 'delayed', 'claimed', 'blocked', 'moving', 'bytes', 'waiters', 'oldest_age',
            'oldest_visible_age', 'per_second', 'discarded', 'last_discard_age', 'oldest_ttl_used', 'leader_zone',

@@ -9,8 +9,9 @@ import socket
 import threading
 import time
 
+from support.assertions import Failed, eq, that
 from support.matrix import Client, Node, connect
-from conformance.native.harness import Case, Failed, check, eq, flipped, latency, resident, that, token, want
+from conformance.native.harness import Case, check, flipped, latency, resident, token, want
 
 MIB = 1 << 20
 EVENTS = {'Accept': 'text/event-stream'}

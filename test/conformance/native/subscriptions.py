@@ -2,9 +2,10 @@
 import base64
 import contextlib
 
+from support.assertions import eq, that
 from support.matrix import Node
 from support.webhook_receiver import ALLOW_RECEIVER, Receiver
-from conformance.native.harness import JSON, Case, check, eq, that, want
+from conformance.native.harness import JSON, Case, check, want
 
 PATIENCE = 60
 NO_BACKLOG = {'visible': 0, 'delayed': 0, 'claimed': 0}

@@ -5,10 +5,11 @@ import re
 import subprocess
 import tempfile
 
+from support.assertions import eq, that
 from support.burrow_node import BINARY
 from support.matrix import Client, Node, connect
 from support.ports import free_ports
-from conformance.native.harness import JSON, check, eq, near, that, want
+from conformance.native.harness import JSON, check, near, want
 
 
 def raw(node, data, timeout=10):

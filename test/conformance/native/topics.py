@@ -1,5 +1,6 @@
 """Topics and filters (native.md section 12.3; check 73)."""
-from conformance.native.harness import JSON, check, eq, that, want
+from support.assertions import eq, that
+from conformance.native.harness import JSON, check, want
 from conformance.native.subscriptions import arrived, change, messages, refused, subscribe
 
 

@@ -1,7 +1,7 @@
 """Trace contexts of messages (native.md section 16; check 33)."""
-
+from support.assertions import eq, that
 from support.matrix import Node, connect
-from conformance.native.harness import Case, check, eq, that, want
+from conformance.native.harness import Case, check, want
 
 PARENT = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'
 BAD = ('', 'x', PARENT[:-1], PARENT + '0', PARENT + '-x', PARENT.upper(), 'ff' + PARENT[2:], 'fF' + PARENT[2:],

@@ -2,8 +2,9 @@
 import contextlib
 import time
 
+from support.assertions import eq, that
 from support.matrix import connect
-from conformance.native.harness import check, eq, latency, that, want
+from conformance.native.harness import check, latency, want
 
 
 def soon(job, seconds_before):

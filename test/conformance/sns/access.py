@@ -2,9 +2,10 @@
 import json
 import urllib.parse
 
+from support.assertions import eq, that
 from support.matrix import Client, Node
 from conformance.sns.sns_client import FORM, SNS_VERSION, STS_VERSION, Sns, flatten, result_of, tags
-from conformance.sqs.sqs_client import Refused, eq, that
+from conformance.sqs.sqs_client import Refused
 
 ROLES = {'reader', 'producer', 'consumer', 'owner'}
 

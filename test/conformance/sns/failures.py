@@ -4,9 +4,10 @@ import http.client
 import json
 import threading
 
+from support.assertions import Failed, eq, that
 from support.matrix import Node
 from conformance.sns.sns_client import Sns, text
-from conformance.sqs.sqs_client import Failed, Refused, eq, that
+from conformance.sqs.sqs_client import Refused
 
 
 def topics_and_copies_survive_a_crash(node):

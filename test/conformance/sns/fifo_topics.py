@@ -2,9 +2,9 @@
 import hashlib
 import json
 
+from support.assertions import eq, that
 from conformance.sns.publishing import entries
 from conformance.sns.sns_client import rule
-from conformance.sqs.sqs_client import eq, that
 from conformance.sns.subscriptions import redrive_policy
 
 

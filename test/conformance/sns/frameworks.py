@@ -9,9 +9,9 @@ import re
 import subprocess
 import sys
 
+from support.assertions import eq, that
 from support.burrow_node import ROOT
 from conformance.sns.sns_client import long_rule, tags, text
-from conformance.sqs.sqs_client import eq, that
 
 RAW = {'RawMessageDelivery': 'true'}
 RUNS = 4

@@ -4,8 +4,9 @@ import hashlib
 import json
 import time
 
+from support.assertions import eq, that
 from conformance.sns.sns_client import result_of, rule, text
-from conformance.sqs.sqs_client import UUID, eq, that
+from conformance.sqs.sqs_client import UUID
 from conformance.sns.subscriptions import redrive_policy
 
 ATTRIBUTES = {'colour': text('red'), 'Size': text('1.50', 'Number'), 'kinds': text('["a", 2]', 'String.Array'),

@@ -7,11 +7,11 @@ import subprocess
 import sys
 import tempfile
 
+from support.assertions import eq, that
 from support.burrow_node import ROOT, Client
 from support.conda_tools import conda_tools
 from support.matrix import corner
 from support.ports import free_ports
-from conformance.sqs.sqs_client import eq, that
 from conformance.sns.urls import NON_ASCII, endpoint_of
 
 HERE = os.path.dirname(os.path.abspath(__file__))

@@ -5,7 +5,8 @@ import json
 import urllib.parse
 import xml.etree.ElementTree as ElementTree
 
-from conformance.sqs.sqs_client import UUID, Client, Failed, Refused, Sqs, eq, that
+from support.assertions import Failed, eq, that
+from conformance.sqs.sqs_client import UUID, Client, Refused, Sqs
 
 RULES, LONG_RULES = [], []
 SNS_VERSION, STS_VERSION = '2010-03-31', '2011-06-15'

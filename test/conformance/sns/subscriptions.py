@@ -1,8 +1,9 @@
 """Subscriptions and their attributes (proto/api/sns.md section 3)."""
 import json
 
+from support.assertions import eq, that
 from conformance.sns.sns_client import STS_VERSION, long_rule, rule, text
-from conformance.sqs.sqs_client import UUID, eq, that
+from conformance.sqs.sqs_client import UUID
 
 RED = '{"colour": ["red"]}'
 

@@ -1,9 +1,10 @@
 """The protocol, STS, and topics with their attributes, tags and permissions (proto/api/sns.md sections 1 to 3)."""
 import json
 
+from support.assertions import eq, that
 from support.matrix import corner
 from conformance.sns.sns_client import FORM, STS_VERSION, long_rule, result_of, rule, tags
-from conformance.sqs.sqs_client import KEY_ID, Refused, eq, that
+from conformance.sqs.sqs_client import KEY_ID, Refused
 
 
 def attributes_of(sns, topic):

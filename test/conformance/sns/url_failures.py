@@ -3,12 +3,13 @@ import json
 import os
 import tempfile
 
+from support.assertions import eq, that
 from support.burrow_node import Client as PlainClient
 from support.cli_run import cli
 from support.matrix import Node, certificates, corner
 from support.webhook_receiver import ALLOW_RECEIVER, Receiver
 from conformance.sns.sns_client import Sns
-from conformance.sqs.sqs_client import Refused, eq, that
+from conformance.sqs.sqs_client import Refused
 from conformance.sns.urls import Endpoint, endpoint_of, is_authentic
 
 

@@ -7,10 +7,11 @@ import subprocess
 import tempfile
 import urllib.parse
 
+from support.assertions import eq, that
 from support.matrix import Client
 from support.webhook_receiver import Receiver
 from conformance.sns.sns_client import FORM, long_rule, result_of, rule, text
-from conformance.sqs.sqs_client import Refused, eq, that
+from conformance.sqs.sqs_client import Refused
 
 SIGNED_FIELDS = ('Message', 'MessageId', 'Subject', 'SubscribeURL', 'Timestamp', 'Token', 'TopicArn', 'Type')
 NON_ASCII = 'Zoë said "\\ 你好 🐇"\n'

@@ -7,9 +7,10 @@ import subprocess
 import tempfile
 import threading
 
+from support.assertions import Failed, eq, that
 from support.burrow_node import ROOT
 from support.matrix import Node, certificates, corner
-from conformance.sqs.sqs_client import KEY_ID, SECRET, Failed, Sqs, check, eq, that
+from conformance.sqs.sqs_client import KEY_ID, SECRET, Sqs, check
 
 # Whatever a machine has of its own settings is left out, and no client looks for credentials elsewhere.
 SIGNED = {'AWS_ACCESS_KEY_ID': 'any', 'AWS_SECRET_ACCESS_KEY': 'thing', 'AWS_DEFAULT_REGION': 'us-east-1',

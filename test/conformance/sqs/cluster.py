@@ -2,11 +2,12 @@
 import threading
 import time
 
+from support.assertions import Failed, eq, that
 from support.matrix import Cluster
 from conformance.sqs import large_values
 from conformance.sqs.clients import boto3_client
 from conformance.sqs.fifo_cluster import keeps_order
-from conformance.sqs.sqs_client import Failed, Refused, Sqs, eq, that
+from conformance.sqs.sqs_client import Refused, Sqs
 
 AFTER_THE_KILL = 30  # calls of each client
 

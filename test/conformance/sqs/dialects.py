@@ -3,8 +3,9 @@ section 6, proto/api/native.md section 1.3)."""
 import json
 import time
 
+from support.assertions import eq, that
 from conformance.sqs.clients import dead_letters_of
-from conformance.sqs.sqs_client import check, eq, that
+from conformance.sqs.sqs_client import check
 
 
 def native(sqs, method, path, body=None, status=200, **fields):

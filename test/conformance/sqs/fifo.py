@@ -3,7 +3,8 @@ import hashlib
 import threading
 import time
 
-from conformance.sqs.sqs_client import Refused, Sqs, check, eq, that
+from support.assertions import eq, that
+from conformance.sqs.sqs_client import Refused, Sqs, check
 
 ON = {'FifoQueue': 'true'}
 

@@ -4,7 +4,8 @@ import http.client
 import threading
 import time
 
-from conformance.sqs.sqs_client import Failed, Refused, Sqs, eq, that
+from support.assertions import Failed, eq, that
+from conformance.sqs.sqs_client import Refused, Sqs
 
 GROUPS, EACH = 6, 40
 

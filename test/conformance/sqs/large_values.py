@@ -5,8 +5,9 @@ import json
 import random
 import struct
 
+from support.assertions import eq, that
 from conformance.sqs.dialects import native, value
-from conformance.sqs.sqs_client import check, eq, that
+from conformance.sqs.sqs_client import check
 
 MIB = 1048576
 BAD = 400, 'InvalidParameterValue'

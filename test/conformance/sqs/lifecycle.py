@@ -5,9 +5,10 @@ import concurrent.futures
 import json
 import os
 
+from support.assertions import Failed, eq
 from support.burrow_node import SHIM
 from support.matrix import Node
-from conformance.sqs.sqs_client import Failed, Refused, Sqs, eq
+from conformance.sqs.sqs_client import Refused, Sqs
 
 CLOCK_SHIM = os.path.join(os.path.dirname(SHIM), 'clock_offset.so')
 DAYS_14 = '1209600'

@@ -1,8 +1,9 @@
 """What a client hears at the bounds of its account (proto/api/sqs.md sections 5.5 and 7), on nodes that have low ones."""
+from support.assertions import Failed
 from support.matrix import Node
 from conformance.sqs import large_values
 from conformance.sqs.signed import World
-from conformance.sqs.sqs_client import Failed, Refused, Sqs
+from conformance.sqs.sqs_client import Refused, Sqs
 
 TRIES = 200
 

@@ -1,8 +1,9 @@
 """Requests of applications that were configured for Amazon SQS, ElasticMQ or LocalStack."""
 import json
 
+from support.assertions import eq
 from conformance.sqs.clients import boto3_client
-from conformance.sqs.sqs_client import check, eq
+from conformance.sqs.sqs_client import check
 
 NO_QUEUE = 'AWS.SimpleQueueService.NonExistentQueue'
 

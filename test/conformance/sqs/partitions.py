@@ -2,9 +2,10 @@
 import concurrent.futures
 import json
 
+from support.assertions import eq, that
 from conformance.sqs.dialects import native
 from conformance.sqs.fifo import fifo
-from conformance.sqs.sqs_client import Sqs, check, eq, that
+from conformance.sqs.sqs_client import Sqs, check
 
 COUNT = 4
 

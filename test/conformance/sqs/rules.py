@@ -4,7 +4,8 @@ import json
 import threading
 import time
 
-from conformance.sqs.sqs_client import Failed, Refused, Sqs, check, eq, that
+from support.assertions import Failed, eq, that
+from conformance.sqs.sqs_client import Refused, Sqs, check
 
 NO_QUEUE = 'AWS.SimpleQueueService.NonExistentQueue'
 

@@ -8,6 +8,7 @@ import urllib.parse
 import xml.etree.ElementTree as ElementTree
 
 from support import matrix
+from support.assertions import Failed, eq, that
 from support.waiting import eventually
 
 UUID = re.compile(r'[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$')
@@ -20,19 +21,6 @@ def check(function):
     """Registers a check: a function of a client, named by what it is about."""
     REGISTRY.append(function)
     return function
-
-
-class Failed(Exception):
-    pass
-
-
-def that(truth, why):
-    if not truth:
-        raise Failed(why)
-
-
-def eq(got, expected, what=''):
-    that(got == expected, f'{what}{": " if what else ""}expected {expected!r}, got {str(got)[:400]!r}')
 
 
 class Refused(Exception):

@@ -1,6 +1,7 @@
 """Keys, rates and quotas, on nodes of their own (proto/api/zaqar.md sections 1 and 6)."""
+from support.assertions import eq, that
 from support.matrix import Keys, Node
-from conformance.zaqar.zaqar_client import Zaqar, bodies, eq, that, until
+from conformance.zaqar.zaqar_client import Zaqar, bodies, until
 
 Q = Zaqar.queue
 ONE_MESSAGE = {'messages': [{'body': 1}]}

@@ -2,7 +2,8 @@
 import datetime
 import re
 
-from conformance.zaqar.zaqar_client import Zaqar, bodies, check, eq, that
+from support.assertions import eq, that
+from conformance.zaqar.zaqar_client import Zaqar, bodies, check
 
 Q = Zaqar.queue
 

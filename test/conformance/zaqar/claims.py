@@ -2,7 +2,8 @@
 test/cluster/queue/named_claims_test.cpp checks it."""
 import concurrent.futures
 
-from conformance.zaqar.zaqar_client import Zaqar, bodies, check, eq, that, until
+from support.assertions import eq, that
+from conformance.zaqar.zaqar_client import Zaqar, bodies, check, until
 
 Q = Zaqar.queue
 C = Q + '/claims'

@@ -1,8 +1,9 @@
 """Queues that the Zaqar API shares with the native API and SQS."""
 import base64
 
+from support.assertions import eq
 from conformance.sqs.sqs_client import Sqs
-from conformance.zaqar.zaqar_client import DEFAULTS, Zaqar, bodies, check, eq, until
+from conformance.zaqar.zaqar_client import DEFAULTS, Zaqar, bodies, check, until
 
 Q = Zaqar.queue
 

@@ -1,5 +1,6 @@
 """A claim keeps its id, messages and ttl when its node is killed (proto/api/zaqar.md section 5)."""
-from conformance.zaqar.zaqar_client import Zaqar, bodies, eq, until
+from support.assertions import eq
+from conformance.zaqar.zaqar_client import Zaqar, bodies, until
 
 Q = Zaqar.queue
 

@@ -6,7 +6,8 @@ from zaqarclient.queues.v2 import client
 from zaqarclient.transport import errors
 
 from support import matrix
-from conformance.zaqar.zaqar_client import Failed, Zaqar, eq
+from support.assertions import Failed, eq
+from conformance.zaqar.zaqar_client import Zaqar
 
 
 class Library(client.Client):

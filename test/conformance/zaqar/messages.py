@@ -1,7 +1,8 @@
 """Messages (proto/api/zaqar.md section 4)."""
 import json
 
-from conformance.zaqar.zaqar_client import Zaqar, bodies, check, eq, that, until
+from support.assertions import eq, that
+from conformance.zaqar.zaqar_client import Zaqar, bodies, check, until
 
 Q = Zaqar.queue
 M = Q + '/messages'

@@ -1,5 +1,6 @@
 """Partitioned queues (proto/api/zaqar.md section 5)."""
-from conformance.zaqar.zaqar_client import Zaqar, bodies, check, eq, that, until
+from support.assertions import eq, that
+from conformance.zaqar.zaqar_client import Zaqar, bodies, check, until
 
 Q = Zaqar.queue
 COUNT = 4

@@ -3,7 +3,8 @@ import concurrent.futures
 import json
 import re
 
-from conformance.zaqar.zaqar_client import DEFAULTS, PATCH_TYPE, Zaqar, check, eq, that
+from support.assertions import eq, that
+from conformance.zaqar.zaqar_client import DEFAULTS, PATCH_TYPE, Zaqar, check
 
 Q = Zaqar.queue
 WRONG_METADATA = [

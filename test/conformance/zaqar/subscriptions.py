@@ -1,8 +1,9 @@
 """Subscriptions (proto/api/zaqar.md section 7). Every URL is that of the check's own receiver."""
 import json
 
+from support.assertions import eq, that
 from support.webhook_receiver import Receiver
-from conformance.zaqar.zaqar_client import Zaqar, bodies, check, eq, that, until
+from conformance.zaqar.zaqar_client import Zaqar, bodies, check, until
 
 Q = Zaqar.queue
 ALL = Q + '/subscriptions'

@@ -5,6 +5,7 @@ import json
 import uuid
 
 from support import matrix
+from support.assertions import eq, that
 from support.waiting import wait
 
 REGISTRY = []
@@ -19,19 +20,6 @@ def check(function):
     """Registers a check. It gets a Zaqar with a project of its own, and runs on one node and on three."""
     REGISTRY.append(function)
     return function
-
-
-class Failed(Exception):
-    pass
-
-
-def that(truth, why):
-    if not truth:
-        raise Failed(why)
-
-
-def eq(got, expected, what=''):
-    that(got == expected, f'{what}{": " if what else ""}expected {str(expected)[:400]}, got {str(got)[:400]}')
 
 
 def bodies(messages):

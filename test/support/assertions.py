@@ -1,0 +1,14 @@
+"""Assertions that end a case at its first failure, for the conformance suites. Checks in burrow_node.py goes on instead."""
+
+
+class Failed(Exception):
+    pass
+
+
+def that(truth, why):
+    if not truth:
+        raise Failed(why)
+
+
+def eq(got, expected, what=''):
+    that(got == expected, f'{what}{": " if what else ""}expected {expected!r}, got {str(got)[:400]!r}')
