@@ -16,6 +16,7 @@ import threading
 import time
 
 from support.burrow_node import BINARY, Checks, Node
+from support.cli_run import burrow
 from support.nginx import Nginx
 from support.ports import free_ports
 
@@ -225,7 +226,7 @@ def main():
         cli, ours, foreign = Cli(home), home + '/ours', home + '/foreign'
         for words in (('server', '127.0.0.1', '--out', ours), ('client', 'worker', '--out', ours),
                       ('server', 'other.example', '--out', foreign)):
-            subprocess.run([BINARY, 'cert', *words], check=True, capture_output=True)
+            burrow('cert', *words).check_returncode()
         requests(cli, home)
         reuse(cli)
         responses(cli)

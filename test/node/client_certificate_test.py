@@ -14,6 +14,7 @@ import sys
 from support import cli_run
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, Checks, Client, operator_token
+from support.cli_run import burrow
 from support.ports import free_ports
 
 checks = Checks()
@@ -189,8 +190,7 @@ def one_authority(at):
             ('a certificate for a CA', [*base, '--tls-client-ca', at + '/till-7.pem'], 'not a CA certificate'),
             ('a CA that is not there', [*base, '--tls-client-ca', at + '/none.pem'], 'none.pem'),
             ('no address that could ask', [*plain, '--tls-client-ca', at + '/http-ca.pem'], 'tls.certificate')):
-        done = subprocess.run([BINARY, *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              timeout=30)
+        done = burrow(*arguments, timeout=30)
         checks.check(f'no start: {name}', done.returncode == 2 and says in done.stderr + done.stdout
                      and not os.path.exists(at + '/data/rocks'), done.stderr[-400:])
 

@@ -14,7 +14,7 @@ import time
 
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, SHIM, Checks, Node
-from support.cli_run import remote
+from support.cli_run import burrow, remote
 from support.cluster_load import Writers, names_stored
 
 checks = Checks()
@@ -264,9 +264,8 @@ def leaves(c):
     checks.check('every shard has three voters', c.has_voters(3))
     done = remote(c[0], 'doctor', '--output', 'json')
     checks.check('and the doctor does not miss it', not worse(done), repr(worse(done)))
-    run = subprocess.run([BINARY, 'serve', '--node', 'n4', '--zone', 'a', '--data', c[3].data, '--http', '127.0.0.1:0',
-                          '--admin', '127.0.0.1:0', '--cluster', c[3].address, '--join', c[0].address],
-                         capture_output=True, text=True, timeout=30)
+    run = burrow('serve', '--node', 'n4', '--zone', 'a', '--data', c[3].data, '--http', '127.0.0.1:0', '--admin',
+                 '127.0.0.1:0', '--cluster', c[3].address, '--join', c[0].address, timeout=30)
     want('its directory starts no more', run, 2, 'left its cluster permanently', 'wipe')
     with open(os.path.join(c[3].data, 'audit.log'), encoding='utf-8') as log:
         checks.check('it is in the audit log', 'cluster-leave' in log.read())
@@ -312,13 +311,12 @@ def redrives_a_part(c):
 
 
 def completes(c):
-    env = {**os.environ, 'BURROW_ENDPOINT': f'http://127.0.0.1:{c[0].admin}'}
+    env = {'BURROW_ENDPOINT': f'http://127.0.0.1:{c[0].admin}'}
     for words, wanted in ((('node', 'drain', ''), {'n1', 'n2', 'n3'}), (('shards', '6'), {'6', *map(str, range(60, 65))}),
                           (('shard', 'move', '7', '--to', 'n'), {'n1', 'n2', 'n3'}), (('doctor', '--node', 'n1'), {'n1'}),
                           (('top', '--sort', ''), {'rate', 'name', 'size'}), (('node', 'le'), {'leave'}),
                           (('events', '--fo'), {'--follow'}), (('to',), {'top'})):
-        got = subprocess.run([BINARY, 'completion', 'candidates', '--', *words], capture_output=True, text=True, timeout=20,
-                             env=env)
+        got = burrow('completion', 'candidates', '--', *words, timeout=20, env=env)
         checks.check(f'completes {" ".join(words)!r}', set(got.stdout.split()) == wanted, repr(got.stdout))
 
 
@@ -337,10 +335,9 @@ def wrong_clock_and_certificate():
     """The second node's clock is 900 ms ahead, and its certificate ends soon; both nodes say so, and say whose."""
     with Cluster(2) as c:
         certs = os.path.join(c.directory, 'certs')
-        subprocess.run([BINARY, 'cert', 'ca', '--out', certs], check=True, capture_output=True)
+        burrow('cert', 'ca', '--out', certs).check_returncode()
         for m, days in zip(c.members, ('90', '10')):
-            subprocess.run([BINARY, 'cert', 'node', m.name, '--ca', certs, '--out', certs, '--days', days], check=True,
-                           capture_output=True)
+            burrow('cert', 'node', m.name, '--ca', certs, '--out', certs, '--days', days).check_returncode()
             m.arguments = ['--cluster-certificate', f'{certs}/{m.name}.pem', '--cluster-key', f'{certs}/{m.name}.key',
                            '--cluster-ca', f'{certs}/ca.pem']
         c[1].environment = {'LD_PRELOAD': CLOCK_SHIM, 'BURROW_CLOCK_OFFSET_MS': '900'}

@@ -18,6 +18,7 @@ import time
 from support import cli_run
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, Checks, Client, latency
+from support.cli_run import burrow
 from support.cluster_load import Writers, names_stored
 
 checks = Checks()
@@ -259,8 +260,7 @@ def led_by(c):
 
 
 def refusals():
-    run = subprocess.run([BINARY, 'serve', '--cluster', '0.0.0.0:7700', '--data', '/nonexistent/x'], capture_output=True,
-                         text=True, timeout=20)
+    run = burrow('serve', '--cluster', '0.0.0.0:7700', '--data', '/nonexistent/x', timeout=20)
     checks.equal('a cluster off loopback without certificates', run.returncode, 2)
     checks.check('names the flag', '--insecure-cluster' in run.stderr)
 

@@ -8,11 +8,11 @@ usage: damage_test.py
 import glob
 import json
 import os
-import subprocess
 import sys
 import time
 
-from support.burrow_node import BINARY, SHIM, Checks, Client, Node
+from support.burrow_node import SHIM, Checks, Client, Node
+from support.cli_run import burrow
 from support.waiting import wait
 
 POISON = os.environ.get('BURROW_POISON_SHIM', os.path.join(os.path.dirname(SHIM), 'poison.so'))
@@ -131,8 +131,7 @@ def metric(node, name):
 
 def told(node, state):
     """What `burrow status` says, to people."""
-    done = subprocess.run([BINARY, 'status', '--endpoint', f'http://127.0.0.1:{node.admin}'], capture_output=True,
-                          text=True, timeout=30)
+    done = burrow('status', '--endpoint', f'http://127.0.0.1:{node.admin}', timeout=30)
     return done.returncode != 0 and any(line.startswith('shard ') and state in line for line in done.stdout.splitlines())
 
 

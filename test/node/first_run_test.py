@@ -13,6 +13,7 @@ import sys
 import tempfile
 
 from support.burrow_node import BINARY, FIXED_RESOURCES, ROOT, Checks, Client
+from support.cli_run import burrow
 from support.ports import free_ports
 from support.waiting import wait
 
@@ -109,8 +110,7 @@ def check_refusals(scratch, clone):
         refuses('a data directory in use', 'another node', clone, AS_ROOT)
         target = tempfile.mkdtemp(dir=scratch)
         shutil.chown(target, 'burrow')
-        backup = subprocess.run([BINARY, 'backup', 'create', target + '/1', '--endpoint', f'http://127.0.0.1:{run.admin}'],
-                                capture_output=True, text=True, timeout=60)
+        backup = burrow('backup', 'create', target + '/1', '--endpoint', f'http://127.0.0.1:{run.admin}')
         checks.check('a node below a private home makes a backup', backup.returncode == 0, backup.stderr)
 
 

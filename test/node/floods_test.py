@@ -9,13 +9,12 @@ import os
 import re
 import socket
 import statistics
-import subprocess
 import sys
 import threading
 import time
 
-from support.burrow_node import BINARY, TIMING, Checks, Node
-from support.cli_run import cli, start_cli
+from support.burrow_node import TIMING, Checks, Node
+from support.cli_run import burrow, cli, start_cli
 
 SECONDS, ROUNDS = (3, 3) if TIMING else (0, 1)
 CONNECTIONS, MIB = 64, 1 << 20
@@ -168,7 +167,7 @@ def beside(node, token, name, begin, least, rate=0):
 def main():
     with Node(arguments=['--auth', 'keys', '--sqs', '127.0.0.1:0']) as node:
         node.certificates = node.scratch
-        subprocess.run([BINARY, 'cert', 'server', '127.0.0.1', '--out', node.scratch], check=True, capture_output=True)
+        burrow('cert', 'server', '127.0.0.1', '--out', node.scratch).check_returncode()
         node.start()
         _, quiet = made_key(node, 'quiet')
         loud, token = made_key(node, 'loud', '--requests', '100')

@@ -7,15 +7,14 @@ import json
 import os
 import re
 import signal
-import subprocess
 import sys
 import tempfile
 import threading
 import time
 
 from support.burrow_cluster import Cluster
-from support.burrow_node import BINARY, TIMING, Checks, Client, Node, latency
-from support.cli_run import cli
+from support.burrow_node import TIMING, Checks, Client, Node, latency
+from support.cli_run import burrow, cli
 
 checks = Checks()
 JSON = {'Content-Type': 'application/json'}
@@ -287,7 +286,7 @@ def in_a_cluster():
     with tempfile.TemporaryDirectory() as place, \
             Cluster(3, ['--auth', 'keys', '--limits-requests', '0', '--log-access', 'true', '--shards', '8',
                         '--secret-key-file', place + '/secret-keys']) as c:
-        subprocess.run([BINARY, 'cert', 'secrets', '--out', place], check=True, capture_output=True)
+        burrow('cert', 'secrets', '--out', place).check_returncode()
         c.form()
         c.wait(lambda: all(m.ready() for m in c.members), 40, 'all to be ready')
         first_steps(c)
@@ -334,11 +333,10 @@ def turned_on():
         done = cli(node, 'key', 'create', '--role', 'operator', '--label', 'anna', '--out', out)
         checks.check('nobody else may read a key on a file',
                      done.returncode == 0 and os.stat(out).st_mode & 0o777 == 0o600)
-        env = {**os.environ, 'HOME': os.path.dirname(node.data), 'BURROW_DATA': '/nonexistent'}
+        env = {'HOME': os.path.dirname(node.data), 'BURROW_DATA': '/nonexistent'}
         url = f'http://127.0.0.1:{node.admin}'
         commands = ('status', '--endpoint', url), ('context', 'add', 'prod', url, '--key-file', out), ('status',)
-        run = [subprocess.run([BINARY, *words], env=env, capture_output=True, text=True, timeout=20)
-               for words in commands]
+        run = [burrow(*words, env=env, timeout=20) for words in commands]
         checks.check('a context holds a key', [r.returncode for r in run] == [4, 0, 0], repr([r.stderr for r in run]))
         cli(node, 'queue', 'peek', 'shop/q')
         checks.check('auth off takes the note away', cli(node, 'auth', 'off', '--force', 'a test').returncode == 0)

@@ -3,11 +3,11 @@
 import json
 import re
 import signal
-import subprocess
 import sys
 import tempfile
 
-from support.burrow_node import BINARY, Checks, Client, Node
+from support.burrow_node import Checks, Client, Node
+from support.cli_run import burrow
 from support.manual_pages import read
 from support.waiting import wait
 
@@ -17,8 +17,8 @@ SECRET = 'k' * 43
 
 def serve(node, *arguments):
     """A second process on the directory and ports of the node."""
-    return subprocess.run([BINARY, 'serve', '--data', node.data, '--http', f'127.0.0.1:{node.http}', '--admin',
-                           f'127.0.0.1:{node.admin}', *arguments], capture_output=True, text=True, timeout=60)
+    return burrow('serve', '--data', node.data, '--http', f'127.0.0.1:{node.http}', '--admin', f'127.0.0.1:{node.admin}',
+                  *arguments)
 
 
 def main():

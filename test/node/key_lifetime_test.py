@@ -7,10 +7,10 @@ import http.client
 import json
 import socket
 import ssl
-import subprocess
 import sys
 
-from support.burrow_node import BINARY, Answer, Checks, Client, Node, operator_token
+from support.burrow_node import Answer, Checks, Client, Node, operator_token
+from support.cli_run import burrow
 from support.ports import free_ports
 from support.waiting import wait
 from conformance.sqs.signed import World
@@ -85,7 +85,7 @@ def tenant_keys(w, at):
     changes = {'unchanged': lambda tenant, keys: None, 'deleted': each_key(action='delete'),
                'disabled': each_key(action='disable'), 'suspended': of_tenant('suspend'),
                'removed': of_tenant('delete')}
-    subprocess.run([BINARY, 'cert', 'client', *changes, '--out', at], check=True, capture_output=True)
+    burrow('cert', 'client', *changes, '--out', at).check_returncode()
     for tenant, change in changes.items():
         admin(w, 'tenants', action='create', tenant=tenant)
         keys = [admin(w, 'keys', action='create', tenant=tenant, role='owner', **more)
@@ -176,7 +176,7 @@ def main():
     with Node(arguments=['--sqs', f'127.0.0.1:{port}', '--auth', 'keys', '--http-dashboard', 'true',
                          '--shards', '2']) as node:
         at = node.certificates = node.scratch
-        subprocess.run([BINARY, 'cert', 'server', '127.0.0.1', '--out', at], check=True, capture_output=True)
+        burrow('cert', 'server', '127.0.0.1', '--out', at).check_returncode()
         node.arguments += ['--tls-client-ca', at + '/http-ca.pem']
         node.start()
         w = World(node, port)

@@ -5,13 +5,12 @@ import http.client
 import json
 import os
 import shutil
-import subprocess
 import sys
 import time
 
 from support.burrow_cluster import Cluster
-from support.burrow_node import BINARY, Checks, Client, operator_token
-from support.cli_run import cli
+from support.burrow_node import Checks, Client, operator_token
+from support.cli_run import burrow, cli
 
 checks = Checks()
 
@@ -105,7 +104,7 @@ def main():
         all_succeed('left', c.members[:3])
         for member in c.members[:3]:
             member.kill()
-        subprocess.run([BINARY, 'recover', c[0].data, '--reason', 'test', '--yes'], check=True, capture_output=True)
+        burrow('recover', c[0].data, '--reason', 'test', '--yes').check_returncode()
         c[0].start()
         c.wait(c[0].ready, 120, 'the recovered node')
         all_succeed('recovered', c.members[:1])

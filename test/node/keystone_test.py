@@ -12,15 +12,14 @@ import json
 import re
 import signal
 import socket
-import subprocess
 import sys
 import time
 import uuid
 
 from support.browser import Browser
 from support.burrow_cluster import Cluster
-from support.burrow_node import BINARY, Checks, Client, Node, operator_token
-from support.cli_run import cli
+from support.burrow_node import Checks, Client, Node, operator_token
+from support.cli_run import burrow, cli
 from support.manual_pages import blocks, pasted
 from support.openstack_cloud import PAGE, Cloud, sqs, with_token
 from support.ports import free_ports
@@ -214,9 +213,9 @@ def settings(site):
         config = site.cloud.write('wrong.conf', ''.join(
             '{} = {}\n'.format(*one[2:].replace('keystone-', 'keystone.').replace('password-', 'password_').split('=', 1))
             for one in (*site.flags, flag)))
-        done = subprocess.run([BINARY, 'config', 'check', config], capture_output=True, text=True)
+        done = burrow('config', 'check', config)
         checks.check(f'{flag} is refused', done.returncode == 2 and expected in done.stderr, done.stderr)
-    subprocess.run([BINARY, 'cert', 'server', 'localhost', '--out', f'{site.cloud.directory}/other'], capture_output=True)
+    burrow('cert', 'server', 'localhost', '--out', f'{site.cloud.directory}/other')
     with site.node(f'--keystone-ca={site.cloud.directory}/other/http-ca.pem') as node:
         checks.check("Keystone's certificate is verified", site.put(node, site.alice()).status == 503)
         await_finding('and doctor says so', node, 'certificate problem')

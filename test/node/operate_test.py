@@ -279,7 +279,7 @@ def completion(checks, node):
                      f'{got.stdout!r} {got.stderr[-200:]!r}')
         got = zsh(line, env)
         checks.check(f'zsh completes {line!r}', want == got, repr(got))
-    got = subprocess.run([BINARY, 'completion', 'tcsh'], capture_output=True, text=True, env=CLEAN)
+    got = run('completion', 'tcsh')
     checks.check('another shell is exit 2', got.returncode == 2 and 'bash, zsh or fish' in got.stderr)
 
 

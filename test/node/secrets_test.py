@@ -224,9 +224,8 @@ def used(node):
         ask(node, key, '/v1.0/other/orders')
     listed = {k['id']: k['last_used'] for k in json.loads(cli(node, 'key', 'list', '--output', 'json').stdout)}
     checks.check('the list says when a key was last used', listed[key['id']] and listed[idle['id']] is None, listed)
-    env = {**os.environ, 'BURROW_DATA': node.data, 'BURROW_ENDPOINT': f'http://127.0.0.1:{node.admin}'}
-    offered = [subprocess.run([BINARY, 'completion', 'candidates', '--', *words, ''], env=env, capture_output=True,
-                              text=True, timeout=20).stdout.split()
+    env = {'BURROW_DATA': node.data, 'BURROW_ENDPOINT': f'http://127.0.0.1:{node.admin}'}
+    offered = [burrow('completion', 'candidates', '--', *words, '', env=env, timeout=20).stdout.split()
                for words in (('key', 'disable'), ('tenant', 'suspend'), ('restore', '--keys'))]
     checks.check('shells complete ids, tenants and words', idle['id'] in offered[0] and 'shop' in offered[1] and
                  offered[2] == ['keep', 'off'], offered)

@@ -55,7 +55,6 @@ def modes(node):
 
 def main():
     os.umask(0o022)
-    os.environ.pop('XDG_CONFIG_HOME', None)
     with Node(arguments=['--log-access', '--shards', '2']) as node:
         node.start()
         modes(node)

@@ -6,13 +6,13 @@ import glob
 import os
 import shutil
 import struct
-import subprocess
 import sys
 import tempfile
 import time
 
 from support.burrow_cluster import Cluster
-from support.burrow_node import BINARY, Checks, Node
+from support.burrow_node import Checks, Node
+from support.cli_run import burrow
 
 ONE_SHARD = ['--shards', '1']
 COUNT, BLOCK, DAMAGE = 200, 32 * 1024, 4096
@@ -78,8 +78,7 @@ def recover(checks, name, data, damaged):
         node.start(60)
         statuses = read_all(node)
     if set(statuses) == {503}:
-        repair = subprocess.run([BINARY, 'shard', 'repair', '1', '--data', data, '--yes', '--accept-loss', 'test'],
-                                capture_output=True, text=True, timeout=60, check=False)
+        repair = burrow('shard', 'repair', '1', '--data', data, '--yes', '--accept-loss', 'test')
         checks.check(f'{name}: the shard can be repaired', repair.returncode == 0, repair.stdout + repair.stderr)
         with Node(data, ONE_SHARD) as node:
             node.start(60)

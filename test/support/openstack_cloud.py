@@ -13,7 +13,8 @@ from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-from support.burrow_node import BINARY, Client
+from support.burrow_node import Client
+from support.cli_run import burrow
 from support.ports import free_ports
 
 SUPPORT = os.path.dirname(os.path.abspath(__file__))
@@ -83,8 +84,7 @@ class Cloud:
         return file.name
 
     def start(self):
-        subprocess.run([BINARY, 'cert', 'server', 'localhost', '127.0.0.1', '--out', self.certs], check=True,
-                       capture_output=True)
+        burrow('cert', 'server', 'localhost', '127.0.0.1', '--out', self.certs).check_returncode()
         self.write('admin.password', self.password)
         self.write('policy.yaml', '{}')
         with open(f'{self.directory}/server.log', 'w') as log:
