@@ -10,6 +10,7 @@ import sys
 
 sys.dont_write_bytecode = True
 from source_tree import files_of, root_of  # noqa: E402
+from support_rules import support_findings  # noqa: E402
 
 FILE_LINES_MAX = 600
 FUNCTION_LINES_MAX = 60
@@ -227,6 +228,8 @@ def findings(path, root, allowed):
         yield 1, 'using namespace in a header'
     if re.match(r'cluster/(queue|raft|replica|membership|placement)/', path):
         yield from unordered_loops(path, code, root)
+    if path.startswith('test/') and path.endswith('.py'):
+        yield from support_findings(path, text)
     yield from line_findings(path, text, code)
 
 
