@@ -127,6 +127,7 @@ burrow_test(schedules_world PART suites
   COMMAND burrow_sim --world replicas --from 9000000000 --count 6 --needs schedule_runs)
 burrow_test(partition_world PART suites
   COMMAND burrow_sim --world partitions --from 11000000000 --count 60 --each-case 2)
+burrow_test(bench_report PART suites COST 1 COMMAND test/bench/report_test.py)
 burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --dry-run)
 
 # Every test/node/NAME_test.py is a quick suite unless it is listed here.
