@@ -15,7 +15,7 @@ FAILURES = (RuntimeError, OSError, LookupError, ValueError, subprocess.Subproces
 MAX_FAILURES_PER_TURN = 2  # each can take 30 s if a server hangs
 MAX_BYTES_PER_SECOND = 128 * MIB  # of a row's duration; Redis keeps all of it in memory
 # Multiples of --seconds. With these limits a slow system cannot prolong the run.
-FILL_LIMIT, TAKE_LIMIT = 5, 4
+FILL_LIMIT, TAKE_LIMIT = 6, 4
 
 
 class Turn:
@@ -68,7 +68,7 @@ class Turn:
     def complete_backlog(self, written_before):
         if self.stored < self.results['backlog']:
             self.insert(32, 16, FILL_LIMIT * self.seconds, messages=self.results['backlog'] - self.stored)
-        written = disk.bytes_written_when_quiet(self.seconds / 2, 15) - written_before
+        written = disk.bytes_written_when_quiet(self.seconds / 2, 20) - written_before
         return {'messages': self.stored, 'amplification': written / (self.stored * KIB)}
 
     def take(self):
@@ -77,7 +77,7 @@ class Turn:
 
     def one_node(self):
         warm_up = self.servers.queue('warm')
-        load(self.servers, 8, self.seconds / 4, warm_up)
+        load(self.servers, 8, self.seconds / 4, warm_up, workers=2, undelivered=256)
         self.record('single', self.insert, 1, 1, self.seconds / 4, target=warm_up)
         if self.servers.syncs_through_libc:
             self.record('slow_take', self.slow_take)

@@ -102,8 +102,9 @@ def caveats(results):
     sizes = {name: statistics.median(one['messages'] for one in rounds)
              for name, rounds in results['values'].get('backlog', {}).items() if rounds}
     unequal = [f'{title(name)}: {number(size)}' for name, size in sizes.items() if abs(size / results['backlog'] - 1) > 0.05]
-    yield f'The backlog has {number(results["backlog"])} messages' + (
-        f', except where the time for filling it gave another size ({"; ".join(unequal)}).' if unequal else '.')
+    if sizes:
+        yield f'The backlog has {number(results["backlog"])} messages' + (
+            f', except where the time for filling it gave another size ({"; ".join(unequal)}).' if unequal else '.')
     for row in filter(lambda row: row.subject, ROWS):
         for name, rounds in results['values'].get(row.workload, {}).items():
             if any(one.get('errors') for one in rounds):
