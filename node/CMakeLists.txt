@@ -31,6 +31,10 @@ set(embedded_schemas ${generated}/node/admin_schema_files.cpp)
 configure_file(admin/api/schemas/embed.cpp.in ${embedded_schemas} @ONLY)
 set_source_files_properties(${embedded_schemas} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
+# Only these sources of the admin API include the machine's commands. Compiled alone, they do not make its handlers
+# depend on them.
+set_source_files_properties(admin/api/admin_api.cpp admin/api/admin_context.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 list(APPEND sources ${embedded_schemas})
 list(FILTER sources EXCLUDE REGEX "/(main|simulator)\\.cpp$")

@@ -1,7 +1,7 @@
 // The cluster's figures, as actor_metrics has those of queues and shards: handles kept by reference.
 #pragma once
 
-#include "cluster/placement/zones/preferred_zone.hpp"
+#include "cluster/placement/preferred_zone.hpp"
 
 #include <array>
 #include <cstddef>

@@ -3,8 +3,10 @@
 // Owns no decision.
 #pragma once
 
-#include "actors/common/messages.hpp"
+#include "cluster/base/time.hpp"
 
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/atom.hpp>
 #include <caf/event_based_actor.hpp>
 #include <caf/scheduled_actor.hpp>
 #include <caf/stateful_actor.hpp>
@@ -35,5 +37,13 @@ caf::behavior run_shell(shell<Logic>* self, Options options) {
 }
 
 using clock_source = std::function<clock_reading()>;
+
+// CAF 0.17 tells atoms apart by their text alone, so these are Burrow's in the whole process.
+using tick_atom = caf::atom_constant<caf::atom("b_tick")>;   ///< ticker → who asked: the time has come
+using flush_atom = caf::atom_constant<caf::atom("b_flush")>; ///< to oneself: all that waited in the mailbox is in
+using stop_atom = caf::atom_constant<caf::atom("b_stop")>;   ///< finish what is under way, answer waiters, then end
+inline constexpr tick_atom tick_atom_v{};
+inline constexpr flush_atom flush_atom_v{};
+inline constexpr stop_atom stop_atom_v{};
 
 } // namespace burrow

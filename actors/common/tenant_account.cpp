@@ -2,7 +2,7 @@
 // and an equal part on each would reject an account with one large queue.
 #include "actors/common/tenant_account.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 #include "cluster/queue/types/stored_size.hpp"
 
 #include <algorithm>

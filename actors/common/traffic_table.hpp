@@ -2,7 +2,7 @@
 // placement actor closes the windows. Each shard has its own lock.
 #pragma once
 
-#include "cluster/placement/zones/votes.hpp"
+#include "cluster/placement/votes.hpp"
 
 #include <mutex>
 #include <vector>

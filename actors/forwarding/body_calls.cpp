@@ -1,5 +1,7 @@
 #include "actors/forwarding/body_calls.hpp"
 
+#include "actors/common/messages.hpp"
+
 #include <caf/all.hpp>
 
 #include <iterator>

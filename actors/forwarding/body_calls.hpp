@@ -2,8 +2,9 @@
 // shares.
 #pragma once
 
+#include "actors/common/node_messages.hpp"
 #include "actors/forwarding/forward_calls.hpp"
-#include "cluster/replica/local_bodies/body_fetcher.hpp"
+#include "cluster/replica/body_fetcher.hpp"
 
 #include <caf/event_based_actor.hpp>
 

@@ -1,10 +1,13 @@
 #include "actors/forwarding/forward_calls.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/codec/wire_limits.hpp"
+#include "cluster/routing/forward_limits.hpp"
 
 #include <algorithm>
 
 namespace burrow {
+
+static_assert(limits::forward_flight_bytes_max >= limits::forward_frame_bytes_max);
 
 forward_calls::forward_calls(std::shared_ptr<forward_net> net, caf::actor me)
   : net_(std::move(net)), port_(net_->open(std::move(me))) {}

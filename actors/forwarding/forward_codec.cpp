@@ -1,9 +1,12 @@
 #include "actors/forwarding/forward_codec.hpp"
 
+#include "actors/common/http_limits.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/forward/forward_parts.hpp"
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/wire_limits.hpp"
 #include "cluster/queue/types/version_needed.hpp"
+#include "cluster/routing/forward_limits.hpp"
 #include "cluster/routing/operation_traits.hpp"
 
 #include <google/protobuf/arena.h>

@@ -1,5 +1,5 @@
 // What nodes ask each other to do for a client or a shard: operations, proposals and questions, and their outcomes
-// (proto/forward.proto, frames of kind forward). A decoder refuses whatever is malformed, over a limit of limits.hpp,
+// (proto/forward.proto, frames of kind forward). A decoder refuses whatever is malformed, over a limit,
 // or does not agree with itself; what it lets through is safe to hand to a queue actor or a replica.
 #pragma once
 

@@ -1,7 +1,6 @@
 #include "actors/forwarding/forward_net.hpp"
 
 #include "actors/forwarding/forward_codec.hpp"
-#include "cluster/base/limits.hpp"
 
 #include <caf/send.hpp>
 

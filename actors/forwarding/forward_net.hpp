@@ -5,10 +5,10 @@
 
 #include "actors/common/actor_metrics.hpp"
 #include "actors/common/leaders.hpp"
-#include "actors/common/messages.hpp"
 #include "actors/common/peer_transport.hpp"
 
 #include <caf/actor.hpp>
+#include <caf/allowed_unsafe_message_type.hpp>
 
 #include <atomic>
 #include <functional>

@@ -1,5 +1,6 @@
 #include "actors/identity/identity_changes.hpp"
 
+#include "actors/common/messages.hpp"
 #include "actors/identity/identity_actor.hpp"
 
 #include <caf/all.hpp>

@@ -1,9 +1,9 @@
 // Reads and changes the identity table where it is kept: in shard 0's registry. Blocks its caller, which is no actor.
 #pragma once
 
-#include "actors/common/messages.hpp"
 #include "actors/identity/identity_store.hpp"
 
+#include <caf/actor.hpp>
 #include <caf/fwd.hpp>
 
 #include <chrono>

@@ -2,6 +2,7 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
+#include "cluster/codec/wire_limits.hpp"
 #include "cluster/identity/differences.hpp"
 
 #include <map>

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/membership/placement_actor.hpp"
+#include "cluster/replica/effect.hpp"
 
 #include <map>
 #include <vector>

@@ -1,8 +1,9 @@
 #include "actors/membership/membership_actor.hpp"
 
+#include "actors/common/node_messages.hpp"
 #include "actors/common/rate_limit.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/codec/gossip_codec.hpp"
+#include "cluster/membership/membership_limits.hpp"
 
 #include <caf/all.hpp>
 

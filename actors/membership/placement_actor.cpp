@@ -3,7 +3,6 @@
 #include "actors/membership/membership_actor.hpp"
 #include "actors/membership/placement_shell.hpp"
 #include "actors/replica/replica_actor.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/codec/admin_codec.hpp"
 
 #include <algorithm>

@@ -9,13 +9,14 @@
 #include "actors/common/cluster_metrics.hpp"
 #include "actors/common/cluster_version.hpp"
 #include "actors/common/leaders.hpp"
-#include "actors/common/messages.hpp"
+#include "actors/common/node_messages.hpp"
 #include "actors/common/peer_transport.hpp"
 #include "actors/common/shell.hpp"
+#include "actors/common/tenant_budget.hpp"
 #include "cluster/placement/join.hpp"
 #include "cluster/placement/requests.hpp"
 #include "cluster/placement/safety.hpp"
-#include "cluster/placement/zones/preferred_zone.hpp"
+#include "cluster/placement/preferred_zone.hpp"
 
 #include <caf/fwd.hpp>
 

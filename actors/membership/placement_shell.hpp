@@ -2,6 +2,7 @@
 // where shard 0 leads.
 #pragma once
 
+#include "actors/common/messages.hpp"
 #include "actors/membership/led_traffic.hpp"
 #include "actors/membership/node_versions.hpp"
 #include "actors/membership/pending_orders.hpp"

@@ -1,5 +1,6 @@
 // The part of a queue actor that holds a request back until the account's usage is known well enough (usage_gate.hpp).
 #include "actors/queue/queue_shell.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 #include "cluster/queue/types/replies.hpp"
 #include "cluster/queue/types/stored_size.hpp"
 

@@ -1,6 +1,5 @@
 #include "actors/queue/queue_shell.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "cluster/routing/operation_traits.hpp"
 
 #include <algorithm>

@@ -6,7 +6,6 @@
 #include "actors/queue/queue_actor.hpp"
 #include "actors/queue/queue_request.hpp"
 #include "actors/queue/usage_gate.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/routing/watch_rule.hpp"
 
 #include <caf/all.hpp>

@@ -2,8 +2,6 @@
 // new message wakes one taker and every reader, and whoever has gone is passed over.
 #include "actors/queue/queue_shell.hpp"
 
-#include "cluster/base/limits.hpp"
-
 #include <algorithm>
 #include <iterator>
 

@@ -1,7 +1,7 @@
 #include "actors/queue/tenant_supervisor.hpp"
 
+#include "actors/common/node_limits.hpp"
 #include "actors/queue/usage_refresh.hpp"
-#include "cluster/base/limits.hpp"
 
 #include <caf/all.hpp>
 

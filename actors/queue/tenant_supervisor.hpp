@@ -4,6 +4,7 @@
 // The tenant's webhook sender is one more child, under the name webhook_sender_name.
 #pragma once
 
+#include "actors/common/node_messages.hpp"
 #include "actors/common/supervisor.hpp"
 #include "actors/queue/queue_actor.hpp"
 #include "cluster/placement/route.hpp"

@@ -6,8 +6,8 @@
 #include "actors/common/actor_metrics.hpp"
 #include "actors/common/disk_activity.hpp"
 #include "actors/common/messages.hpp"
+#include "actors/common/node_limits.hpp"
 #include "actors/common/shell.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/replica/admission/flight_limit.hpp"
 
 #include <caf/fwd.hpp>

@@ -1,5 +1,7 @@
 #include "actors/replica/reader_actor.hpp"
 
+#include "actors/common/messages.hpp"
+#include "actors/common/node_limits.hpp"
 #include "actors/common/thread_name.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/replica/state/reading.hpp"

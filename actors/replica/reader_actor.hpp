@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/common/shell.hpp"
+#include "cluster/storage/store.hpp"
 
 #include <caf/fwd.hpp>
 

@@ -1,7 +1,7 @@
 #include "actors/replica/replica_actor.hpp"
 
+#include "actors/common/node_limits.hpp"
 #include "actors/replica/replica_shell.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/types/operation_traits.hpp"
 
 #include <algorithm>

@@ -4,9 +4,11 @@
 #pragma once
 
 #include "actors/common/actor_metrics.hpp"
+#include "actors/common/node_messages.hpp"
 #include "actors/common/peer_transport.hpp"
 #include "actors/common/shard_notice.hpp"
 #include "actors/common/shell.hpp"
+#include "cluster/replica/replica.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/fwd.hpp>

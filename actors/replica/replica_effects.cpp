@@ -1,7 +1,6 @@
 // Carries out what a drain decided, in order.
 #include "actors/replica/replica_shell.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/types/discard_counts.hpp"
 #include "cluster/queue/types/replies.hpp"
 

@@ -2,6 +2,7 @@
 // from them, pins for installs, and who leads.
 #include "actors/replica/replica_shell.hpp"
 
+#include "actors/common/node_limits.hpp"
 #include "cluster/codec/peer_codec.hpp"
 
 namespace burrow {

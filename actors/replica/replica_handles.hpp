@@ -2,7 +2,6 @@
 #pragma once
 
 #include "actors/common/messages.hpp"
-#include "cluster/base/limits.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>

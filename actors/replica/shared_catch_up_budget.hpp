@@ -1,7 +1,7 @@
 // The catch_up_budget of a node: its replicas run on several threads. Calls are a few comparisons under a lock.
 #pragma once
 
-#include "cluster/base/limits.hpp"
+#include "cluster/replica/replica_limits.hpp"
 #include "cluster/replica/snapshot_transfer/catch_up_budget.hpp"
 
 #include <mutex>

@@ -1,5 +1,7 @@
 #include "actors/replica/ticker_actor.hpp"
 
+#include "actors/common/messages.hpp"
+
 #include <caf/all.hpp>
 
 #include <map>

@@ -2,6 +2,7 @@
 // what it stored is erased in one synced batch. A crash in between leaves it whole: then the map says so again.
 #include "actors/supervision/node_shell.hpp"
 
+#include "actors/common/messages.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"

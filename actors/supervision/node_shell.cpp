@@ -1,8 +1,8 @@
 #include "actors/supervision/node_shell.hpp"
 
+#include "actors/common/messages.hpp"
 #include "actors/queue/usage_gate.hpp"
 #include "actors/replica/ticker_actor.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/storage/keys.hpp"
 
 namespace burrow {

@@ -6,15 +6,14 @@
 #include "actors/common/cluster_version.hpp"
 #include "actors/common/disk_activity.hpp"
 #include "actors/common/leaders.hpp"
-#include "actors/common/messages.hpp"
+#include "actors/common/node_limits.hpp"
 #include "actors/common/peer_transport.hpp"
 #include "actors/common/shard_notice.hpp"
 #include "actors/common/supervisor.hpp"
 #include "actors/common/tenant_budget.hpp"
 #include "actors/queue/tenant_budgets.hpp"
 #include "actors/replica/replica_actor.hpp"
-#include "cluster/base/limits.hpp"
-#include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/placement/route.hpp"
 
 #include <caf/fwd.hpp>
@@ -29,7 +28,6 @@ class Registry;
 }
 
 namespace burrow {
-
 
 /// A replica that this node has when it starts.
 struct hosted_replica {

@@ -1,8 +1,9 @@
 // Every bound of the peer transport. Sizes are bytes, times are durations; what a replica may say is bounded in
-// limits.hpp.
+// wire_limits.hpp.
 #pragma once
 
 #include "cluster/base/limits.hpp"
+#include "cluster/codec/wire_limits.hpp"
 
 namespace burrow::transport::bounds {
 

@@ -23,6 +23,15 @@ std::string body_prefix(const hash128& cluster) { return "bodies/" + hex_of(clus
 
 std::string hex_of(const hash128& hash) { return padded(hash.high, 16, 16) + padded(hash.low, 16, 16); }
 
+std::string shards_text(const std::vector<shard_id>& shards) {
+  constexpr std::size_t named_max = 20;
+  std::string text = shards.size() == 1 ? "shard " : "shards ";
+  for (std::size_t i = 0; i < std::min(shards.size(), named_max); ++i)
+    text += (i == 0 ? "" : ", ") + std::to_string(shards[i].value);
+  if (shards.size() > named_max) text += " and " + std::to_string(shards.size() - named_max) + " more";
+  return text;
+}
+
 std::string make_id(instant created, const hash128& cluster) {
   using namespace std::chrono;
   const sys_seconds time{seconds{created.ms / 1000}};

@@ -1,5 +1,6 @@
 #include "cluster/backup/cut.hpp"
 
+#include "cluster/backup/manifest.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/types/replies.hpp"
 
@@ -84,15 +85,6 @@ result<cut> make_cut(cluster_access& cluster, std::uint64_t id, const std::vecto
     return error{errc::unavailable, "the checkpoints took so long that " + shards_text({shard}) + " resumed its moves"};
   }
   return out;
-}
-
-std::string shards_text(const std::vector<shard_id>& shards) {
-  constexpr std::size_t named_max = 20;
-  std::string text = shards.size() == 1 ? "shard " : "shards ";
-  for (std::size_t i = 0; i < std::min(shards.size(), named_max); ++i)
-    text += (i == 0 ? "" : ", ") + std::to_string(shards[i].value);
-  if (shards.size() > named_max) text += " and " + std::to_string(shards.size() - named_max) + " more";
-  return text;
 }
 
 } // namespace burrow::backup

@@ -25,7 +25,4 @@ struct reachable_shards {
 /// One attempt. The holds are released in any case, but the caller drops the checkpoints. Errors: unavailable, stopped.
 [[nodiscard]] result<cut> make_cut(cluster_access& cluster, std::uint64_t id, const std::vector<shard_id>& shards);
 
-/// Such as `shard 3` or `shards 3, 7`.
-[[nodiscard]] std::string shards_text(const std::vector<shard_id>& shards);
-
 } // namespace burrow::backup

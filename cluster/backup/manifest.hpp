@@ -3,7 +3,7 @@
 #pragma once
 
 #include "cluster/backup/target.hpp"
-#include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/placement/route.hpp"
 
 #include <optional>
@@ -63,6 +63,8 @@ struct manifest {
 /// Errors: corrupt; config_invalid if a later version wrote it.
 [[nodiscard]] result<manifest> decode_manifest(std::string_view text);
 
+/// Such as `shard 3` or `shards 3, 7`.
+[[nodiscard]] std::string shards_text(const std::vector<shard_id>& shards);
 /// 32 hexadecimal digits.
 [[nodiscard]] std::string hex_of(const hash128& hash);
 /// Such as `20261226T031500Z-5f0c19aa`: the time in UTC and the start of the cluster's id. Ids sort by time.

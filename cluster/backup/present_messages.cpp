@@ -1,6 +1,7 @@
 #include "cluster/backup/present_messages.hpp"
 
 #include "cluster/backup/shard_requests.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 #include "cluster/storage/keys.hpp"
 
 #include <set>

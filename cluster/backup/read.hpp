@@ -5,7 +5,7 @@
 #pragma once
 
 #include "cluster/backup/objects.hpp"
-#include "cluster/queue/rebuild.hpp"
+#include "cluster/queue/rebuild_report.hpp"
 #include "cluster/storage/store.hpp"
 
 #include <set>

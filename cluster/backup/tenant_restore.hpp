@@ -7,7 +7,7 @@
 
 #include "cluster/backup/cluster_access.hpp"
 #include "cluster/backup/read.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 namespace burrow::backup {
 

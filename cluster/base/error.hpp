@@ -65,7 +65,7 @@ enum class errc : std::uint16_t {
   // The store and decoders.
   not_here = 60,    ///< not in memory; load it and ask again
   corrupt = 61,     ///< bytes that cannot be what we wrote
-  too_large = 62,   ///< over a limit of limits.hpp
+  too_large = 62,   ///< over a fixed limit
   malformed = 63,   ///< undecodable input from outside
   io_failed = 64,   ///< the file system refused; the process must end if it was a write
   lost_writes = 65, ///< the store forgot synced data (SYNCED marker)

@@ -25,6 +25,12 @@ struct instant {
 
 inline constexpr instant no_instant{0};
 
+/// What the clocks of this node show. `steady` goes on while the machine sleeps (CLOCK_BOOTTIME) and never back.
+struct clock_reading {
+  duration steady{0};
+  instant wall;
+};
+
 /// Whole seconds left until `deadline`, rounded up; 0 if it is due. This is how attributes are shown
 /// (native.md section 4.2), so a message read right after ttl=100 shows 100.
 constexpr std::int64_t seconds_left(instant deadline, instant now) {

@@ -4,6 +4,7 @@
 #include "cluster/codec/admin_orders.hpp"
 #include "cluster/codec/hashes.hpp"
 #include "cluster/codec/seal.hpp"
+#include "cluster/codec/wire_limits.hpp"
 #include "proto/admin.pb.h"
 
 #include <algorithm>

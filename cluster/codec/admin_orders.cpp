@@ -3,6 +3,7 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/hashes.hpp"
 #include "cluster/codec/members.hpp"
+#include "cluster/raft/raft_limits.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 #include "cluster/codec/control_codec.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "cluster/codec/gossip_codec.hpp"
+#include "cluster/codec/wire_limits.hpp"
 #include "proto/control.pb.h"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "cluster/codec/gossip_codec.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/codec/wire_limits.hpp"
 #include "proto/gossip.pb.h"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // What members say to each other: core types <-> proto/gossip.proto. A decoder refuses whatever is malformed, over a
-// limit of limits.hpp, or does not agree with itself: names that cannot be one, states and kinds that do not exist,
+// limit, or does not agree with itself: names that cannot be one, states and kinds that do not exist,
 // numbers so large that the next one would wrap. What it lets through is safe to hand to membership.
 #pragma once
 

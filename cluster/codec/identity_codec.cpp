@@ -2,6 +2,7 @@
 
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/seal.hpp"
+#include "cluster/codec/wire_limits.hpp"
 #include "proto/identity.pb.h"
 
 #include <algorithm>

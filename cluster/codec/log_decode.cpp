@@ -3,9 +3,10 @@
 #include "cluster/codec/commands.hpp"
 #include "cluster/codec/hashes.hpp"
 #include "cluster/codec/log_codec.hpp"
-#include "cluster/codec/partitions/layout_codec.hpp"
-#include "cluster/codec/schedules/schedule_codec.hpp"
-#include "cluster/codec/subscriptions/subscription_codec.hpp"
+#include "cluster/codec/layout_codec.hpp"
+#include "cluster/codec/schedule_codec.hpp"
+#include "cluster/codec/subscription_codec.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 #include "cluster/queue/types/version.hpp"
 

@@ -2,6 +2,7 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/commands.hpp"
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 
 #include <algorithm>
 #include <functional>

@@ -1,7 +1,8 @@
 // Records with a checksum: log entries, replica, node, applied. The checksum is the last field, so it can be checked
 // before protobuf sees a byte.
+#include "cluster/codec/log_records.hpp"
+
 #include "cluster/base/limits.hpp"
-#include "cluster/codec/log_codec.hpp"
 #include "cluster/codec/members.hpp"
 #include "cluster/codec/seal.hpp"
 #include "proto/log.pb.h"

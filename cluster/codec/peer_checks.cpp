@@ -1,5 +1,8 @@
 #include "cluster/codec/peer_checks.hpp"
 
+#include "cluster/codec/wire_limits.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
+
 #include <xxhash.h>
 
 #include <algorithm>

@@ -1,7 +1,6 @@
 // Whether a message from a peer agrees with itself and with our bounds. Private to cluster/codec.
 #pragma once
 
-#include "cluster/base/limits.hpp"
 #include "cluster/codec/peer.hpp"
 
 namespace burrow::codec {

@@ -2,6 +2,7 @@
 
 #include "cluster/codec/members.hpp"
 #include "cluster/codec/peer_checks.hpp"
+#include "cluster/codec/wire_limits.hpp"
 #include "proto/peer.pb.h"
 
 namespace burrow::codec {

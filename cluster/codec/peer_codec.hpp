@@ -1,5 +1,5 @@
 // What replicas say to each other: core types <-> proto/peer.proto. A decoder refuses whatever is malformed, over a
-// limit of limits.hpp, or does not agree with itself: terms that fall, bodies that are not what their hashes say, keys
+// limit, or does not agree with itself: terms that fall, bodies that are not what their hashes say, keys
 // out of order, configurations that nobody could have made. What it lets through is safe to hand to a replica.
 #pragma once
 

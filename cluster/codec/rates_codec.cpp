@@ -1,6 +1,7 @@
 #include "cluster/codec/rates_codec.hpp"
 
 #include "cluster/base/limits.hpp"
+#include "cluster/codec/wire_limits.hpp"
 #include "proto/identity.pb.h"
 
 #include <algorithm>

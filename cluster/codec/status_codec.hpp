@@ -5,6 +5,7 @@
 #include "cluster/base/result.hpp"
 #include "cluster/base/time.hpp"
 #include "cluster/codec/admin_query.hpp"
+#include "cluster/codec/wire_limits.hpp"
 
 #include <string>
 #include <string_view>

@@ -1,5 +1,6 @@
 #include "cluster/identity/credential.hpp"
 
+#include "cluster/base/limits.hpp"
 #include "cluster/base/name_patterns.hpp"
 
 #include <algorithm>

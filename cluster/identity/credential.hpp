@@ -3,7 +3,6 @@
 #pragma once
 
 #include "cluster/base/ids.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/base/time.hpp"
 
 #include <array>

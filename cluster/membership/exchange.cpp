@@ -1,7 +1,7 @@
 #include "cluster/membership/exchange.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/membership/membership_limits.hpp"
 
 namespace burrow::membership {
 

@@ -1,6 +1,5 @@
 // What becomes of a statement: held, refused, refuted or passed over. All goes by is_newer().
 #include "cluster/base/assert.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/membership/membership.hpp"
 
 #include <algorithm>

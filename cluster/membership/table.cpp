@@ -1,7 +1,7 @@
 #include "cluster/membership/table.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/membership/membership_limits.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 #include "cluster/placement/bootstrap.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/placement/placement_limits.hpp"
 
 #include <algorithm>
 

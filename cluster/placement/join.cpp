@@ -1,6 +1,6 @@
 #include "cluster/placement/join.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/placement/placement_limits.hpp"
 
 #include <algorithm>
 

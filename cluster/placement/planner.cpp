@@ -2,7 +2,7 @@
 
 #include "cluster/placement/leaders.hpp"
 #include "cluster/placement/target.hpp"
-#include "cluster/placement/zones/preferred_zone.hpp"
+#include "cluster/placement/preferred_zone.hpp"
 
 #include <algorithm>
 

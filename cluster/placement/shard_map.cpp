@@ -1,6 +1,8 @@
 #include "cluster/placement/shard_map.hpp"
 
 #include "cluster/base/limits.hpp"
+#include "cluster/placement/placement_limits.hpp"
+#include "cluster/raft/raft_limits.hpp"
 
 #include <algorithm>
 #include <set>

@@ -32,7 +32,7 @@ struct member_seen {
   bool operator==(const member_seen&) const = default;
 };
 
-/// A zone's result in the last window of a shard's vote (zones/votes.hpp).
+/// A zone's result in the last window of a shard's vote (votes.hpp).
 struct zone_votes {
   zone_id zone;
   std::uint32_t votes = 0;

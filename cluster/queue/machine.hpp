@@ -2,7 +2,7 @@
 // It keeps nothing between two calls, draws nothing from outside, and reads only through the view.
 #pragma once
 
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 #include "cluster/queue/types/outcome.hpp"
 #include "cluster/queue/types/query.hpp"
 #include "cluster/queue/types/view.hpp"

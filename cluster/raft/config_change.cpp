@@ -1,6 +1,5 @@
 #include "cluster/raft/config_change.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "cluster/raft/quorum.hpp"
 #include "cluster/raft/state.hpp"
 

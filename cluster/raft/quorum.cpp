@@ -1,6 +1,6 @@
 #include "cluster/raft/quorum.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/raft/raft_limits.hpp"
 
 #include <algorithm>
 #include <array>

@@ -6,7 +6,7 @@
 // README.md says where each rule of the paper is, and where we leave the paper.
 #pragma once
 
-#include "cluster/base/limits.hpp"
+#include "cluster/raft/raft_limits.hpp"
 #include "cluster/raft/types.hpp"
 
 #include <memory>

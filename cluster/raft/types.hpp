@@ -1,5 +1,5 @@
 // The words of the Raft core: entries, hard state, configuration, messages between replicas, and what one step hands
-// out. Frozen: replica, codec and simulation build on them. The core copies pointers to payloads and looks into none.
+// out. The core copies pointers to payloads and looks into none.
 #pragma once
 
 #include "cluster/base/bytes.hpp"

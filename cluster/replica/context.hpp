@@ -2,10 +2,9 @@
 // state, and the one ordered list of effects. Private to cluster/replica.
 #pragma once
 
-#include "cluster/base/limits.hpp"
 #include "cluster/raft/raft.hpp"
-#include "cluster/replica/discards/discard_reports.hpp"
-#include "cluster/replica/local_bodies/body_read_queue.hpp"
+#include "cluster/replica/discard_reports.hpp"
+#include "cluster/replica/body_read_queue.hpp"
 #include "cluster/replica/state/body_cache.hpp"
 #include "cluster/replica/state/loads.hpp"
 #include "cluster/replica/state/overlay.hpp"

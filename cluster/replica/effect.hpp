@@ -1,6 +1,5 @@
 // What a replica asks its shell to do, and what the shell tells it: one ordered list, with what each step waits for.
-// The shell carries it out and decides nothing. Frozen, version 1: actors and the
-// simulation build on it; a new effect is a new alternative, an old one keeps its meaning.
+// The shell carries it out and decides nothing. The actors and the simulation must both handle a new effect.
 //
 // Order: persists are handed over in ticket order. The core itself holds back whatever waits for a ticket (replies,
 // votes, acknowledgements) until persisted(ticket) comes, so every other effect may be carried out at once.
@@ -25,12 +24,6 @@ using correlation_id = strong<struct correlation_tag, std::uint64_t>;
 /// Numbers the persists of one life of a replica, ascending from 1.
 using persist_ticket = strong<struct persist_ticket_tag, std::uint64_t>;
 using load_id = strong<struct load_id_tag, std::uint64_t>;
-
-/// What the clocks of this node show. `steady` goes on while the machine sleeps (CLOCK_BOOTTIME) and never back.
-struct clock_reading {
-  duration steady{0};
-  instant wall;
-};
 
 // ---- inputs -----------------------------------------------------------------------------------------------------
 

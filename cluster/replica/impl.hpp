@@ -6,7 +6,7 @@
 #include "cluster/replica/state/bodies.hpp"
 #include "cluster/replica/context.hpp"
 #include "cluster/replica/time/due.hpp"
-#include "cluster/replica/moves/moves.hpp"
+#include "cluster/replica/moves.hpp"
 #include "cluster/replica/peers/outbox.hpp"
 #include "cluster/replica/admission/proposals.hpp"
 #include "cluster/replica/admission/rates.hpp"

@@ -1,6 +1,5 @@
 #include "cluster/replica/reads.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/machine.hpp"
 
 namespace burrow {

@@ -7,6 +7,8 @@
 #include "cluster/raft/raft.hpp"
 #include "cluster/replica/effect.hpp"
 #include "cluster/replica/quarantine.hpp"
+#include "cluster/replica/replica_limits.hpp"
+#include "cluster/replica/replica_status.hpp"
 
 #include <memory>
 #include <optional>
@@ -62,23 +64,6 @@ struct stored_replica;
 
 /// The replica of a shard that was never on this node before and is the whole group.
 [[nodiscard]] replica_id first_replica_of(node_id node, shard_id shard);
-
-/// What `status`, metrics and tests look at; plain numbers since this life began unless said otherwise.
-struct replica_status {
-  bool leads = false;
-  bool damaged = false, quarantined = false; ///< either: it serves nothing; never both
-  term in;
-  log_index last, committed, applied, first; ///< of the log
-  std::uint64_t entries_applied = 0, commands_applied = 0, applies_abandoned = 0;
-  std::size_t waiting_proposals = 0, inflight_commands = 0, inflight_bytes = 0, overlay_bytes = 0;
-  std::uint64_t moving = 0, moves_left = 0, arrivals_resent = 0; ///< move_counts
-  instant shard_time;
-  duration time_ahead{0}; ///< by how much the shard's time is ahead of the clock, while that is an alarm
-  std::optional<raft::member> leader; ///< as far as known
-  hash128 state_hash;                 ///< at `applied`
-  bool asleep = false, switching = false, installing = false;
-  std::uint64_t installs = 0, chunks_taken = 0, sessions_opened = 0, messages_dropped = 0;
-};
 
 /// Messages that leave for other shards; of this life, those that have left, and those handed over once more.
 struct move_counts {

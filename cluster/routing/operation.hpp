@@ -6,6 +6,8 @@
 #include "cluster/base/result.hpp"
 #include "cluster/queue/types/command.hpp"
 #include "cluster/queue/types/query.hpp"
+#include "cluster/routing/partition_cursor.hpp"
+#include "cluster/routing/topics/filter_attribute.hpp"
 
 #include <array>
 #include <atomic>
@@ -39,18 +41,6 @@ struct read_limits {
   bool operator==(const read_limits&) const = default;
 };
 
-struct partition_place {
-  shard_id shard;
-  burrow::place after; ///< the last place examined there
-  bool operator==(const partition_place&) const = default;
-};
-/// Where a list or take of a partitioned queue continues. A shard that is missing is read from its start.
-struct partition_cursor {
-  std::vector<partition_place> places;
-  shard_id first{}; ///< the partition to begin with; 0 = the home
-  bool operator==(const partition_cursor&) const = default;
-};
-
 struct partition_stats {
   shard_id shard;
   zone_id zone; ///< of its leader; empty = this node's
@@ -60,14 +50,6 @@ struct partition_stats {
 struct shard_unclaim {
   shard_id shard;
   queue::unclaim undo;
-};
-
-/// An attribute of a message as filters see it.
-struct filter_attribute {
-  enum class value_type : std::uint8_t { string, number, json_array, binary };
-  std::string name;
-  value_type type = value_type::string;
-  std::string value{}; ///< not needed if it is binary
 };
 
 using operation_body =

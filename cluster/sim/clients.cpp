@@ -1,7 +1,5 @@
 #include "cluster/sim/clients.hpp"
 
-#include "cluster/base/limits.hpp"
-
 namespace burrow::sim {
 namespace {
 

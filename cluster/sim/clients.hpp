@@ -68,7 +68,7 @@ class clients {
   [[nodiscard]] queue::configure draw_changing_settings(const queue_ref& queue, random& chance) const;
   // fanout/clients_fanout.cpp
   void draw_fanout(operation& op, random& chance);
-  // schedules/clients_schedules.cpp
+  // clients_schedules.cpp
   void draw_schedule(operation& op, shard_memory& memory, random& chance);
   void learn_schedules(const operation& op);
   // clients_jobs.cpp

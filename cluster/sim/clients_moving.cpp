@@ -1,7 +1,7 @@
 // Clients of queues whose messages move: by dead-letter rules from shard to shard, and by redrives back. Each shard has
 // "jobs-N", "dead-N" and "local-N"; rules lead from jobs to the next shard's dead letters, from there on to a third
 // shard's, and from local to jobs. A queue's name says its shard, as placement would.
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/sim/clients.hpp"
 
 namespace burrow::sim {

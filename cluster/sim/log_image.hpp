@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/sim/checkers/logs.hpp"
 #include "cluster/storage/store.hpp"
 

@@ -1,5 +1,5 @@
 // The storage contract: one ordered map per family, batches that are atomic, and a sync that says when they are safe.
-// rocks_store and memory_store both keep it; test/storage runs one suite over both. Frozen: others build on it.
+// rocks_store and memory_store both keep it; test/cluster/storage runs one suite over both.
 //
 // Order and visibility: batches take effect in the order of write(); a batch is visible to reads when write() returns.
 // Durability: only sync() promises anything, and for every batch written before it began. After a crash the store is a

@@ -9,7 +9,7 @@
 #include "actors/gateway/server/gateway_metrics.hpp"
 #include "actors/transport/metrics.hpp"
 #include "node/base/node_metrics.hpp"
-#include "node/base/scrape/metric_page.hpp"
+#include "node/base/metric_page.hpp"
 #include "node/base/resources/resource_metrics.hpp"
 
 #include <prometheus/registry.h>

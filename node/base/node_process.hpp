@@ -1,7 +1,8 @@
 // What a node asks of the process and the machine that it runs on: clocks, signals, limits, the service manager.
 #pragma once
 
-#include "cluster/replica/effect.hpp"
+#include "cluster/base/error.hpp"
+#include "cluster/base/time.hpp"
 
 #include <string_view>
 

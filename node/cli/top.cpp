@@ -1,6 +1,6 @@
 #include "node/cli/top.hpp"
 
-#include "node/base/scrape/resource_usage.hpp"
+#include "node/base/resource_usage.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>

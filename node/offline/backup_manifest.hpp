@@ -3,7 +3,7 @@
 #pragma once
 
 #include "cluster/base/result.hpp"
-#include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 
 #include <functional>
 #include <string>

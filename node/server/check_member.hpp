@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cluster/base/result.hpp"
-#include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "node/base/settings/settings.hpp"
 
 namespace burrow {

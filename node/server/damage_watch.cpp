@@ -1,6 +1,6 @@
 #include "node/server/damage_watch.hpp"
 
-#include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/replica/recovery/repair.hpp"
 #include "cluster/storage/keys.hpp"
 

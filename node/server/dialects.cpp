@@ -5,7 +5,7 @@
 #include "actors/gateway/native/export/dialect_data.hpp"
 #include "actors/gateway/native/export/import_options.hpp"
 #include "actors/gateway/native/export/topic_json.hpp"
-#include "actors/gateway/native/schedules/schedule_json.hpp"
+#include "actors/gateway/native/schedule_json.hpp"
 #include "actors/gateway/native/settings_json.hpp"
 #include "actors/gateway/sqs/dialect_sqs.hpp"
 #include "actors/gateway/sqs/message_attributes.hpp"

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/gateway/api/dialect_description.hpp"
+#include "cluster/queue/types/settings.hpp"
 #include "node/base/settings/settings.hpp"
 
 #include <memory>

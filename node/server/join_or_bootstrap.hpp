@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/common/peer_transport.hpp"
-#include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "node/base/files/cluster_files.hpp"
 
 #include <functional>

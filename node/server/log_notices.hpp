@@ -1,8 +1,9 @@
 // What the node's own log says of its shards and its disk.
 #pragma once
 
-#include "actors/common/messages.hpp"
+#include "actors/common/node_messages.hpp"
 #include "actors/common/shard_notice.hpp"
+#include "cluster/storage/store.hpp"
 #include "node/base/settings/settings.hpp"
 
 namespace burrow {

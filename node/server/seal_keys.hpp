@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/gateway/server/gateway_actor.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_reach.hpp"
 
 namespace burrow {
 

@@ -1,7 +1,7 @@
 #include "node/server/transport_targets.hpp"
 
 #include "actors/common/cluster_messages.hpp"
-#include "actors/common/messages.hpp"
+#include "actors/common/node_messages.hpp"
 
 #include <caf/all.hpp>
 

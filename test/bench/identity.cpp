@@ -5,6 +5,7 @@
 #include "actors/gateway/access/rated_request.hpp"
 #include "cluster/base/random.hpp"
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/identity/token.hpp"
 #include "cluster/replica/recovery/offline.hpp"
 #include "cluster/storage/keys.hpp"

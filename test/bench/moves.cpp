@@ -5,6 +5,7 @@
 #include "actors/supervision/node_supervisor.hpp"
 #include "actors/transport/control/caf_config.hpp"
 #include "cluster/placement/route.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/storage/rocks/rocks_store.hpp"
 
 #include <caf/all.hpp>

@@ -1,10 +1,10 @@
 // The envelopes of ~messages, ~ack and ~settle: whatever is taken was JSON, keeps its bounds, and can be written down.
 #include "actors/gateway/text/json_scan.hpp"
 #include "actors/gateway/native/batch_json.hpp"
-#include "actors/gateway/native/outcomes/settle_json.hpp"
+#include "actors/gateway/native/settle_json.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "cluster/base/assert.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace burrow;

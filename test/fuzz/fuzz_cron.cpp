@@ -1,7 +1,7 @@
 // Any text as a cron expression, and as the body of PUT ~schedules/NAME. An accepted expression has ascending times in
 // every zone, and an accepted schedule fits into the log and is shown as JSON.
 #include "actors/common/time_zones.hpp"
-#include "actors/gateway/native/schedules/schedule_json.hpp"
+#include "actors/gateway/native/schedule_json.hpp"
 #include "actors/gateway/text/json_scan.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/codec/log_codec.hpp"

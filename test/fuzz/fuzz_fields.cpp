@@ -4,7 +4,7 @@
 #include "actors/gateway/native/problem_pages.hpp"
 #include "actors/gateway/api/trace_context.hpp"
 #include "cluster/base/assert.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace burrow;

@@ -1,8 +1,8 @@
 // Any bytes as a probe, rumours or an exchange: refused or decoded, never a crash; what is decoded encodes to the same
 // again. And what is let through is safe to hand to membership, which must keep its bounds.
-#include "cluster/base/limits.hpp"
 #include "cluster/codec/gossip_codec.hpp"
 #include "cluster/membership/membership.hpp"
+#include "cluster/membership/membership_limits.hpp"
 
 #include <cstdlib>
 

@@ -1,7 +1,6 @@
 // The HTTP parser, fed in two pieces cut where the first byte says: whatever comes, both ways end the same.
 #include "actors/gateway/server/http_parser.hpp"
 #include "cluster/base/assert.hpp"
-#include "cluster/base/limits.hpp"
 
 namespace {
 

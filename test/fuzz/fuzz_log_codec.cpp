@@ -1,6 +1,7 @@
 // Any bytes as a logged command, an entry, a record: refused or decoded, never a crash; what is decoded encodes to
 // something that decodes to the same.
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 
 #include <cstdlib>
 

@@ -3,6 +3,7 @@
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/native/redrive_json.hpp"
 #include "cluster/base/assert.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 #include <set>

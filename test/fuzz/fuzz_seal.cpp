@@ -1,10 +1,11 @@
 // Receipts and cursors from clients: none opens that was not sealed here, and paths and queries are decoded safely.
+#include "actors/common/http_limits.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/native/parameters.hpp"
 #include "actors/gateway/api/seal.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/base/bytes.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 namespace {
 

@@ -3,6 +3,7 @@
 #include "actors/gateway/native/export/dialect_data.hpp"
 #include "actors/gateway/native/settings_json.hpp"
 #include "cluster/base/assert.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace burrow;

@@ -4,6 +4,7 @@
 #include "actors/gateway/sqs/dialect_sqs.hpp"
 #include "actors/gateway/text/json_scan.hpp"
 #include "cluster/base/assert.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 namespace {
 

@@ -1,7 +1,7 @@
 // The body of ~subscriptions: a creation or change is refused, or gives a command that the log accepts and a
 // subscription that is shown as JSON.
 #include "actors/gateway/api/subscription_rules.hpp"
-#include "actors/gateway/native/subscriptions/subscription_json.hpp"
+#include "actors/gateway/native/subscription_json.hpp"
 #include "actors/gateway/text/json_scan.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/codec/log_codec.hpp"

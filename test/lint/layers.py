@@ -7,6 +7,7 @@ import collections
 import os
 import re
 import sys
+from collections.abc import Callable, Iterator
 
 sys.dont_write_bytecode = True
 from source_tree import files_of, root_of  # noqa: E402
@@ -48,6 +49,18 @@ SUBFOLDERS = {
 PLUGIN_LISTS = {'actors/gateway': 'node/server/dialects.cpp'}
 # Its records are not internal: backups, repairs and caches read the stored format.
 QUEUE_INTERNALS = re.compile(r'cluster/queue/(indexes|commands)/')
+# These may not include the machine's commands, even indirectly, so that a new command or field does not recompile them.
+COMMANDS = 'cluster/queue/types/command.hpp'
+WITHOUT_COMMANDS = ('actors/transport/', 'node/admin/api/', 'node/admin/doctor/', 'node/base/', 'node/cli/')
+WITH_COMMANDS = {
+    'node/admin/api/admin_api.cpp',  # passes redrives from the gateway to their service
+    'node/admin/api/admin_context.cpp',  # creates that service
+    'node/base/metrics.cpp',  # lists the metrics of the scheduler and the webhook sender
+    'node/cli/simulator.cpp',  # runs the machine
+}
+# Limits that belong to one layer. Headers that most of the tree includes must not pass them on.
+LAYER_LIMITS = re.compile(r'(actors|cluster)/.*_limits\.hpp$')
+WITHOUT_LAYER_LIMITS = ('cluster/base/', COMMANDS, 'cluster/queue/types/query.hpp', 'cluster/routing/operation.hpp')
 ROCKS = re.compile(r'(cluster/storage/rocks|test/(cluster/storage|support/storage|bench))/')
 PROTO = re.compile(r'(cluster/codec|actors|test)/')
 CAF = re.compile(r'(actors|node|test)/')
@@ -143,9 +156,34 @@ def library_include(path, target):
             yield f'{text}: no files, sockets, clocks or chance in cluster/'
 
 
+def include_chain(includes: dict[str, dict[str, int]], path: str, is_forbidden: Callable[[str], object]) -> list[str]:
+    """The shortest chain of includes from `path` to a forbidden header; empty if there is none."""
+    chains, seen = collections.deque([[path]]), {path}
+    while chains:
+        chain = chains.popleft()
+        for target in includes.get(chain[-1], {}):
+            if is_forbidden(target):
+                return chain + [target]
+            if target not in seen:
+                seen.add(target)
+                chains.append(chain + [target])
+    return []
+
+
+def indirect_includes(includes: dict[str, dict[str, int]]) -> Iterator[str]:
+    """Findings for headers that a file reaches by any path. `includes` is {file: {included file: line}}."""
+    for path, lines in includes.items():
+        if path.startswith(WITHOUT_COMMANDS) and path not in WITH_COMMANDS:
+            if chain := include_chain(includes, path, lambda target: target == COMMANDS):
+                yield f"{path}:{lines[chain[1]]}: may not include the machine's commands: {' -> '.join(chain[1:])}"
+        if path.startswith(WITHOUT_LAYER_LIMITS):
+            if chain := include_chain(includes, path, LAYER_LIMITS.match):
+                yield f"{path}:{lines[chain[1]]}: may not include the limits of one layer: {' -> '.join(chain[1:])}"
+
+
 def main():
     root, found = root_of(sys.argv), []
-    paths = files_of(root)
+    paths, includes = files_of(root), collections.defaultdict(dict)
     for name in sorted({p.split('/')[0] for p in paths} - TOP):
         if not name.startswith('.'):
             found.append(f'{name}:1: not one of the agreed entries of the root')
@@ -169,8 +207,10 @@ def main():
                 m = INCLUDE.match(line)
                 if not m:
                     continue
+                includes[path][m[2]] = number
                 findings = own_include(path, m[2], root) if m[1] == '"' else library_include(path, m[2])
                 found += [f'{path}:{number}: {what}' for what in findings]
+    found += indirect_includes(includes)
     print('\n'.join(found) if found else f'layers: {len(paths)} files in order')
     return 1 if found else 0
 

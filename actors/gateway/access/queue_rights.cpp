@@ -1,6 +1,6 @@
 #include "actors/gateway/access/queue_rights.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 #include <iterator>

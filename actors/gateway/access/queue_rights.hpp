@@ -2,6 +2,7 @@
 // show, and the tenant's own bounds.
 #pragma once
 
+#include "actors/gateway/api/dialect.hpp"
 #include "actors/gateway/api/dialect_description.hpp"
 #include "cluster/identity/credential.hpp"
 

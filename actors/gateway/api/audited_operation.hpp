@@ -3,6 +3,7 @@
 
 #include "actors/common/operation.hpp"
 #include "actors/gateway/api/http.hpp"
+#include "actors/gateway/api/node_hooks.hpp"
 
 #include <functional>
 
@@ -14,8 +15,6 @@ struct audited_operation {
   const operation& what;
   const operation_result* outcome; ///< null: the client disconnected before the result was known
 };
-/// Called on an Asio thread, so it must not block.
-using operation_sink = std::function<void(const audited_operation&)>;
 
 /// Whether the operation empties or configures a queue, starts or cancels a task, or changes a subscription or a
 /// schedule.

@@ -5,6 +5,7 @@
 
 #include "actors/common/operation.hpp"
 #include "actors/gateway/api/http.hpp"
+#include "actors/gateway/api/node_hooks.hpp"
 #include "actors/gateway/api/operation_options.hpp"
 #include "actors/gateway/api/problem.hpp"
 #include "actors/gateway/api/partial_redrive.hpp"
@@ -45,10 +46,6 @@ struct plan {
   /// If set, the node calls this instead of running `what`. It calls its argument exactly once, on any thread.
   std::function<void(std::function<void(operation_result)>)> node_work{};
 };
-
-/// Does that. `done` is called exactly once, on any thread, with an error or with a subscription_reply whose item has
-/// only the last attempt.
-using webhook_tester = std::function<void(const queue::subscription_view&, std::function<void(operation_result)> done)>;
 
 /// A piece of an answer that goes on.
 struct event_page {

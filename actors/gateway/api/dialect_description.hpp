@@ -2,9 +2,9 @@
 // its description, and node/server/dialects.cpp lists them.
 #pragma once
 
-#include "actors/gateway/api/dialect.hpp"
 #include "actors/gateway/api/seal.hpp"
 #include "actors/gateway/webhooks/policy.hpp"
+#include "cluster/queue/types/schedule.hpp"
 
 #include <functional>
 #include <memory>
@@ -13,6 +13,11 @@
 #include <vector>
 
 namespace burrow {
+
+class dialect;
+namespace queue {
+struct settings;
+}
 
 /// The properties of a node that any dialect may depend on. A dialect gets its own settings through its description.
 struct dialect_environment {

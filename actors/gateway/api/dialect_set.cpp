@@ -1,5 +1,7 @@
 #include "actors/gateway/api/dialect_set.hpp"
 
+#include "actors/gateway/api/dialect.hpp"
+
 #include <span>
 
 namespace burrow {

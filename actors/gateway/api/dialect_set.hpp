@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/gateway/api/dialect_description.hpp"
+#include "actors/gateway/api/http.hpp"
 
 #include <memory>
 #include <string_view>

@@ -1,6 +1,7 @@
 #include "actors/gateway/api/names.hpp"
 
 #include "actors/gateway/text/json_scan.hpp"
+#include "cluster/base/limits.hpp"
 
 #include <algorithm>
 

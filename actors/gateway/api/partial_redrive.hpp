@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/common/operation.hpp"
+#include "actors/gateway/api/node_hooks.hpp"
 
 #include <functional>
 #include <memory>
@@ -48,10 +49,5 @@ struct partial_redrive {
   if (listed != nullptr) part->tasks = std::move(listed->items);
   return true;
 }
-
-/// Carries one out. `done` is called exactly once, from any thread.
-using partial_redriver =
-    std::function<void(const std::shared_ptr<operation>& what, const std::shared_ptr<partial_redrive>& part,
-                       std::function<void(operation_result)> done)>;
 
 } // namespace burrow

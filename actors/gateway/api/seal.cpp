@@ -5,6 +5,7 @@
 #include "actors/gateway/text/hmac.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/base/bytes.hpp"
+#include "cluster/queue/types/command.hpp"
 
 #include <openssl/crypto.h>
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "cluster/base/ids.hpp"
-#include "cluster/routing/operation.hpp"
+#include "cluster/routing/partition_cursor.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -15,6 +15,10 @@
 #include <vector>
 
 namespace burrow {
+
+namespace queue {
+struct condition;
+}
 
 /// Seals receipts and cursors (native.md section 7.7). The last one seals; all of them open.
 struct seal_key {

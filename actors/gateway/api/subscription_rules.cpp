@@ -5,6 +5,7 @@
 #include "actors/gateway/webhooks/target.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/queue/types/version_needed.hpp"
+#include "cluster/routing/operation.hpp"
 
 #include <algorithm>
 

@@ -2,7 +2,6 @@
 // problems that their replies mean. The dispatcher chooses ids, and access/queue_rights.hpp applies a key's patterns.
 #pragma once
 
-#include "actors/common/operation.hpp"
 #include "actors/gateway/api/problem.hpp"
 #include "actors/gateway/webhooks/policy.hpp"
 
@@ -12,6 +11,8 @@
 #include <string_view>
 
 namespace burrow {
+
+struct operation_result;
 
 /// A change that loses a race reads the subscription again, this many times in all.
 inline constexpr unsigned subscription_change_attempts_max = 8;

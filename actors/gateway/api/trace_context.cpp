@@ -1,6 +1,6 @@
 #include "actors/gateway/api/trace_context.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 #include <array>

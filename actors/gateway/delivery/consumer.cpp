@@ -1,7 +1,7 @@
 #include "actors/gateway/delivery/consumer.hpp"
 
 #include "actors/gateway/webhooks/retry.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,5 +1,6 @@
 #include "actors/gateway/filters/json_tree.hpp"
 
+#include "actors/common/http_limits.hpp"
 #include "actors/gateway/text/json_scan.hpp"
 
 #include <algorithm>

@@ -8,6 +8,7 @@
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/api/trace_context.hpp"
 #include "cluster/base/nearest.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 #include <array>

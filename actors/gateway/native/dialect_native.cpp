@@ -1,11 +1,12 @@
+#include "actors/common/http_limits.hpp"
 #include "actors/gateway/access/forwarded.hpp"
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/etags.hpp"
 #include "actors/gateway/native/openapi/openapi.hpp"
 #include "actors/gateway/native/problem_pages.hpp"
-#include "actors/gateway/native/schedules/schedule_requests.hpp"
+#include "actors/gateway/native/schedule_requests.hpp"
 #include "actors/gateway/native/settings_json.hpp"
-#include "actors/gateway/native/subscriptions/subscription_requests.hpp"
+#include "actors/gateway/native/subscription_requests.hpp"
 #include "cluster/queue/types/retention.hpp"
 
 namespace burrow {

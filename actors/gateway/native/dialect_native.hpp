@@ -1,12 +1,13 @@
 // The native API (native.md sections 2 to 12 and 14 to 17): routes, parameters and status codes.
 #pragma once
 
+#include "actors/common/node_limits.hpp"
+#include "actors/gateway/api/dialect.hpp"
 #include "actors/gateway/api/dialect_description.hpp"
 #include "actors/gateway/native/native_routes.hpp"
 #include "actors/gateway/native/parameters.hpp"
 #include "actors/gateway/api/seal.hpp"
 #include "actors/gateway/api/subscription_rules.hpp"
-#include "cluster/base/limits.hpp"
 
 #include <array>
 

@@ -4,9 +4,9 @@
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/etags.hpp"
 #include "actors/gateway/native/redrive_json.hpp"
-#include "actors/gateway/native/schedules/schedule_requests.hpp"
+#include "actors/gateway/native/schedule_requests.hpp"
 #include "actors/gateway/native/settings_json.hpp"
-#include "actors/gateway/native/subscriptions/subscription_requests.hpp"
+#include "actors/gateway/native/subscription_requests.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 
 #include <optional>

@@ -6,7 +6,7 @@
 #include "actors/gateway/native/export/import_options.hpp"
 #include "actors/gateway/native/export/topic_json.hpp"
 #include "actors/gateway/native/idempotency.hpp"
-#include "actors/gateway/native/outcomes/settle_json.hpp"
+#include "actors/gateway/native/settle_json.hpp"
 #include "cluster/queue/types/retention.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/queue/types/version_needed.hpp"

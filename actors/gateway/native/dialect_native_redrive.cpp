@@ -3,8 +3,8 @@
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/idempotency.hpp"
 #include "actors/gateway/native/redrive_json.hpp"
-#include "actors/gateway/native/schedules/schedule_requests.hpp"
-#include "actors/gateway/native/subscriptions/subscription_requests.hpp"
+#include "actors/gateway/native/schedule_requests.hpp"
+#include "actors/gateway/native/subscription_requests.hpp"
 
 namespace burrow {
 namespace {

@@ -6,6 +6,7 @@
 #include "actors/gateway/native/export/topic_json.hpp"
 #include "actors/gateway/native/idempotency.hpp"
 #include "actors/gateway/api/trace_context.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 
 #include <charconv>
 

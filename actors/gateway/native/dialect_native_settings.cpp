@@ -4,6 +4,7 @@
 #include "actors/gateway/native/etags.hpp"
 #include "actors/gateway/native/export/dialect_data.hpp"
 #include "actors/gateway/native/settings_json.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <charconv>
 

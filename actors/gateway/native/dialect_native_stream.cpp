@@ -2,6 +2,7 @@
 #include "actors/gateway/native/dialect_native_json.hpp"
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/etags.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 namespace burrow {
 namespace {

@@ -1,7 +1,7 @@
 #include "actors/gateway/native/idempotency.hpp"
 
 #include "cluster/base/bytes.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 #include <charconv>

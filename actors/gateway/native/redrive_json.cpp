@@ -3,6 +3,7 @@
 #include "actors/gateway/text/json_members.hpp"
 #include "actors/gateway/text/json_write.hpp"
 #include "actors/gateway/api/names.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <unordered_set>
 

@@ -1,3 +1,4 @@
+#include "actors/common/shell.hpp"
 #include "actors/gateway/api/aws/attributes.hpp"
 #include "actors/gateway/filters/subscription_filters.hpp"
 #include "actors/gateway/router/copy_loops.hpp"

@@ -12,7 +12,6 @@
 #include "actors/gateway/router/leader_view.hpp"
 #include "actors/gateway/router/long_poll.hpp"
 #include "actors/gateway/router/partition_name.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/routing/dispatch/dispatcher.hpp"
 
 #include <caf/actor_addr.hpp>

@@ -7,8 +7,8 @@
 #include "actors/common/messages.hpp"
 #include "actors/common/shell.hpp"
 #include "actors/forwarding/forward_net.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/placement/route.hpp"
+#include "cluster/routing/forward_limits.hpp"
 
 #include <caf/fwd.hpp>
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/forwarding/forward_net.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/routing/forward_limits.hpp"
 
 #include <memory>
 

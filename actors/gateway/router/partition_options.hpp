@@ -4,7 +4,8 @@
 #include "actors/common/actor_metrics.hpp"
 #include "actors/common/cluster_version.hpp"
 #include "actors/queue/tenant_budgets.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
+#include "cluster/routing/forward_limits.hpp"
 
 #include <memory>
 

@@ -1,6 +1,7 @@
 #include "actors/gateway/server/gateway_actor.hpp"
 
 #include "actors/common/thread_name.hpp"
+#include "actors/gateway/api/dialect_set.hpp"
 #include "actors/gateway/server/listener.hpp"
 
 #include <algorithm>

@@ -2,23 +2,22 @@
 // connections and the queue actors. Knows dialects, not what a queue is made of.
 #pragma once
 
+#include "actors/common/http_limits.hpp"
+#include "actors/common/node_limits.hpp"
 #include "actors/gateway/access/gate.hpp"
 #include "actors/gateway/access/proxies.hpp"
 #include "actors/gateway/access/recent_refusals.hpp"
-#include "actors/gateway/api/audited_operation.hpp"
-#include "actors/gateway/api/dialect_set.hpp"
+#include "actors/gateway/api/dialect_description.hpp"
 #include "actors/gateway/api/http.hpp"
-#include "actors/gateway/api/partial_redrive.hpp"
+#include "actors/gateway/api/node_hooks.hpp"
 #include "actors/gateway/router/forwarding.hpp"
 #include "actors/gateway/router/partition_options.hpp"
 #include "actors/gateway/server/pages.hpp"
 #include "actors/gateway/server/recent_takers.hpp"
 #include "actors/gateway/server/tls.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/base/result.hpp"
 #include "cluster/base/time.hpp"
 #include "cluster/placement/route.hpp"
-#include "cluster/queue/types/command.hpp"
 
 #include <caf/fwd.hpp>
 
@@ -33,6 +32,8 @@ class Registry;
 }
 
 namespace burrow {
+
+class dialect_set;
 
 struct listener_options {
   std::string address = "127.0.0.1";

@@ -2,7 +2,8 @@
 // request, at half the CPU. http_parser and its derivatives, h2o 2.2 and libmicrohttpd accept ambiguous framing.
 #include "actors/gateway/server/http_parser.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "actors/common/http_limits.hpp"
+#include "cluster/codec/wire_limits.hpp"
 
 #include <boost/beast/http/error.hpp>
 

@@ -3,7 +3,6 @@
 #include "actors/common/loop_scheduler.hpp"
 #include "actors/gateway/server/connection/connection.hpp"
 #include "actors/gateway/router/dispatcher.hpp"
-#include "cluster/base/limits.hpp"
 
 #include <boost/asio/dispatch.hpp>
 #include <caf/scoped_actor.hpp>

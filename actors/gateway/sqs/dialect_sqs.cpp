@@ -1,5 +1,6 @@
 #include "actors/gateway/sqs/dialect_sqs.hpp"
 
+#include "actors/common/http_limits.hpp"
 #include "actors/gateway/api/step.hpp"
 #include "actors/gateway/sqs/body_hasher.hpp"
 #include "actors/gateway/sqs/sigv4_canonical.hpp"

@@ -4,7 +4,7 @@
 #include "actors/gateway/api/http.hpp"
 #include "actors/gateway/sqs/queue_values.hpp"
 #include "cluster/base/assert.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 #include <array>

@@ -4,6 +4,7 @@
 #include "actors/gateway/text/json_syntax.hpp"
 #include "actors/gateway/text/json_write.hpp"
 #include "actors/gateway/sqs/fifo.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 #include <array>

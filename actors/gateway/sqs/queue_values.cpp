@@ -1,6 +1,6 @@
 #include "actors/gateway/sqs/queue_values.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 #include <utility>

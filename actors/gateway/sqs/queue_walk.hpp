@@ -4,7 +4,7 @@
 
 #include "actors/common/operation.hpp"
 #include "actors/gateway/sqs/queue_attributes.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -1,4 +1,5 @@
 // AwsJson1.0: the action in a header field, its members in one JSON object.
+#include "actors/common/http_limits.hpp"
 #include "actors/gateway/text/base64.hpp"
 #include "actors/gateway/text/json_limits.hpp"
 #include "actors/gateway/text/json_members.hpp"

@@ -1,11 +1,11 @@
 #include "actors/gateway/sqs/sigv4.hpp"
 
+#include "actors/common/http_limits.hpp"
 #include "actors/gateway/text/hex.hpp"
 #include "actors/gateway/text/hmac.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/sqs/sigv4_canonical.hpp"
 #include "cluster/base/assert.hpp"
-#include "cluster/base/limits.hpp"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>

@@ -2,6 +2,7 @@
 // bytes or reject valid numbers.
 #include "actors/gateway/text/json_scan.hpp"
 
+#include "actors/common/http_limits.hpp"
 #include "actors/gateway/text/json_plain.hpp"
 
 #include <simdjson.h>

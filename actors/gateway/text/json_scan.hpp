@@ -2,8 +2,7 @@
 // back as it came, so it must be whole and valid. UTF-8 is checked apart (utf8_is_valid), for all of a text at once.
 #pragma once
 
-#include "cluster/base/limits.hpp"
-
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>

@@ -1,5 +1,6 @@
 #include "actors/gateway/text/json_syntax.hpp"
 
+#include "actors/common/http_limits.hpp"
 #include "actors/gateway/text/json_limits.hpp"
 #include "actors/gateway/text/json_scan.hpp"
 

@@ -1,7 +1,7 @@
 #include "actors/gateway/webhooks/retry.hpp"
 
 #include "actors/gateway/text/json_scan.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <curl/curl.h>
 

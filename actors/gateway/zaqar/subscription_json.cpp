@@ -9,6 +9,7 @@
 #include "actors/gateway/zaqar/headers.hpp"
 #include "actors/gateway/zaqar/message_json.hpp"
 #include "actors/gateway/zaqar/metadata.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/common/peer_transport.hpp"
-#include "cluster/base/limits.hpp"
+#include "actors/transport/control/control_limits.hpp"
 
 #include <caf/actor.hpp>
 #include <caf/actor_addr.hpp>

@@ -4,6 +4,8 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/codec/release_0_2.hpp"
+#include "cluster/codec/wire_limits.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 
 namespace burrow::codec {
 

@@ -1,5 +1,5 @@
 // Queries, replies and answers as protobuf has them (proto/forward.proto). Private to cluster/codec and the codec of
-// operations (actors/forwarding/forward_codec.cpp). What is read is within the bounds of limits.hpp, or the reader is
+// operations (actors/forwarding/forward_codec.cpp). What is read is within the limits, or the reader is
 // not ok.
 #pragma once
 

@@ -1,7 +1,9 @@
 // Queries on their way to the leader of their shard.
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/forward/forward_parts.hpp"
-#include "cluster/codec/schedules/schedule_codec.hpp"
+#include "cluster/codec/schedule_codec.hpp"
+#include "cluster/codec/wire_limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 namespace burrow::codec {
 namespace {

@@ -1,8 +1,9 @@
 // Replies to commands on their way back to who proposed them.
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/forward/forward_parts.hpp"
-#include "cluster/codec/partitions/layout_codec.hpp"
-#include "cluster/codec/subscriptions/subscription_codec.hpp"
+#include "cluster/codec/layout_codec.hpp"
+#include "cluster/codec/subscription_codec.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 
 namespace burrow::codec {
 namespace {

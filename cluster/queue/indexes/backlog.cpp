@@ -96,8 +96,8 @@ void index_expiry(work& txn, queue_state& queue, stored_message& stored, bool is
   if (item.expires == no_instant) return;
   // In the ttl order, a ttl that starts much later would force a deadline of its own on every following message.
   const bool is_far_ahead = item.hidden_until > txn.now() + std::chrono::seconds(limits::hide_s_max);
-  const bool starts_late =
-      (item.ttl_restarted > txn.now() + short_delay_max || is_far_ahead) && txn.version() >= version_ttl_after_delay;
+  const bool starts_late = (item.ttl_restarted > txn.now() + limits::short_delay_max || is_far_ahead) &&
+                           txn.version() >= version_ttl_after_delay;
   if (is_last && item.expires >= record.ttl_last && !starts_late) {
     item.in_ttl_order = true;
     record.ttl_last = item.expires;

@@ -13,8 +13,8 @@
 // must never be taken for one.
 #pragma once
 
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/types/command.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 
 #include <optional>
 #include <string>

@@ -1,8 +1,6 @@
 #include "cluster/queue/records/move_records.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/base/limits.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/records/times.hpp"
 #include "cluster/queue/types/subscription.hpp"
 

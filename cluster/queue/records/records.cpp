@@ -1,7 +1,6 @@
 #include "cluster/queue/records/records.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/records/times.hpp"
 #include "cluster/queue/records/version_5_fields.hpp"
 #include "cluster/queue/types/settings_table.hpp"

@@ -30,11 +30,11 @@
 // Numbers are big endian. Names have no byte below 0x20, so 0x00 sorts before all of them.
 #pragma once
 
-#include "cluster/queue/types/delivery_health.hpp"
 #include "cluster/queue/types/discard_counts.hpp"
 #include "cluster/queue/types/layout.hpp"
 #include "cluster/queue/types/message.hpp"
 #include "cluster/queue/types/settings.hpp"
+#include "cluster/queue/types/subscription.hpp"
 #include "cluster/queue/types/version.hpp"
 
 #include <optional>

@@ -1,6 +1,5 @@
 #include "cluster/queue/records/retry_records.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/records/idempotency_records.hpp"
 #include "cluster/queue/records/times.hpp"
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "cluster/base/bytes.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/base/time.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 
 namespace burrow::queue {
 

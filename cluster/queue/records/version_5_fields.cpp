@@ -1,6 +1,5 @@
 #include "cluster/queue/records/version_5_fields.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/records/subscription_records.hpp"
 #include "cluster/queue/records/times.hpp"
 

@@ -2,7 +2,6 @@
 // bound. It loads and stores records; what their fields mean is decided elsewhere (backlog.hpp, sweep.hpp, quota.hpp).
 #pragma once
 
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/records/draft.hpp"
 #include "cluster/queue/records/gateways.hpp"
 #include "cluster/queue/records/idempotency_records.hpp"

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "cluster/base/error.hpp"
+#include "cluster/queue/types/defaults.hpp"
 #include "cluster/queue/types/layout.hpp"
 #include "cluster/queue/types/message.hpp"
 #include "cluster/queue/types/moves.hpp"
@@ -34,14 +35,6 @@ struct request_id {
 
 /// ttl as a request gives it. 0 ms means never.
 using ttl_choice = std::optional<duration>;
-
-/// What bounds the memory of a queue for repeated requests. Only a command with a key or a sequence carries it.
-struct dedupe_bounds {
-  duration window{0};              ///< how long a key is kept where the queue's settings are silent; 0 = not at all
-  std::uint64_t keys_max = 0;      ///< of the queue; 0 = no bound
-  std::uint64_t producers_max = 0; ///< of the queue; 0 = no bound
-  bool operator==(const dedupe_bounds&) const = default;
-};
 
 /// Guards on one message (native.md sections 7, 15.1). All must hold, else nothing changes.
 struct condition {

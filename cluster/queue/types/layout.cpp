@@ -1,7 +1,7 @@
 #include "cluster/queue/types/layout.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 

@@ -4,6 +4,7 @@
 // consist of is here; command.hpp has the commands, and commands/moves/README.md the reasons.
 #pragma once
 
+#include "cluster/base/limits.hpp"
 #include "cluster/queue/types/message.hpp"
 #include "cluster/queue/types/task.hpp"
 
@@ -12,6 +13,13 @@
 #include <string>
 #include <string_view>
 #include <vector>
+
+namespace burrow::limits {
+
+inline constexpr std::size_t move_batch_messages_max = 256;  ///< in one `arrive` and one `left`
+inline constexpr std::size_t move_batch_bytes_max = 1 * mib; ///< of bodies in one `arrive`, unless one is larger
+
+} // namespace burrow::limits
 
 namespace burrow::queue {
 

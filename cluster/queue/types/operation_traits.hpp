@@ -3,8 +3,8 @@
 // cluster/routing/operation_traits.hpp.
 #pragma once
 
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/types/command.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 #include "cluster/queue/types/query.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/queue/types/version_needed.hpp"

@@ -2,7 +2,6 @@
 // the shard's time now: what is due but not yet worked off is logically gone (cluster/README.md rule 13).
 #pragma once
 
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/types/command.hpp"
 #include "cluster/queue/types/effect.hpp"
 

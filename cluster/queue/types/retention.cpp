@@ -1,7 +1,5 @@
 #include "cluster/queue/types/retention.hpp"
 
-#include "cluster/base/limits.hpp"
-
 #include <algorithm>
 
 namespace burrow::queue {
@@ -53,7 +51,7 @@ duration delay_of(const queue_rules& rules, const insert_item& item, const defau
 
 bool asks_for_long_delay(const insert& command) {
   return std::ranges::any_of(command.items, [&](const insert_item& item) {
-    return !item.ttl && item.hide.value_or(command.fallback.hide) > short_delay_max;
+    return !item.ttl && item.hide.value_or(command.fallback.hide) > limits::short_delay_max;
   });
 }
 

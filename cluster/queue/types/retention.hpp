@@ -6,6 +6,7 @@
 #pragma once
 
 #include "cluster/queue/types/command.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <chrono>
 #include <optional>
@@ -35,11 +36,9 @@ namespace burrow::queue {
   return expires == no_instant || expires > now ? expires : now + duration{1};
 }
 
-/// The longest delay of SQS. Up to this, the ttl runs during the delay, as on Amazon.
-inline constexpr duration short_delay_max = std::chrono::minutes(15);
 /// `ttl` 0 means never.
 [[nodiscard]] constexpr bool is_long_delay(duration delay, duration ttl) {
-  return ttl.count() > 0 && delay > short_delay_max && delay * 2 > ttl;
+  return ttl.count() > 0 && delay > limits::short_delay_max && delay * 2 > ttl;
 }
 /// The delay of an insert, which may come from a default.
 [[nodiscard]] duration delay_of(const queue_rules& rules, const insert_item& item, const defaults& fallback);

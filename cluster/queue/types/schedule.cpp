@@ -1,5 +1,6 @@
 #include "cluster/queue/types/schedule.hpp"
 
+#include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/queue/types/stored_size.hpp"
 
 namespace burrow::queue {

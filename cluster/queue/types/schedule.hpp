@@ -1,8 +1,8 @@
 // Recurring schedules: their commands, queries and results. See commands/schedules/README.md.
 #pragma once
 
+#include "cluster/queue/types/defaults.hpp"
 #include "cluster/queue/types/message.hpp"
-#include "cluster/queue/types/settings.hpp"
 
 #include <cstddef>
 #include <cstdint>

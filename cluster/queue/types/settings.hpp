@@ -98,28 +98,6 @@ struct queue_rules {
   }
 };
 
-/// The quantities that max_messages, max_bytes and max_claimed limit.
-struct queue_usage {
-  std::uint64_t messages = 0, bytes = 0, claimed = 0;
-  bool operator==(const queue_usage&) const = default;
-};
-
-/// What the proposing gateway knows and apply may not look up: server-wide defaults, used where the queue's own
-/// settings are silent, and what is left of the account's quota elsewhere.
-struct defaults {
-  duration ttl{0}; ///< 0 = never
-  duration hide{0};
-  std::uint32_t body_bytes_max = 0;
-  std::uint64_t claimed_max = 0; ///< 0 = no bound
-  /// In the log: of this shard, 0 = no bound. On the way there: of the account (actors/common/tenant_account.hpp).
-  std::uint64_t tenant_bytes_max = 0;
-  std::uint64_t tenant_queues_max = 0;
-  /// How much of the queue's limits its other partitions use (version_whole_queue_limits). Without it, a partition has
-  /// an equal share of each limit.
-  std::optional<queue_usage> other_partitions{};
-  bool operator==(const defaults&) const = default;
-};
-
 /// Limits of `settings::properties`. The total counts names and values.
 inline constexpr std::size_t properties_max = 128, property_name_bytes_max = 1024, properties_bytes_max = 131'072;
 
@@ -156,6 +134,8 @@ struct settings_change {
 /// The bits of `partitions` and later settings, as far as they have a value. A release that does not know such a
 /// setting ignores its bit, but cannot decode its value.
 [[nodiscard]] std::uint32_t later_settings_in(const queue_rules& rules);
+/// The machine version that the change needs (version_needed.hpp).
+[[nodiscard]] std::uint16_t version_needed(const settings_change& change);
 /// The settings after the change. The result may have too many labels: is_valid() says so.
 [[nodiscard]] settings after_change(settings from, const settings_change& by);
 

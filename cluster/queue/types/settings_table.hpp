@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/queue/types/settings.hpp"
 #include "cluster/queue/types/version.hpp"
 

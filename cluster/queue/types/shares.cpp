@@ -1,6 +1,5 @@
 #include "cluster/queue/types/shares.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/types/operation_traits.hpp"
 
 #include <algorithm>

@@ -2,6 +2,7 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/base/limits.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 
 #include <algorithm>
 

@@ -2,6 +2,8 @@
 // by a binary's build date, so that all replicas change at the same index. Numbers are never reused.
 #pragma once
 
+#include "cluster/base/error.hpp"
+
 #include <cstdint>
 
 namespace burrow::queue {
@@ -74,5 +76,8 @@ inline constexpr std::uint16_t version_topics = 6;
 inline constexpr std::uint16_t version_automatic = 4;
 /// The highest that this binary can apply. The shard's record says which one is in force.
 inline constexpr std::uint16_t version_supported = 6;
+
+/// The error for a command that needs a version which the cluster has not enabled.
+[[nodiscard]] error upgrade_required(std::uint16_t version);
 
 } // namespace burrow::queue

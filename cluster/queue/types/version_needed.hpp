@@ -12,7 +12,6 @@ namespace burrow::queue {
 /// Bodies can have a trailer (message.hpp), and settings can have properties (settings.hpp).
 inline constexpr std::uint16_t version_trailers = 5, version_properties = 5;
 
-[[nodiscard]] std::uint16_t version_needed(const settings_change& change);
 [[nodiscard]] std::uint16_t version_needed(const action& command);
 /// The same, and what its revision needs.
 [[nodiscard]] std::uint16_t version_needed(const command& whole);
@@ -37,8 +36,5 @@ inline constexpr std::uint16_t version_trailers = 5, version_properties = 5;
 [[nodiscard]] std::uint16_t version_of(const list_subscriptions& read);
 [[nodiscard]] std::uint16_t version_of(const change_schedule& command);
 [[nodiscard]] std::uint16_t version_of(const list_schedules& read);
-
-/// The error for a command that needs a version which the cluster has not enabled.
-[[nodiscard]] error upgrade_required(std::uint16_t version);
 
 } // namespace burrow::queue

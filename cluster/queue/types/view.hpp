@@ -1,5 +1,5 @@
 // The ordered map that the machine reads, and the delta that it hands back (cluster/README.md rule 10).
-// Keys here are relative: without shard and generation. Frozen.
+// Keys here are relative: without shard and generation.
 #pragma once
 
 #include "cluster/queue/types/message.hpp"

@@ -1,8 +1,9 @@
 #include "cluster/replica/admission/admission.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 #include "cluster/queue/types/shares.hpp"
 #include "cluster/queue/types/stored_size.hpp"
+#include "cluster/replica/replica_limits.hpp"
 
 #include <algorithm>
 

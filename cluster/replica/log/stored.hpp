@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/replica/replica.hpp"
 
 #include <memory>

@@ -1,7 +1,7 @@
 // Reads how far a shard's stored state has come, without loading its replica.
 #pragma once
 
-#include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/storage/store.hpp"
 
 namespace burrow {

@@ -1,7 +1,7 @@
 #include "cluster/replica/log/writer_queue.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/replica/replica_limits.hpp"
 
 namespace burrow {
 namespace {

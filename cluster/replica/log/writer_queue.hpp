@@ -19,7 +19,7 @@ struct writer_queue_options {
   std::size_t batch_items_max;
   std::size_t shard_bytes_max;
   std::size_t queued_bytes_max;
-  /// The bounds of limits.hpp; tests use smaller ones.
+  /// The bounds of replica_limits.hpp; tests use smaller ones.
   static writer_queue_options standard();
 };
 

@@ -1,6 +1,5 @@
 // The check of a shard after an accepted loss: what was salvaged may have holes that no checksum of one value shows.
 // The state hash finds a key that is missing or old, the references of messages and entries find a missing body.
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/records/move_records.hpp"
 #include "cluster/queue/records/subscription_records.hpp"
 #include "cluster/replica/log/stored.hpp"

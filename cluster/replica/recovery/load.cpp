@@ -1,6 +1,5 @@
 // Recovery of one shard: hard state, applied record, and every entry that is not applied yet. Whatever fails a check
 // makes the shard damaged; it is never taken for an empty log.
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/replica/log/stored.hpp"
 #include "cluster/storage/format.hpp"

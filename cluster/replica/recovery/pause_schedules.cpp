@@ -1,7 +1,9 @@
 #include "cluster/replica/recovery/pause_schedules.hpp"
 
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/queue/records/schedule_records.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "cluster/replica/recovery/offline.hpp"
 #include "cluster/storage/keys.hpp"
 

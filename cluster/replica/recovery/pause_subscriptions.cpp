@@ -1,6 +1,7 @@
 #include "cluster/replica/recovery/pause_subscriptions.hpp"
 
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/queue/records/subscription_records.hpp"
 #include "cluster/replica/recovery/offline.hpp"
 #include "cluster/storage/keys.hpp"

@@ -1,6 +1,6 @@
 #include "cluster/replica/recovery/repair.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/rebuild.hpp"
 #include "cluster/replica/log/stored.hpp"
 #include "cluster/replica/recovery/offline_view.hpp"
 #include "cluster/storage/keys.hpp"

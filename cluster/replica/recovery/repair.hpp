@@ -3,7 +3,7 @@
 // replica is renewed (reidentify.hpp). Only for a group of one: any other has a copy elsewhere.
 #pragma once
 
-#include "cluster/queue/rebuild.hpp"
+#include "cluster/queue/rebuild_report.hpp"
 #include "cluster/replica/recovery/reidentify.hpp"
 
 namespace burrow {

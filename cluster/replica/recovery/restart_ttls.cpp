@@ -1,6 +1,7 @@
 #include "cluster/replica/recovery/restart_ttls.hpp"
 
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/queue/ttl_restart.hpp"
 #include "cluster/replica/recovery/offline_view.hpp"
 #include "cluster/replica/recovery/reidentify.hpp"

@@ -5,8 +5,10 @@
 
 #include "cluster/base/key_order.hpp"
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/queue/types/view.hpp"
 #include "cluster/replica/effect.hpp"
+#include "cluster/replica/replica_limits.hpp"
 #include "cluster/replica/state/empty_ranges.hpp"
 #include "cluster/replica/state/recent_values.hpp"
 #include "cluster/replica/state/scan_cache.hpp"

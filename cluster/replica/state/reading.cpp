@@ -1,6 +1,7 @@
 #include "cluster/replica/state/reading.hpp"
 
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/storage/keys.hpp"
 
 namespace burrow {

@@ -1,7 +1,7 @@
 #include "cluster/replica/state/scan_cache.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/records/records.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "cluster/replica/time/voters_clock.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/raft/raft_limits.hpp"
 
 #include <algorithm>
 

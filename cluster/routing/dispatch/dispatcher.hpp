@@ -6,9 +6,9 @@
 // router splits, published.cpp the inserts into topics, and queries.cpp the reads of a whole shard.
 #pragma once
 
-#include "cluster/base/limits.hpp"
 #include "cluster/routing/dispatch/effects.hpp"
 #include "cluster/routing/dispatch/retry_ids.hpp"
+#include "cluster/routing/forward_limits.hpp"
 #include "cluster/routing/topics/publisher.hpp"
 
 #include <map>

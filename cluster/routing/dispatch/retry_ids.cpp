@@ -1,7 +1,7 @@
 #include "cluster/routing/dispatch/retry_ids.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 
 #include <algorithm>
 

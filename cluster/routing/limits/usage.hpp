@@ -1,6 +1,7 @@
 // Arithmetic on the quantities that a queue's settings limit. In a `queue_usage` that holds limits, 0 means no limit.
 #pragma once
 
+#include "cluster/queue/types/defaults.hpp"
 #include "cluster/queue/types/settings.hpp"
 
 #include <algorithm>

@@ -1,5 +1,7 @@
 #include "cluster/routing/settings/repair_plan.hpp"
 
+#include "cluster/queue/types/queue_limits.hpp"
+
 #include <algorithm>
 
 namespace burrow::partitioning {

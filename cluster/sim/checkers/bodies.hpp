@@ -2,7 +2,7 @@
 // That a miss damages no replica is checked with all other damage (replica_turn.cpp).
 #pragma once
 
-#include "cluster/replica/local_bodies/body_fetcher.hpp"
+#include "cluster/replica/body_fetcher.hpp"
 #include "cluster/sim/findings.hpp"
 
 #include <map>

@@ -1,6 +1,5 @@
 #include "cluster/sim/checkers/repeats.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "cluster/sim/history.hpp"
 
 #include <algorithm>

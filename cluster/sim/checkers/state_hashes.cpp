@@ -1,5 +1,7 @@
 #include "cluster/sim/checkers/state_hashes.hpp"
 
+#include "cluster/codec/log_records.hpp"
+
 namespace burrow::sim {
 
 class state_hashes::view final : public queue::view {

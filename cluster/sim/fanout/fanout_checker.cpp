@@ -1,6 +1,5 @@
 #include "cluster/sim/fanout/fanout_checker.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "cluster/sim/fanout/fanout_queues.hpp"
 #include "cluster/sim/history.hpp"
 

@@ -1,5 +1,4 @@
 // The log writer of a node, its readers, and the start of a replica on what the store holds.
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/replica/state/reading.hpp"
 #include "cluster/replica/state/state_sums.hpp"

@@ -5,6 +5,7 @@
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_audit.hpp"
 #include "node/admin/queues/account_views.hpp"
+#include "node/admin/queues/redrive_requests.hpp"
 #include "node/admin/queues/taker_views.hpp"
 #include "node/base/node_process.hpp"
 

@@ -5,7 +5,6 @@
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_names.hpp"
-#include "node/admin/common/queue_partitions.hpp"
 #include "node/admin/common/zone_views.hpp"
 #include "node/base/text.hpp"
 
@@ -76,8 +75,8 @@ std::vector<shard_id> shards_of_queue(const admin_context& admin, const placemen
   const placement::routing routing{admin.facts.identity.shards, admin.facts.identity.shards_per_tenant};
   const auto home = placement::shard_of(name, routing);
   const bool is_led = std::ranges::count(view.shards, home, &placement::shard_seen::shard) > 0;
-  auto partitions = is_led ? ask_partitions(admin.system, admin.reach(), routing, name) : std::nullopt;
-  return partitions ? std::move(partitions->shards) : std::vector<shard_id>{home};
+  auto partitions = is_led ? ask_shards_of(admin.system, admin.reach(), routing, name) : std::nullopt;
+  return partitions ? std::move(*partitions) : std::vector<shard_id>{home};
 }
 
 /// Whether an event is about it: as a word of its own, so that n1 is not n12; in any case of letters.

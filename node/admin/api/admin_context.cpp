@@ -1,6 +1,7 @@
 #include "node/admin/api/admin_context.hpp"
 
 #include "cluster/placement/announced.hpp"
+#include "node/admin/queues/redrive_requests.hpp"
 #include "node/base/node_process.hpp"
 
 #include <caf/all.hpp>
@@ -62,6 +63,8 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
   sessions = std::make_unique<sign_outs>(facts.signed_out, s.data, ask_others);
   if (facts.source && s.auth != "none") sessions->start_catching_up(jobs);
 }
+
+admin_context::~admin_context() = default;
 
 void admin_context::stop() {
   facts.identities->watch(nullptr);

@@ -1,7 +1,6 @@
 // What the handlers of /admin/v1 work with: the parts of the running node, and the services that only they use.
 #pragma once
 
-#include "actors/common/messages.hpp"
 #include "actors/gateway/server/gateway_actor.hpp"
 #include "actors/gateway/api/problem.hpp"
 #include "actors/identity/identity_changes.hpp"
@@ -18,8 +17,6 @@
 #include "node/admin/common/other_nodes.hpp"
 #include "node/admin/tasks/layout_repair.hpp"
 #include "node/admin/queues/queue_api.hpp"
-#include "node/admin/queues/redrive_requests.hpp"
-#include "node/admin/common/shard_questions.hpp"
 #include "node/admin/identity/sign_outs.hpp"
 #include "node/admin/tasks/tenant_removal.hpp"
 #include "node/admin/tasks/upgrade_task.hpp"
@@ -31,6 +28,8 @@
 #include <set>
 
 namespace burrow {
+
+class redrive_requests;
 
 struct admin_facts {
   loaded_settings with;
@@ -66,6 +65,7 @@ struct admin_context {
   /// Creates the services and starts their jobs.
   admin_context(caf::actor_system& actors, caf::actor node_supervisor, std::vector<caf::actor> node_shards,
                 admin_facts node_facts);
+  ~admin_context();
   /// Stops the jobs and releases all actors. No handler may run during or after this call.
   void stop();
 

@@ -7,7 +7,7 @@
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/common/zone_views.hpp"
 #include "node/base/node_process.hpp"
-#include "node/base/scrape/resource_usage.hpp"
+#include "node/base/resource_usage.hpp"
 
 #include "cluster/placement/safety.hpp"
 

@@ -3,8 +3,7 @@
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
-#include "node/admin/common/shard_questions.hpp"
-#include "node/base/scrape/resource_usage.hpp"
+#include "node/base/resource_usage.hpp"
 #include "node/version.hpp"
 
 #include "cluster/placement/route.hpp"

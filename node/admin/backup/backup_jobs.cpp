@@ -5,6 +5,7 @@
 #include "cluster/backup/restore_journal.hpp"
 #include "cluster/backup/retention.hpp"
 #include "node/admin/backup/cluster_backups.hpp"
+#include "node/admin/backup/leased_job.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"

@@ -1,6 +1,7 @@
 #include "node/admin/backup/backup_registry.hpp"
 
 #include "cluster/backup/restore.hpp"
+#include "node/admin/common/shard_questions.hpp"
 
 namespace burrow {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cluster/backup/registry.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_reach.hpp"
 
 namespace burrow {
 

@@ -90,7 +90,7 @@ std::string checkpoint_server::reply_to(const codec::checkpoint_query& query) {
   return reply + (outcome ? *outcome : outcome.error().context);
 }
 
-result<std::string> checkpoint_server::create(std::uint64_t cut_id, const backup::barriers& barriers) {
+result<std::string> checkpoint_server::create(std::uint64_t cut_id, const std::map<shard_id, log_index>& barriers) {
   drop();
   // Only a leader's state has all of its bodies (cluster/README.md rule 5).
   const auto led = led_shards_();

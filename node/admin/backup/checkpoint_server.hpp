@@ -5,11 +5,11 @@
 // cannot crowd out membership on the control transport. A page that exceeds one message is fetched in slices.
 #pragma once
 
-#include "cluster/backup/cluster_access.hpp"
 #include "cluster/codec/admin_query.hpp"
 #include "cluster/storage/rocks/rocks_store.hpp"
 
 #include <functional>
+#include <map>
 #include <mutex>
 #include <set>
 
@@ -40,7 +40,7 @@ class checkpoint_server {
   [[nodiscard]] std::optional<std::uint64_t> cut() const;
 
  private:
-  result<std::string> create(std::uint64_t cut_id, const backup::barriers& barriers);
+  result<std::string> create(std::uint64_t cut_id, const std::map<shard_id, log_index>& barriers);
   result<std::string> slice(codec::checkpoint_query query);
   result<void> read_page(const codec::checkpoint_query& query);
   void drop();

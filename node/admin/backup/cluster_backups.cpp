@@ -2,7 +2,7 @@
 
 #include "actors/gateway/text/json_document.hpp"
 #include "cluster/queue/types/version.hpp"
-#include "cluster/queue/types/version_needed.hpp"
+#include "node/admin/backup/leased_job.hpp"
 #include "node/base/files/durable_file.hpp"
 #include "node/base/node_metrics.hpp"
 #include "node/base/node_process.hpp"

@@ -3,14 +3,21 @@
 #pragma once
 
 #include "actors/common/cluster_version.hpp"
-#include "cluster/backup/tenant_restore.hpp"
+#include "node/admin/backup/backup_registry.hpp"
+#include "node/admin/backup/checkpoint_server.hpp"
 #include "node/admin/backup/directory_identity.hpp"
-#include "node/admin/backup/leased_job.hpp"
+#include "node/admin/common/other_nodes.hpp"
 #include "node/admin/tasks/backup_task.hpp"
 #include "node/base/settings/settings.hpp"
 #include "node/offline/targets/open_target.hpp"
 
 namespace burrow {
+
+class leased_job;
+namespace backup {
+struct tenant_restore_counts;
+struct tenant_restore_options;
+} // namespace backup
 
 struct cluster_backup_options {
   settings values;

@@ -1,6 +1,8 @@
 #include "node/admin/backup/leased_job.hpp"
 
+#include "actors/common/messages.hpp"
 #include "node/admin/common/cluster_names.hpp"
+#include "node/admin/common/shard_questions.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/node_process.hpp"
 

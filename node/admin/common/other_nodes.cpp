@@ -1,7 +1,5 @@
 #include "node/admin/common/other_nodes.hpp"
 
-#include "actors/common/messages.hpp"
-
 #include <caf/all.hpp>
 
 #include <algorithm>

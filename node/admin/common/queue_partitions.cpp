@@ -21,6 +21,13 @@ std::optional<queue_partitions> ask_partitions(caf::actor_system& system, const 
   return queue_partitions{name, stored->layout.shards};
 }
 
+std::optional<std::vector<shard_id>> ask_shards_of(caf::actor_system& system, const shard_reach& shards,
+                                                   const placement::routing& routing, const queue_ref& name) {
+  auto partitions = ask_partitions(system, shards, routing, name);
+  if (!partitions) return std::nullopt;
+  return std::move(partitions->shards);
+}
+
 std::optional<queue::messages_answer> read_page(caf::actor_system& system, const shard_reach& shards,
                                                 shard_question page_query, queue::message_cursor& cursor) {
   auto page = ask_one<queue::messages_answer>(system, shards, std::move(page_query));

@@ -1,7 +1,8 @@
-// What administration asks the actors: one question to each shard, and the node's own state. Blocks its caller.
+// Queries and commands that administration sends to shards. They block their caller.
 #pragma once
 
-#include "actors/common/messages.hpp"
+#include "cluster/replica/effect.hpp"
+#include "node/admin/common/shard_reach.hpp"
 
 #include <caf/fwd.hpp>
 
@@ -12,15 +13,6 @@
 #include <vector>
 
 namespace burrow {
-
-/// Nothing if the actors did not answer in time.
-[[nodiscard]] std::optional<node_status> ask_status(caf::actor_system& system, const caf::actor& supervisor);
-
-/// How shards are reached: their replicas here, or, in a cluster, wherever they lead.
-struct shard_reach {
-  std::vector<caf::actor> shards;
-  caf::actor router; ///< null: a lone node
-};
 
 struct shard_question {
   shard_id shard;
@@ -44,20 +36,5 @@ std::optional<Answer> ask_one(caf::actor_system& system, const shard_reach& shar
 /// Has a command logged, and waits for its reply. Error: timed_out, where perhaps it was done.
 [[nodiscard]] result<queue::reply> order_one(caf::actor_system& system, const shard_reach& shards, shard_id shard,
                                              queue::command what);
-
-struct account_holdings {
-  std::uint64_t queues = 0, messages = 0, bytes = 0;
-};
-/// A page of all accounts of the node, in order of name, summed over the shards.
-struct usage_page {
-  std::map<std::string, account_holdings> accounts;
-  std::string next;  ///< ask again after this name; empty = that was all
-  bool exact = true; ///< every shard answered
-};
-[[nodiscard]] usage_page ask_usage(caf::actor_system& system, const shard_reach& shards, const std::string& after,
-                                   std::uint32_t limit, bool include_empty = false);
-/// The same of one account.
-[[nodiscard]] usage_page ask_usage_of(caf::actor_system& system, const shard_reach& shards,
-                                      const std::string& account);
 
 } // namespace burrow

@@ -2,6 +2,7 @@
 
 #include "cluster/base/limits.hpp"
 #include "cluster/codec/identity_codec.hpp"
+#include "cluster/placement/placement_limits.hpp"
 
 #include <fmt/format.h>
 

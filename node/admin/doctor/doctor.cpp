@@ -4,7 +4,7 @@
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
 #include "node/admin/doctor/recent_counters.hpp"
-#include "node/base/scrape/resource_usage.hpp"
+#include "node/base/resource_usage.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>

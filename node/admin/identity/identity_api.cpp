@@ -3,7 +3,6 @@
 #include "actors/gateway/access/keystone/project_tenants.hpp"
 #include "cluster/identity/token.hpp"
 #include "cluster/queue/types/version.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/identity/identity_audit.hpp"
 #include "node/admin/identity/key_secrets.hpp"

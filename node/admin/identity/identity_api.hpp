@@ -3,9 +3,9 @@
 
 #include "actors/common/cluster_version.hpp"
 #include "actors/identity/identity_changes.hpp"
+#include "node/admin/common/shard_reach.hpp"
 #include "node/admin/doctor/doctor.hpp"
 #include "node/admin/identity/identity_orders.hpp"
-#include "node/admin/common/shard_questions.hpp"
 #include "node/base/files/audit.hpp"
 
 #include <variant>

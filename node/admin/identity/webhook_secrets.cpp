@@ -1,5 +1,6 @@
 #include "node/admin/identity/webhook_secrets.hpp"
 
+#include "node/admin/common/shard_questions.hpp"
 #include "node/base/node_process.hpp"
 
 namespace burrow {

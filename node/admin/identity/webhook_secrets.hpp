@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/gateway/webhooks/policy.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_reach.hpp"
 
 namespace burrow {
 

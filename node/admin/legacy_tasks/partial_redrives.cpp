@@ -1,7 +1,7 @@
 #include "node/admin/legacy_tasks/partial_redrives.hpp"
 
 #include "actors/gateway/text/json_document.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 #include "node/admin/legacy_tasks/redrive_selection.hpp"
 #include "node/admin/legacy_tasks/redrive_steps.hpp"
 

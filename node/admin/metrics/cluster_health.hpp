@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/membership/placement_actor.hpp"
-#include "node/base/scrape/metric_page.hpp"
+#include "node/base/metric_page.hpp"
 
 #include <set>
 

@@ -1,5 +1,6 @@
 #include "node/admin/metrics/queue_figures.hpp"
 
+#include "cluster/queue/types/query.hpp"
 #include "cluster/queue/types/subscription.hpp"
 
 #include <algorithm>

@@ -1,8 +1,10 @@
 // The figures of queues and accounts for /metrics, and which of them get a series. Pure.
 #pragma once
 
-#include "cluster/queue/types/query.hpp"
-#include "node/base/scrape/metric_page.hpp"
+#include "cluster/queue/types/effect.hpp"
+#include "cluster/queue/types/subscription.hpp"
+#include "cluster/queue/types/topic.hpp"
+#include "node/base/metric_page.hpp"
 
 #include <map>
 #include <set>
@@ -10,6 +12,10 @@
 #include <vector>
 
 namespace burrow {
+
+namespace queue {
+struct queue_summary;
+}
 
 struct stored_counts {
   std::uint64_t visible = 0, delayed = 0, claimed = 0, bytes = 0;

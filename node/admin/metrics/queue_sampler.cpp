@@ -1,5 +1,7 @@
 #include "node/admin/metrics/queue_sampler.hpp"
 
+#include "node/admin/common/shard_questions.hpp"
+
 #include <algorithm>
 #include <utility>
 

@@ -4,7 +4,7 @@
 
 #include "actors/common/shell.hpp"
 #include "node/admin/common/job_runner.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_reach.hpp"
 #include "node/admin/metrics/queue_figures.hpp"
 
 namespace burrow {

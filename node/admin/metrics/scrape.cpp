@@ -2,7 +2,7 @@
 
 #include "actors/gateway/api/names.hpp"
 #include "node/admin/metrics/cluster_health.hpp"
-#include "node/base/scrape/resource_usage.hpp"
+#include "node/base/resource_usage.hpp"
 #include "node/version.hpp"
 
 #include <algorithm>

@@ -4,7 +4,7 @@
 #include "actors/gateway/access/recent_refusals.hpp"
 #include "actors/identity/identity_store.hpp"
 #include "actors/identity/rate_keeper.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_reach.hpp"
 #include "node/base/settings/settings.hpp"
 
 #include <nlohmann/json.hpp>

@@ -1,6 +1,6 @@
 #include "node/admin/queues/message_reader.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 #include "node/base/text.hpp"
 
 #include <algorithm>

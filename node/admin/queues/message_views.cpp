@@ -2,7 +2,6 @@
 
 #include "actors/gateway/text/base64.hpp"
 #include "actors/gateway/text/json_scan.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/identity/credential.hpp"
 #include "cluster/routing/summary_sum.hpp"
 #include "node/admin/common/cluster_names.hpp"

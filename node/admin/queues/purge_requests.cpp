@@ -1,6 +1,6 @@
 #include "node/admin/queues/purge_requests.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/base/text.hpp"

@@ -4,6 +4,8 @@
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/queues/delivery_views.hpp"
 #include "node/admin/queues/discard_views.hpp"
+#include "node/admin/queues/message_views.hpp"
+#include "node/admin/queues/purge_requests.hpp"
 #include "node/admin/queues/queue_lists.hpp"
 #include "node/base/text.hpp"
 
@@ -94,8 +96,11 @@ problem not_theirs() { return problem_of(identity::verdict{identity::refusal::fo
 queue_api::queue_api(job_runner& jobs, caf::actor_system& system, const queue_api_options& options)
     : o_(options)
     , survey_(jobs, system, {options.shards, options.routing, options.supervisor, options.clock})
-    , views_(system, o_.shards, options.routing)
-    , purges_(jobs, system, options.shards, options.routing, options.clock, options.version) {}
+    , views_(std::make_unique<message_views>(system, o_.shards, options.routing))
+    , purges_(std::make_unique<purge_requests>(jobs, system, options.shards, options.routing, options.clock,
+                                               options.version)) {}
+
+queue_api::~queue_api() = default;
 
 std::shared_ptr<const survey> queue_api::seen_by(const viewer& of) {
   auto all = survey_.latest();
@@ -122,7 +127,7 @@ queue_api::answer queue_api::purges(std::string_view query, const viewer& of) {
   if (range.tenant.size() > limits::name_bytes_max || range.queue.size() > limits::name_bytes_max)
     read.wrong("The name of the account or queue is too long.");
   if (read.mistake()) return *read.mistake();
-  auto tasks = purges_.list(range, visible_to(of));
+  auto tasks = purges_->list(range, visible_to(of));
   if (!tasks) return problem_from(tasks.error());
   return std::move(*tasks);
 }
@@ -183,7 +188,7 @@ queue_api::answer queue_api::messages(std::string_view query, const viewer& of) 
   what.previews = shows_bodies_to(of);
   if (of) what.patterns = of->queues;
   if (read.mistake()) return *read.mistake();
-  auto found = views_.messages(what);
+  auto found = views_->messages(what);
   if (!found) return problem_from(found.error());
   return std::move(*found);
 }
@@ -193,7 +198,7 @@ queue_api::answer queue_api::why(std::string_view query, const viewer& of) {
   const message_question what{read.queue(), read.text("id"), o_.claimed_max, shows_bodies_to(of)};
   if (what.id.empty()) read.wrong("The parameter id is required.");
   if (read.mistake()) return *read.mistake();
-  auto found = views_.why(what);
+  auto found = views_->why(what);
   if (!found) return problem_from(found.error());
   return std::move(*found);
 }
@@ -202,7 +207,7 @@ queue_api::answer queue_api::takers(std::string_view query, const viewer& of) {
   query_reader read(query, of);
   const auto queue = read.queue();
   if (read.mistake()) return *read.mistake();
-  auto found = views_.claims(queue);
+  auto found = views_->claims(queue);
   if (!found) return problem_from(found.error());
   return std::move(*found);
 }
@@ -219,7 +224,7 @@ queue_api::answer queue_api::dead(std::string_view query, const viewer& of) {
   if (of) what.patterns = of->queues;
   if (read.mistake()) return *read.mistake();
   const auto seen = seen_by(of);
-  return seen ? answer{views_.dead(*seen, what)} : no_survey();
+  return seen ? answer{views_->dead(*seen, what)} : no_survey();
 }
 
 queue_api::answer queue_api::purge(const order& what) {
@@ -228,7 +233,7 @@ queue_api::answer queue_api::purge(const order& what) {
     return body.contains(name) && body[name].is_string() ? body[name].get<std::string>() : std::string{};
   };
   if (const auto task = text("cancel"); !task.empty()) {
-    auto ended = purges_.cancel(task, {what.of ? what.of->account : tenant_id{}, {}}, visible_to(what.of));
+    auto ended = purges_->cancel(task, {what.of ? what.of->account : tenant_id{}, {}}, visible_to(what.of));
     if (!ended) return problem_from(ended.error());
     return json{{"begun", false}, {"task", std::move(*ended)}};
   }
@@ -244,7 +249,7 @@ queue_api::answer queue_api::purge(const order& what) {
                    "(true or false). To cancel a purge, send \"cancel\".",
                    {}};
   const duration older_than = std::chrono::seconds(age.get<std::uint64_t>());
-  const auto forecast = purges_.survey(name, older_than);
+  const auto forecast = purges_->survey(name, older_than);
   if (!forecast) return problem{problem_type::no_leader, "The queue's shard did not respond. Retry later.", {}};
   json out{{"begun", false},
            {"messages", forecast->survey.selected},
@@ -259,7 +264,7 @@ queue_api::answer queue_api::purge(const order& what) {
            {{"queue", name.tenant + '/' + name.queue}, {"older_than_s", std::to_string(older_than.count() / 1000)}}});
       !noted)
     return problem{problem_type::not_written, noted.error().context, {}};
-  auto begun = purges_.start(*forecast);
+  auto begun = purges_->start(*forecast);
   if (!begun) return problem_from(begun.error());
   out["begun"] = true;
   out["task"] = std::move(*begun);

@@ -1,8 +1,6 @@
 // What /admin/v1/queues, history, messages, why, dead and purge do, apart from HTTP.
 #pragma once
 
-#include "node/admin/queues/message_views.hpp"
-#include "node/admin/queues/purge_requests.hpp"
 #include "node/admin/queues/queue_lists.hpp"
 #include "node/admin/queues/queue_survey.hpp"
 #include "node/base/files/audit.hpp"
@@ -14,6 +12,9 @@
 #include <variant>
 
 namespace burrow {
+
+class message_views;
+class purge_requests;
 
 struct queue_api_options {
   shard_reach shards;
@@ -32,6 +33,7 @@ struct queue_api_options {
 class queue_api {
  public:
   queue_api(job_runner& jobs, caf::actor_system& system, const queue_api_options& options);
+  ~queue_api();
 
   using answer = std::variant<nlohmann::ordered_json, problem>;
   /// Who asks, if not an operator: then the answer is about their account alone.
@@ -73,8 +75,8 @@ class queue_api {
   std::mutex mutex_;
   shown_page last_; ///< that an operator was given
   queue_survey survey_;
-  message_views views_;
-  purge_requests purges_;
+  const std::unique_ptr<message_views> views_;
+  const std::unique_ptr<purge_requests> purges_;
 };
 
 } // namespace burrow

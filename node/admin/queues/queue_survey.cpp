@@ -1,5 +1,7 @@
 #include "node/admin/queues/queue_survey.hpp"
 
+#include "node/admin/common/shard_questions.hpp"
+
 #include <algorithm>
 #include <iterator>
 #include <span>

@@ -3,11 +3,12 @@
 // minute, for the history; a shard that nothing was written to since is not asked again.
 #pragma once
 
-#include "actors/common/messages.hpp"
 #include "actors/common/shell.hpp"
 #include "cluster/placement/route.hpp"
+#include "cluster/queue/types/effect.hpp"
+#include "cluster/queue/types/subscription.hpp"
 #include "node/admin/common/job_runner.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_reach.hpp"
 #include "node/admin/queues/delivery_views.hpp"
 #include "node/admin/queues/queue_history.hpp"
 
@@ -20,6 +21,8 @@
 #include <vector>
 
 namespace burrow {
+
+struct shard_question;
 
 struct surveyed_queue {
   std::string account, queue;

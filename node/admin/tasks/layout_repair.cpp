@@ -2,6 +2,7 @@
 
 #include "cluster/queue/types/copy_command.hpp"
 #include "cluster/routing/settings/repair_plan.hpp"
+#include "node/admin/common/shard_questions.hpp"
 
 #include <spdlog/spdlog.h>
 

@@ -8,7 +8,7 @@
 #include "actors/identity/identity_store.hpp"
 #include "cluster/placement/route.hpp"
 #include "node/admin/common/job_runner.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_reach.hpp"
 #include "node/admin/doctor/partition_doctor.hpp"
 #include "node/base/node_metrics.hpp"
 

@@ -1,7 +1,5 @@
 #include "node/admin/tasks/redrive_forecast.hpp"
 
-#include "cluster/base/limits.hpp"
-
 #include <fmt/format.h>
 
 #include <map>

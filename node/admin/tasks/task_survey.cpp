@@ -1,6 +1,6 @@
 #include "node/admin/tasks/task_survey.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 

@@ -6,7 +6,7 @@
 #include "actors/identity/identity_changes.hpp"
 #include "cluster/placement/route.hpp"
 #include "node/admin/common/job_runner.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_reach.hpp"
 #include "node/base/files/audit.hpp"
 
 namespace burrow {

@@ -3,6 +3,7 @@
 #include "actors/replica/replica_actor.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/replica/log/stored_applied.hpp"
+#include "node/admin/common/shard_questions.hpp"
 
 #include <caf/all.hpp>
 #include <spdlog/spdlog.h>

@@ -8,7 +8,7 @@
 #include "cluster/storage/store.hpp"
 #include "node/admin/common/job_runner.hpp"
 #include "node/admin/common/other_nodes.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_reach.hpp"
 #include "node/admin/common/upgrade_state.hpp"
 #include "node/base/files/audit.hpp"
 

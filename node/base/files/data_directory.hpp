@@ -1,7 +1,7 @@
 // The data directory of a node: one process at a time, its identity, and the store in it.
 #pragma once
 
-#include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/storage/rocks/rocks_store.hpp"
 #include "node/base/files/accepted_loss.hpp"
 #include "node/base/settings/settings.hpp"

@@ -1,5 +1,7 @@
 #include "node/base/resources/sizing.hpp"
 
+#include "cluster/queue/types/machine_limits.hpp"
+#include "cluster/replica/replica_limits.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>

@@ -3,8 +3,11 @@
 // knows a default. Holds no secrets: those come from files named here, never as values.
 #pragma once
 
+#include "actors/common/http_limits.hpp"
+#include "actors/common/node_limits.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/base/result.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <cstdint>
 #include <span>

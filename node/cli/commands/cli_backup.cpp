@@ -4,12 +4,13 @@
 #include "node/base/files/durable_file.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
-#include "node/cli/commands/backup/stored_backups.hpp"
+#include "node/cli/commands/stored_backups.hpp"
 #include "node/cli/progress.hpp"
 #include "node/offline/targets/open_target.hpp"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <thread>

@@ -5,7 +5,7 @@
 #include "actors/gateway/api/http.hpp"
 #include "actors/gateway/api/trace_context.hpp"
 #include "actors/gateway/text/base64.hpp"
-#include "cluster/queue/types/retention.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/cli_survey.hpp"
@@ -158,7 +158,7 @@ void warn_if_ttl_ends_first(const cli_context& context, cli_client& client, cons
   // A default ttl starts after a long delay, so it can only end during a short one.
   const auto outlasts_delay = [&] {
     const std::uint64_t longest = std::max(ttl.value_or(0), hide.value_or(0));
-    return ttl == 0U || hide == 0U || (!context.has("ttl") && std::chrono::seconds(longest) > queue::short_delay_max);
+    return ttl == 0U || hide == 0U || (!context.has("ttl") && std::chrono::seconds(longest) > limits::short_delay_max);
   };
   if (outlasts_delay()) return;
   const auto settings = (ttl && hide) || context.quiet ? cli_json::object() : client.try_get(path + "/~settings");

@@ -1,5 +1,5 @@
 // `burrow status`: how the node is, in five lines or as JSON.
-#include "node/base/scrape/resource_usage.hpp"
+#include "node/base/resource_usage.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 

@@ -1,12 +1,12 @@
 // `burrow subscription`: copies of a queue's messages for other queues and for webhooks.
 #include "actors/common/text_file.hpp"
 #include "actors/gateway/text/json_scan.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/queue/types/subscription.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/cluster_reader.hpp"
-#include "node/cli/commands/subscription/subscription_output.hpp"
+#include "node/cli/commands/subscription_output.hpp"
 #include "node/cli/progress.hpp"
 
 #include <fmt/format.h>

@@ -1,7 +1,8 @@
 #include "node/cli/transfer/apply_check.hpp"
 
 #include "actors/gateway/api/subscription_rules.hpp"
-#include "cluster/queue/types/version_needed.hpp"
+#include "cluster/queue/types/settings.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "node/admin/identity/identity_orders.hpp"
 #include "node/server/dialects.hpp"
 

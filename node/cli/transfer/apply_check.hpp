@@ -2,7 +2,7 @@
 // a dry run fails too. It replays the steps on a model of the cluster, with the node's own rules. No I/O.
 #pragma once
 
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "node/base/exit_code.hpp"
 #include "node/cli/transfer/definitions.hpp"

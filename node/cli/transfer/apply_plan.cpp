@@ -2,7 +2,7 @@
 // enables a key, resumes a tenant, a subscription or a schedule, or deletes a tenant.
 #include "actors/gateway/text/json_document.hpp"
 #include "actors/gateway/text/timestamp.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/transfer/definitions.hpp"
 #include "node/cli/transfer/schedule_definitions.hpp"

@@ -2,7 +2,7 @@
 // No I/O.
 #pragma once
 
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 #include <cstdint>

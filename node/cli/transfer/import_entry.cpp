@@ -5,7 +5,6 @@
 #include "actors/gateway/text/json_members.hpp"
 #include "actors/gateway/text/json_write.hpp"
 #include "actors/gateway/text/timestamp.hpp"
-#include "cluster/base/limits.hpp"
 #include "node/base/text.hpp"
 #include "node/server/dialects.hpp"
 

@@ -6,8 +6,8 @@
 // remembers its own sequence, and an atomic batch cannot span partitions.
 #pragma once
 
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/types/layout.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/transfer/import_entry.hpp"
 

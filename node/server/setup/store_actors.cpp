@@ -3,7 +3,7 @@
 #include "actors/replica/log_writer_actor.hpp"
 #include "actors/replica/reader_actor.hpp"
 #include "node/base/node_process.hpp"
-#include "node/server/health/disk_probe.hpp"
+#include "node/server/disk_probe.hpp"
 #include "node/server/log_notices.hpp"
 
 #include <algorithm>

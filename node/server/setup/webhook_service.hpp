@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/common/cluster_version.hpp"
-#include "actors/gateway/api/dialect.hpp"
+#include "actors/gateway/api/node_hooks.hpp"
 #include "actors/gateway/webhooks/policy.hpp"
 #include "node/base/settings/settings.hpp"
 #include "node/server/setup/listener_table.hpp"

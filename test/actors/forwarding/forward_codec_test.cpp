@@ -1,6 +1,7 @@
 // What nodes ask each other survives the wire, and nothing that is over a bound or disagrees with itself is let in.
 #include "actors/forwarding/forward_codec.hpp"
 
+#include "actors/common/http_limits.hpp"
 #include "cluster/base/limits.hpp"
 #include "test/support/cluster/forward_values.hpp"
 #include "test/support/queue/queue_generator.hpp"

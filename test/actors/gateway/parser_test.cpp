@@ -1,6 +1,5 @@
 // The parser alone, for what a connection cannot be made to show quickly.
 #include "actors/gateway/server/http_parser.hpp"
-#include "cluster/base/limits.hpp"
 
 #include <doctest/doctest.h>
 

@@ -2,8 +2,8 @@
 // survives a kill and a replacement, and who is turned away.
 #include "actors/common/cluster_metrics.hpp"
 #include "actors/transport/control/caf_config.hpp"
+#include "actors/transport/control/control_limits.hpp"
 #include "actors/transport/control/control_transport.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/codec/control_codec.hpp"
 #include "test/support/transport/reusable_port.hpp"
 

@@ -3,6 +3,7 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/base/random.hpp"
 
+#include "cluster/codec/wire_limits.hpp"
 #include "test/support/cluster/first_map.hpp"
 
 #include <doctest/doctest.h>

@@ -1,7 +1,6 @@
 // What control transports say to each other: it survives the wire, and what nobody can have said is refused.
 #include "cluster/codec/control_codec.hpp"
-
-#include "cluster/base/limits.hpp"
+#include "cluster/codec/wire_limits.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // What members say to each other: every message survives the wire, and nothing that cannot be is let in.
 #include "cluster/codec/gossip_codec.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/codec/wire_limits.hpp"
 #include "test/support/cluster/gossip_messages.hpp"
 
 #include <doctest/doctest.h>

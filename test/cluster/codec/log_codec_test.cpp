@@ -1,7 +1,7 @@
 #include "cluster/codec/log_codec.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "cluster/base/random.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 #include "cluster/queue/types/version.hpp"
 

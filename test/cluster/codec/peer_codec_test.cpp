@@ -1,7 +1,7 @@
 // What replicas say to each other: every message survives the wire, and nothing that disagrees with itself is let in.
 #include "cluster/codec/peer_codec.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/codec/wire_limits.hpp"
 #include "test/support/cluster/peer_messages.hpp"
 
 #include <doctest/doctest.h>

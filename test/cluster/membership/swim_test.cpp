@@ -1,6 +1,6 @@
 // One test for each rule of SWIM and Lifeguard that membership keeps, with the section it stands in.
-#include "cluster/base/limits.hpp"
 #include "cluster/membership/membership.hpp"
+#include "cluster/membership/membership_limits.hpp"
 
 #include <doctest/doctest.h>
 

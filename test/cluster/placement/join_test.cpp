@@ -1,7 +1,7 @@
 // Who is let into a cluster, and what may stand in its map.
-#include "cluster/base/limits.hpp"
 #include "cluster/placement/join.hpp"
 
+#include "cluster/placement/placement_limits.hpp"
 #include "test/support/cluster/first_map.hpp"
 
 #include <doctest/doctest.h>

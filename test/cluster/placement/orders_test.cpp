@@ -1,6 +1,5 @@
 #include "cluster/placement/orders.hpp"
-
-#include "cluster/base/limits.hpp"
+#include "cluster/raft/raft_limits.hpp"
 
 #include <doctest/doctest.h>
 

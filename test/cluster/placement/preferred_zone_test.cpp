@@ -1,6 +1,6 @@
 // How the planner gives a shard a preferred zone and takes it away, with real vote counters at the leaders.
 #include "cluster/placement/requests.hpp"
-#include "cluster/placement/zones/preferred_zone.hpp"
+#include "cluster/placement/preferred_zone.hpp"
 #include "test/support/cluster/quiet_placement.hpp"
 
 #include <doctest/doctest.h>

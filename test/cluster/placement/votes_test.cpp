@@ -1,5 +1,5 @@
 // How a leader counts votes: one rule per case.
-#include "cluster/placement/zones/votes.hpp"
+#include "cluster/placement/votes.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,4 @@
 // The work bound of an entry, and that everything gets done in spite of it.
-#include "cluster/base/limits.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 
 using namespace burrow;

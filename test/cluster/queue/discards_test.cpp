@@ -1,6 +1,6 @@
 // Counts of discarded messages in the machine, and what a leader adds to them.
 #include "cluster/queue/records/discards.hpp"
-#include "cluster/replica/discards/discard_reports.hpp"
+#include "cluster/replica/discard_reports.hpp"
 #include "test/cluster/queue/subscriptions/subscriptions_fixture.hpp"
 
 namespace burrow::test {

@@ -1,7 +1,6 @@
 // Random commands with random steps of time, against the reference model. A failure prints the seed that replays it:
 //   BURROW_SEED=4711 burrow_unit -tc='*reference model*'
 // BURROW_SEED_PERCENT=1000 runs ten times as many seeds.
-#include "cluster/base/limits.hpp"
 #include "cluster/base/random.hpp"
 #include "cluster/queue/rebuild.hpp"
 #include "cluster/queue/records/move_records.hpp"

@@ -1,6 +1,5 @@
 // Every entry that can be decoded gets its replies, and no two applies of one differ: what commands of the whole shard
 // do, and what the machine makes of commands that no gateway would send.
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 #include "test/support/queue/queue_text.hpp"

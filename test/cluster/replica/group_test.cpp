@@ -1,5 +1,6 @@
 // Groups of several voters, where nothing fails but what the test takes away. What may happen is for the simulation.
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/queue/records/records.hpp"
 #include "cluster/storage/keys.hpp"
 #include "test/support/cluster/replica_group.hpp"

@@ -1,4 +1,4 @@
-#include "cluster/replica/moves/mover.hpp"
+#include "cluster/replica/mover.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
 #include "cluster/replica/state/scan_cache.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "cluster/base/random.hpp"
 #include "cluster/queue/records/records.hpp"
+#include "cluster/replica/replica_limits.hpp"
 #include "test/support/cluster/map_view.hpp"
 
 #include <doctest/doctest.h>

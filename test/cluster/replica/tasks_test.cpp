@@ -1,4 +1,4 @@
-#include "cluster/replica/moves/moves.hpp"
+#include "cluster/replica/moves.hpp"
 
 #include "test/support/cluster/replica_part.hpp"
 

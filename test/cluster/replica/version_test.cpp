@@ -1,5 +1,6 @@
 // A group goes over to a later version of the queue machine: once, at one index, and only if it is let.
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/replica/admission/optional_fields.hpp"
 #include "cluster/storage/keys.hpp"

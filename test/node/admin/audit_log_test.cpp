@@ -1,7 +1,7 @@
 // Writing the audit log, and reading it in pages and across rotated files.
 #include "node/admin/common/cluster_audit.hpp"
 #include "node/base/files/audit.hpp"
-#include "node/server/audit/operation_line.hpp"
+#include "node/server/operation_line.hpp"
 
 #include <doctest/doctest.h>
 

@@ -2,7 +2,7 @@
 #include "node/admin/metrics/cluster_health.hpp"
 #include "node/admin/metrics/on_demand.hpp"
 #include "node/admin/metrics/queue_figures.hpp"
-#include "node/base/scrape/resource_usage.hpp"
+#include "node/base/resource_usage.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,5 @@
 // Detection of cgroup limits from fixture files, the sizes that follow from them, and the memory guard.
+#include "cluster/replica/replica_limits.hpp"
 #include "node/base/resources/machine.hpp"
 #include "node/base/resources/memory_guard.hpp"
 #include "node/base/resources/sizing.hpp"

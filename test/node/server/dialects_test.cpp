@@ -1,4 +1,5 @@
 // What the node requires of every dialect in its list.
+#include "actors/gateway/api/dialect.hpp"
 #include "node/server/dialects.hpp"
 
 #include <doctest/doctest.h>

@@ -1,6 +1,5 @@
 #include "test/support/cluster/forward_values.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 
 namespace burrow::test {

@@ -4,7 +4,7 @@
 
 #include "cluster/base/random.hpp"
 #include "cluster/placement/planner.hpp"
-#include "cluster/placement/zones/preferred_zone.hpp"
+#include "cluster/placement/preferred_zone.hpp"
 
 #include <functional>
 #include <map>

@@ -1,6 +1,7 @@
 #include "test/support/cluster/replica_world.hpp"
 
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/replica/state/reading.hpp"
 #include "cluster/storage/keys.hpp"
 

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "actors/gateway/native/dialect_native.hpp"
-#include "cluster/base/limits.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,5 @@
 #include "test/support/queue/queue_generator_jobs.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/types/version.hpp"
 
 namespace burrow::test {

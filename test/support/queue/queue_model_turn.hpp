@@ -1,7 +1,6 @@
 // One command on one queue of the model. Only for the files of the model itself.
 #pragma once
 
-#include "cluster/base/limits.hpp"
 #include "test/support/queue/queue_model.hpp"
 
 #include <algorithm>

@@ -1,6 +1,7 @@
 #include "actors/gateway/access/keystone/authenticator.hpp"
 
 #include "actors/gateway/access/gate.hpp"
+#include "actors/gateway/api/dialect.hpp"
 
 #include <algorithm>
 

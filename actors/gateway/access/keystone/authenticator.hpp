@@ -5,8 +5,11 @@
 #include "actors/gateway/access/keystone/cache.hpp"
 #include "actors/gateway/access/keystone/source_queue.hpp"
 #include "actors/gateway/access/keystone/validator.hpp"
-#include "actors/gateway/api/dialect.hpp"
-#include "cluster/replica/effect.hpp"
+#include "actors/gateway/api/http.hpp"
+
+namespace burrow {
+class request_signature;
+}
 
 namespace burrow::keystone {
 

@@ -4,6 +4,7 @@
 #include "actors/gateway/text/base64.hpp"
 #include "actors/gateway/text/json_members.hpp"
 #include "actors/gateway/text/json_write.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "cluster/queue/types/message.hpp"
-#include "cluster/routing/operation.hpp"
+#include "cluster/routing/topics/filter_attribute.hpp"
 
 #include <string>
 #include <string_view>

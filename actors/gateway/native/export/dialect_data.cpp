@@ -2,7 +2,6 @@
 
 #include "actors/gateway/text/json_members.hpp"
 #include "actors/gateway/text/json_write.hpp"
-#include "cluster/base/limits.hpp"
 
 namespace burrow {
 namespace {

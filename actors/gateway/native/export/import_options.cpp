@@ -1,7 +1,7 @@
 #include "actors/gateway/native/export/import_options.hpp"
 
 #include "actors/gateway/api/names.hpp"
-#include "actors/gateway/native/outcomes/settle_json.hpp"
+#include "actors/gateway/native/settle_json.hpp"
 #include "actors/gateway/text/json_members.hpp"
 #include "actors/gateway/text/timestamp.hpp"
 

@@ -1,6 +1,7 @@
 #include "actors/gateway/server/connection/call_runner.hpp"
 
 #include "actors/gateway/access/queue_rights.hpp"
+#include "actors/gateway/api/audited_operation.hpp"
 #include "actors/gateway/router/dispatcher.hpp"
 #include "actors/gateway/server/connection/connection.hpp"
 

@@ -1,8 +1,6 @@
 // The part of a connection that speaks TLS: the same reads and writes, by way of OpenSSL.
 #include "actors/gateway/server/connection/connection.hpp"
 
-#include "cluster/base/limits.hpp"
-
 #include <boost/asio/redirect_error.hpp>
 
 namespace burrow {

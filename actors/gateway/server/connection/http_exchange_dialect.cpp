@@ -2,7 +2,6 @@
 #include "actors/gateway/server/connection/connection.hpp"
 
 #include "actors/gateway/server/connection/merged_operation.hpp"
-#include "cluster/base/limits.hpp"
 
 #include <utility>
 

@@ -2,8 +2,6 @@
 // so a client that reads slowly makes the node keep one page, and one that does not read is closed like any other.
 #include "actors/gateway/server/connection/connection.hpp"
 
-#include "cluster/base/limits.hpp"
-
 #include <boost/asio/redirect_error.hpp>
 
 #include <charconv>

@@ -2,7 +2,7 @@
 
 #include "actors/gateway/server/connection/connection.hpp"
 #include "actors/gateway/server/connection/merged_operation.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/replica/replica_limits.hpp"
 
 #include <algorithm>
 

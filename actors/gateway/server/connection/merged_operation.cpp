@@ -1,6 +1,7 @@
 #include "actors/gateway/server/connection/merged_operation.hpp"
 
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
+#include "cluster/replica/replica_limits.hpp"
 
 #include <algorithm>
 #include <iterator>

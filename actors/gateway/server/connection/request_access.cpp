@@ -7,6 +7,7 @@
 #include "actors/gateway/access/session.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "cluster/identity/token.hpp"
+#include "cluster/queue/types/machine_limits.hpp"
 
 #include <boost/asio/redirect_error.hpp>
 

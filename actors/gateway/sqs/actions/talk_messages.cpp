@@ -5,6 +5,7 @@
 #include "actors/gateway/sqs/fifo.hpp"
 #include "actors/gateway/text/base64.hpp"
 #include "actors/gateway/text/json_scan.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 #include <utility>

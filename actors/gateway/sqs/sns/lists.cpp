@@ -2,6 +2,7 @@
 // that of the topic, or the delivery queue of the subscription.
 #include "actors/gateway/sqs/sns/handlers.hpp"
 #include "actors/gateway/sqs/sns/subscription_attributes.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <deque>
 

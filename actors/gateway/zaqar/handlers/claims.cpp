@@ -3,7 +3,7 @@
 #include "actors/gateway/zaqar/handlers/handlers.hpp"
 #include "actors/gateway/zaqar/message_json.hpp"
 #include "actors/gateway/zaqar/metadata.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 

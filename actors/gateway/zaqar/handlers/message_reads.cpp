@@ -1,7 +1,7 @@
 // GET of messages: a page, some by their ids, or one (proto/api/zaqar.md section 4).
 #include "actors/gateway/zaqar/handlers/handlers.hpp"
 #include "actors/gateway/zaqar/message_json.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 

@@ -4,6 +4,7 @@
 #include "actors/gateway/zaqar/headers.hpp"
 #include "actors/gateway/zaqar/metadata.hpp"
 #include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 #include <deque>

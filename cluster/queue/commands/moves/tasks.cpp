@@ -1,7 +1,6 @@
 #include "cluster/queue/commands/moves/tasks.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/types/version.hpp"
 
 #include <algorithm>

@@ -10,7 +10,7 @@
 //     (`wait`) holds it back, and with it the replies to all that came after: hold by a read, and then take.
 //   - A reply to a repeat is the truth. An *error* to one (not_leader, busy, ...) says nothing of what was sent before.
 //   - session_lost: the operation may have been done, and what it was answered is not known any more (504).
-// Bounds are in limits.hpp (gateway_*).
+// Bounds are in machine_limits.hpp (gateway_*).
 #pragma once
 
 #include "cluster/queue/records/retry_records.hpp"

@@ -20,7 +20,7 @@ void reschedule_ttl(work& w, queue_state& q, held& h, duration delay) {
   const instant start = m.ttl_start(), due = w.now() + delay;
   const duration ttl = m.expires == no_instant ? duration{0} : m.expires - start;
   // The time that it has waited already counts as part of the delay.
-  const bool is_long = delay > short_delay_max && is_long_delay(due - start, ttl);
+  const bool is_long = delay > limits::short_delay_max && is_long_delay(due - start, ttl);
   if (!is_long && start <= w.now()) return;
   m.ttl_restarted = due;
   if (m.expires != no_instant) set_expiry(w, q, h, due + ttl);

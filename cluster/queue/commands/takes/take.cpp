@@ -30,7 +30,7 @@ void shrink_fresh(const work& w, queue_record& r, const walk_request& range, pla
   }
 }
 
-// Scans once ended too soon (storage/README.md, "RocksDB's corrections"), and takes moved on past messages that nobody
+// Scans once ended too soon (cluster/storage/rocks/README.md), and takes moved on past messages that nobody
 // had been given. A walk from end to end that finds nothing, where the queue has something visible, has met such a gap.
 // Then all may be fresh again, which have no ready keys.
 bool brings_back_what_was_passed(taking& t, const walk_request& range) {

@@ -1,4 +1,6 @@
 // The native dialect as a pure pair of functions: text of a request → operation.
+#include "actors/common/http_limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 #include "test/support/gateway/gateway_dialect.hpp"
 
 namespace burrow::test {

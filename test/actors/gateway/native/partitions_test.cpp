@@ -1,4 +1,5 @@
 // What the dialects carry for a partitioned queue: shards in receipts, claim ids and cursors.
+#include "cluster/queue/types/queue_limits.hpp"
 #include "test/support/gateway/gateway_dialect.hpp"
 
 #include <doctest/doctest.h>

@@ -1,5 +1,6 @@
 // ~settings as JSON and as requests, without a node.
 #include "actors/gateway/native/settings_json.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 #include "test/support/gateway/gateway_dialect.hpp"
 
 namespace burrow::test {

@@ -2,7 +2,7 @@
 #include "test/support/gateway/gateway_dialect.hpp"
 
 #include "actors/gateway/access/queue_rights.hpp"
-#include "actors/gateway/native/subscriptions/subscription_json.hpp"
+#include "actors/gateway/native/subscription_json.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/queue/types/version_needed.hpp"
 

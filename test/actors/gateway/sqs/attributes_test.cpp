@@ -1,7 +1,7 @@
 // Digests, the rules for attributes, and how they are kept.
 #include "actors/gateway/sqs/message_attributes.hpp"
 #include "actors/gateway/sqs/queue_attributes.hpp"
-#include "cluster/base/limits.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,6 @@
 // Requests to operations, results to answers.
 #include "test/support/gateway/gateway_sqs.hpp"
 
-#include "cluster/base/limits.hpp"
 #include "cluster/queue/types/settings_guard.hpp"
 
 namespace burrow::sqs {

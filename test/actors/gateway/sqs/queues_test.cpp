@@ -1,7 +1,6 @@
 // Making, changing, reading and listing queues.
+#include "cluster/queue/types/queue_limits.hpp"
 #include "test/support/gateway/gateway_sqs.hpp"
-
-#include "cluster/base/limits.hpp"
 
 namespace burrow::sqs {
 namespace {

@@ -1,5 +1,6 @@
 // What the conformance suite cannot cause on a real node: every error of the server, lost races, and the passing of
 // time.
+#include "actors/gateway/api/dialect.hpp"
 #include "actors/gateway/zaqar/dialect_zaqar.hpp"
 #include "actors/gateway/zaqar/signed_url.hpp"
 #include "actors/gateway/zaqar/subscription_json.hpp"

@@ -1,6 +1,7 @@
 // What an insert copies, how the copies share its body, and how they reach a target queue.
 #include "cluster/queue/types/shares.hpp"
 #include "cluster/replica/admission/admission.hpp"
+#include "cluster/replica/replica_limits.hpp"
 #include "test/cluster/queue/subscriptions/subscriptions_fixture.hpp"
 
 namespace burrow::test {

@@ -1,5 +1,6 @@
 // The check of a shard after an accepted loss: a hole in what was salvaged never becomes a missing message.
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/queue/records/records.hpp"
 #include "cluster/storage/keys.hpp"
 #include "test/support/cluster/replica_world.hpp"

@@ -2,6 +2,7 @@
 // no part in and that grows back to three voters.
 #include "cluster/codec/admin_codec.hpp"
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/replica/recovery/offline.hpp"
 #include "cluster/replica/recovery/recover.hpp"
 #include "cluster/replica/recovery/repair.hpp"

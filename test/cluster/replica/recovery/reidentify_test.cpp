@@ -1,5 +1,7 @@
 // A replica made another one, and a damaged shard made whole: what was served still is, and nothing is numbered twice.
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
+#include "cluster/queue/records/records.hpp"
 #include "cluster/replica/recovery/repair.hpp"
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/memory_store.hpp"

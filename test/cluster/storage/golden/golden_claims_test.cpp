@@ -1,6 +1,7 @@
 // test/golden/format-N-queue-v5-claims: what version 5 logs and stores for named claims and Zaqar's metadata.
 // BURROW_GOLDEN_CLAIMS_WRITE=DIR writes the present form there instead.
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/storage/keys.hpp"
 #include "test/support/cluster/direct_shard.hpp"
 #include "test/support/source_directory.hpp"

@@ -2,6 +2,7 @@
 // format-N-queue-v6-discards-2 is what the same commands leave since a webhook's copy names its original.
 // BURROW_GOLDEN_DISCARDS_WRITE=DIR writes the present form there instead.
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/storage/keys.hpp"
 #include "test/support/cluster/direct_shard.hpp"
 #include "test/support/source_directory.hpp"

@@ -4,6 +4,7 @@
 // -v5 (BURROW_GOLDEN_REHASH_WRITE=DIR): a shard that version 4 left with a wrong state hash, halfway through its
 // repair.
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/storage/keys.hpp"
 #include "test/support/cluster/direct_shard.hpp"
 #include "test/support/storage/rocks_golden.hpp"

@@ -2,6 +2,7 @@
 // BURROW_GOLDEN_IDENTITY_WRITE=DIR writes the present form there instead.
 #include "cluster/codec/identity_codec.hpp"
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/storage/keys.hpp"
 #include "test/support/cluster/direct_shard.hpp"
 #include "test/support/cluster/identity_golden.hpp"

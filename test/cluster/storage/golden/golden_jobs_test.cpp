@@ -1,6 +1,7 @@
 // test/golden/format-N-queue-v6-jobs: what version 6 logs and stores for outcomes, back-off and rates.
 // BURROW_GOLDEN_JOBS_WRITE=DIR writes the present form there instead.
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/storage/keys.hpp"
 #include "test/support/cluster/direct_shard.hpp"
 #include "test/support/source_directory.hpp"

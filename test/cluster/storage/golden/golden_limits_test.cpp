@@ -1,6 +1,7 @@
 // test/golden/format-N-queue-v6-limits: what version 6 logs for the limits of a partitioned queue.
 // BURROW_GOLDEN_LIMITS_WRITE=DIR writes the present form there instead.
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/queue/types/copy_command.hpp"
 #include "cluster/storage/keys.hpp"
 #include "test/support/cluster/direct_shard.hpp"

@@ -1,6 +1,7 @@
 // test/golden/format-N-queue-v5-partitions: what version 5 logs and stores for partitioned queues.
 // BURROW_GOLDEN_PARTITIONS_WRITE=DIR writes the present form there instead.
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/queue/types/copy_command.hpp"
 #include "cluster/storage/keys.hpp"
 #include "test/support/cluster/direct_shard.hpp"

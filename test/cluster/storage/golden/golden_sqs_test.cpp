@@ -1,6 +1,7 @@
 // test/golden/format-N-queue-v5-sqs: what version 5 stores for retention, first claims and queues that have to exist.
 // BURROW_GOLDEN_SQS_WRITE=DIR writes the present form there instead.
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/queue/records/records.hpp"
 #include "cluster/storage/keys.hpp"
 #include "test/support/cluster/direct_shard.hpp"

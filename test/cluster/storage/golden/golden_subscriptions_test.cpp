@@ -1,6 +1,7 @@
 // test/golden/format-N-queue-v5-subscriptions: what version 5 logs and stores for subscriptions.
 // BURROW_GOLDEN_SUBSCRIPTIONS_WRITE=DIR writes the present form there instead.
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/storage/keys.hpp"
 #include "test/support/cluster/direct_shard.hpp"
 #include "test/support/source_directory.hpp"

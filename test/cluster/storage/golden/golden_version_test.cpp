@@ -1,6 +1,7 @@
 // test/golden/format-N-queue-vM: what a shard writes from machine version M on that it did not write before.
 // BURROW_GOLDEN_VERSION_WRITE=DIR writes the present form there instead.
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/queue/records/idempotency_records.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/storage/keys.hpp"

@@ -1,6 +1,7 @@
 // test/golden/format-N-queue-v6-visible: a message that records when its delay ended.
 // BURROW_GOLDEN_VISIBLE_WRITE=DIR writes the present form there instead.
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/codec/log_records.hpp"
 #include "cluster/storage/keys.hpp"
 #include "test/support/cluster/direct_shard.hpp"
 #include "test/support/source_directory.hpp"

@@ -1,0 +1,30 @@
+// Limits of a node's actors, and the defaults of the settings that limit a tenant or the node.
+#pragma once
+
+#include "cluster/base/limits.hpp"
+
+namespace burrow::limits {
+
+// Tenants.
+inline constexpr std::size_t waiters_per_tenant_max = 1000;
+inline constexpr std::size_t queues_per_tenant_max = 10'000;
+inline constexpr std::uint64_t stored_bytes_per_tenant_max = 10 * gib;
+inline constexpr std::uint64_t dedupe_keys_max = 1'000'000;
+inline constexpr std::uint64_t dedupe_producers_max = 10'000;
+
+// Shards and their actors.
+inline constexpr std::uint16_t shards_default = 64;
+/// The default. More lets one account use more nodes, but all accounts pay for it: listings and limit checks read
+/// every shard of the account, and its commands are spread over more log entries, each with its own Raft messages.
+inline constexpr std::uint16_t shards_per_tenant = 4;
+inline constexpr std::size_t readers = 2;             ///< at least; a node with many cores has more
+inline constexpr std::size_t pins_per_reader_max = 1; ///< so as many of a node as it has readers
+inline constexpr std::size_t drain_inputs_max = 256;
+
+// Disk reserve (cluster/README.md rule 7).
+inline constexpr std::uint64_t disk_low_bytes = 1 * gib, disk_stop_bytes = 256 * mib;
+inline constexpr std::uint64_t disk_low_per_cent = 5;
+
+static_assert(disk_stop_bytes < disk_low_bytes);
+
+} // namespace burrow::limits

@@ -1,0 +1,148 @@
+#include "actors/gateway/native/settle_json.hpp"
+
+#include "actors/gateway/text/json_members.hpp"
+#include "actors/gateway/text/json_write.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <utility>
+
+namespace burrow {
+namespace {
+
+// Indexed by queue::job_outcome and by queue::settled_state.
+constexpr std::array<std::string_view, 4> outcome_names = {"done", "retry", "reject", "release"};
+constexpr std::array<std::string_view, 5> settled_state_names = {"", "deleted", "delayed", "visible", "dead"};
+
+/// The JSON text of each field of an entry; empty if it is absent or null.
+struct raw_outcome {
+  std::string_view id, receipt, outcome, after, error;
+
+  std::string_view* field(std::string_view name) {
+    if (name == "id") return &id;
+    if (name == "receipt") return &receipt;
+    if (name == "outcome") return &outcome;
+    if (name == "after") return &after;
+    return name == "error" ? &error : nullptr;
+  }
+};
+
+/// Returns what is wrong with the entry; empty if nothing is.
+std::string read_outcome(const raw_outcome& raw, settle_entry& entry) {
+  using queue::job_outcome;
+  auto& target = entry.target;
+  if (!raw.id.starts_with('"') || raw.id.size() == 2) return "Field id is required, and must be a string.";
+  if (!raw.receipt.starts_with('"')) return "Field receipt is required, and must be a string.";
+  target.id = json_unquoted(raw.id);
+  entry.receipt = json_unquoted(raw.receipt);
+  const auto name = raw.outcome.starts_with('"') ? json_unquoted(raw.outcome) : std::string{};
+  const auto* const found = std::ranges::find(outcome_names, name);
+  if (found == outcome_names.end()) return "Field outcome must be done, retry, reject or release.";
+  target.outcome = static_cast<job_outcome>(found - outcome_names.begin());
+  if (!raw.after.empty()) {
+    if (target.outcome != job_outcome::retry && target.outcome != job_outcome::release)
+      return "Field after applies only to the outcomes retry and release.";
+    const auto seconds = json_natural(raw.after);
+    if (!seconds || *seconds > limits::hide_s_max)
+      return "Field after must be a whole number of seconds from 0 to " + std::to_string(limits::hide_s_max) + ".";
+    target.after = std::chrono::seconds(*seconds);
+  }
+  if (raw.error.empty()) return {};
+  if (target.outcome != job_outcome::retry && target.outcome != job_outcome::reject)
+    return "Field error applies only to the outcomes retry and reject.";
+  if (!raw.error.starts_with('"')) return "Field error must be a string.";
+  target.error = cut_error_text(json_unquoted(raw.error));
+  return {};
+}
+
+/// Reads valid JSON. Each function returns false at the first mistake.
+class settle_reader {
+ public:
+  bool read_envelope(std::string_view text) {
+    json_scan scan{text};
+    scan.space();
+    std::string_view array;
+    const bool is_object = json_object(scan, [&](std::string_view name, std::string_view value) {
+      array = value;
+      if (name == "messages") return true;
+      mistake = problem{problem_type::invalid_json, unknown_field(name) + "the only field is messages.", {}};
+      return false;
+    });
+    return is_object && read_list(array);
+  }
+
+  std::vector<settle_entry> entries;
+  std::optional<problem> mistake; ///< absent after a mistake in the structure
+
+ private:
+  static std::string unknown_field(std::string_view name) {
+    return "Field " + cut_error_text(std::string{name}) + " is unknown; ";
+  }
+
+  bool read_list(std::string_view array) {
+    json_scan scan{array};
+    if (!scan.take('[')) return false;
+    if (scan.take(']')) return true;
+    while (entries.size() < limits::batch_entries_max) {
+      if (!read_entry(scan)) return false;
+      if (!scan.take(',')) return true;
+    }
+    mistake = problem{problem_type::batch_too_large, "A batch can have at most 100 entries.", {}};
+    return false;
+  }
+
+  bool read_entry(json_scan& scan) {
+    raw_outcome raw;
+    const bool is_object = json_object(scan, [&](std::string_view name, std::string_view value) {
+      auto* const field = raw.field(name);
+      if (field == nullptr) return refuse_entry(unknown_field(name) + "use id, receipt, outcome, after and error.");
+      *field = value == "null" ? std::string_view{} : value;
+      return true;
+    });
+    if (!is_object) return false;
+    settle_entry entry;
+    if (const auto why = read_outcome(raw, entry); !why.empty()) return refuse_entry(why);
+    entries.push_back(std::move(entry));
+    return true;
+  }
+
+  bool refuse_entry(const std::string& why) {
+    std::string errors =
+        R"(, "errors": [{"pointer": "/messages/)" + std::to_string(entries.size()) + R"(", "detail": )";
+    json_string(errors, why);
+    mistake = problem{problem_type::invalid_parameter, why, errors + "}]"};
+    return false;
+  }
+};
+
+} // namespace
+
+std::variant<std::vector<settle_entry>, problem> read_settle_batch(std::string_view text, bool may_be_empty) {
+  settle_reader reader;
+  if (!json_is_valid(text) || !reader.read_envelope(text))
+    return reader.mistake.value_or(
+        problem{problem_type::invalid_json,
+                R"(The body must be valid JSON of the form {"messages": [{"id", "receipt", "outcome"}, ...]}.)",
+                {}});
+  if (reader.entries.empty() && !may_be_empty)
+    return problem{problem_type::invalid_json, "A batch must have at least one entry.", {}};
+  return std::move(reader.entries);
+}
+
+void append_settled_state(std::string& out, const queue::target_result& result) {
+  out += R"(, "state": )";
+  json_string(out, settled_state_names.at(static_cast<std::size_t>(result.state)));
+  out += R"(, "hide": )";
+  append_number(out, std::chrono::ceil<std::chrono::seconds>(result.delay).count());
+}
+
+std::string cut_error_text(std::string text) {
+  if (text.size() <= queue::job_error_bytes_max) return text;
+  std::size_t end = queue::job_error_bytes_max;
+  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0U) == 0x80U) --end;
+  return text.substr(0, end);
+}
+
+} // namespace burrow

@@ -1,0 +1,289 @@
+#include "actors/gateway/native/subscription_json.hpp"
+
+#include "actors/gateway/api/names.hpp"
+#include "actors/gateway/filters/policy_text.hpp"
+#include "actors/gateway/text/json_members.hpp"
+#include "actors/gateway/text/json_write.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace burrow {
+namespace {
+
+using field_problem = std::optional<problem>;
+
+problem field_must_be(std::string_view field, const std::string& expected) {
+  return invalid_subscription_field(field, "`" + std::string{field} + "` must be " + expected + ".");
+}
+
+problem unknown_subscription_field(std::string_view name) {
+  constexpr std::size_t quoted_bytes_max = 64;
+  const auto shown = name.size() <= quoted_bytes_max ? "The field `" + std::string{name} + "`" : "A field";
+  return {problem_type::invalid_json,
+          shown + " is unknown. The fields are url, queue, headers, dead_letter, max_attempts, concurrency, timeout, "
+                  "rate, rate_period, max_backlog, copy_arrivals, send_attributes, filter, filter_scope, envelope, "
+                  "dialect_data, ttl, paused and secret.",
+          {}};
+}
+
+field_problem read_text_field(std::string_view field, std::string_view json, std::optional<std::string>& out) {
+  if (json != "null" && (!json.starts_with('"') || json == "\"\"")) return field_must_be(field, "a non-empty string");
+  out = json == "null" ? std::string{} : json_unquoted(json);
+  return std::nullopt;
+}
+
+field_problem read_queue_field(std::string_view field, std::string_view json, std::optional<std::string>& out) {
+  if (auto why = read_text_field(field, json, out)) return why;
+  if (json == "null" || name_problem(*out).empty()) return std::nullopt;
+  auto why = field_must_be(field, "a valid queue name");
+  why.type = problem_type::invalid_name;
+  return why;
+}
+
+field_problem read_headers_field(std::string_view json, subscription_fields& out) {
+  auto& headers = out.headers.emplace();
+  if (json == "null") return std::nullopt;
+  json_scan scan{json};
+  const bool has_only_strings = json_object(scan, [&](std::string_view name, std::string_view value) {
+    if (value.starts_with('"')) headers.emplace_back(name, json_unquoted(value));
+    return value.starts_with('"');
+  });
+  if (has_only_strings) return std::nullopt;
+  return field_must_be("headers", "an object of strings");
+}
+
+struct number_range {
+  std::uint64_t min = 0, max = 0, standard = 0;
+};
+
+template <class Number>
+field_problem read_number_field(std::string_view field, std::string_view json, number_range range,
+                                std::optional<Number>& out) {
+  // A negative result becomes larger than any maximum.
+  const auto number = json == "null" ? range.standard : static_cast<std::uint64_t>(json_natural(json).value_or(-1));
+  if (number < range.min || number > range.max)
+    return field_must_be(field, "an integer from " + std::to_string(range.min) + " to " + std::to_string(range.max));
+  out = static_cast<Number>(number);
+  return std::nullopt;
+}
+
+field_problem read_flag_field(std::string_view field, std::string_view json, std::optional<bool>& out) {
+  if (json != "true" && json != "false" && json != "null") return field_must_be(field, "true or false");
+  out = json == "true";
+  return std::nullopt;
+}
+
+field_problem read_ttl_field(std::string_view json, subscription_fields& out) {
+  const std::int64_t seconds = json == "null" ? 0 : json_natural(json).value_or(-1);
+  if (seconds < 0 || seconds > limits::ttl_s_max)
+    return field_must_be("ttl", "an integer from 0 to " + std::to_string(limits::ttl_s_max));
+  out.ttl = std::chrono::seconds{seconds};
+  return std::nullopt;
+}
+
+/// The policy can also be given as a string that contains it.
+field_problem read_filter_field(std::string_view json, subscription_fields& out) {
+  if (json != "null" && !json.starts_with('{') && !json.starts_with('"')) return field_must_be("filter", "an object");
+  const std::string text = json == "null" ? "" : json.starts_with('"') ? json_unquoted(json) : json_compact(json);
+  out.filter = filters::is_empty_policy(text) ? std::string{} : text;
+  return std::nullopt;
+}
+
+field_problem read_filter_scope_field(std::string_view json, subscription_fields& out) {
+  const std::string name = json == "null" ? "attributes" : json.starts_with('"') ? json_unquoted(json) : "";
+  if (name != "attributes" && name != "body") return field_must_be("filter_scope", "attributes or body");
+  out.filter_scope = name == "body" ? queue::filter_scope::body : queue::filter_scope::attributes;
+  return std::nullopt;
+}
+
+field_problem read_sns_data_field(std::string_view json, subscription_fields& out) {
+  if (json == "null") return std::nullopt;
+  const std::string text = json.starts_with('"') ? json_unquoted(json) : "";
+  if (!text.starts_with('{') || !json_is_valid(text) || text.size() > queue::dialect_options_bytes_max)
+    return field_must_be("dialect_data", "as a subscription of SNS has returned it");
+  out.dialect_data = text;
+  return std::nullopt;
+}
+
+field_problem read_subscription_field(std::string_view name, std::string_view json, subscription_fields& out) {
+  if (name == "url") return read_text_field(name, json, out.url);
+  if (name == "queue") return read_queue_field(name, json, out.queue);
+  if (name == "dead_letter") return read_queue_field(name, json, out.dead_letter);
+  if (name == "headers") return read_headers_field(json, out);
+  if (name == "max_attempts")
+    return read_number_field(
+        name, json, {1, limits::dead_letter_claims_max, queue::subscription_options{}.max_attempts}, out.max_attempts);
+  if (name == "concurrency")
+    return read_number_field(name, json, {1, queue::webhook_concurrency_max, queue::webhook_concurrency_default},
+                             out.concurrency);
+  if (name == "timeout")
+    return read_number_field(name, json, {1, queue::webhook_timeout_s_max, queue::webhook_timeout_s_default},
+                             out.timeout_s);
+  if (name == "rate") return read_number_field(name, json, {0, queue::webhook_rate_max, 0}, out.rate);
+  if (name == "rate_period")
+    return read_number_field(name, json, {1, queue::webhook_rate_period_s_max, 1}, out.rate_period_s);
+  if (name == "max_backlog")
+    return read_number_field(name, json, {0, queue::subscription_backlog_max, 0}, out.max_backlog);
+  if (name == "copy_arrivals") return read_flag_field(name, json, out.copy_arrivals);
+  if (name == "send_attributes") return read_flag_field(name, json, out.send_attributes);
+  if (name == "filter") return read_filter_field(json, out);
+  if (name == "filter_scope") return read_filter_scope_field(json, out);
+  if (name == "envelope") return read_flag_field(name, json, out.envelope);
+  if (name == "dialect_data") return read_sns_data_field(json, out);
+  if (name == "ttl") return read_ttl_field(json, out);
+  if (name == "secret") return read_text_field(name, json, out.secret);
+  if (name == "paused") return read_flag_field(name, json, out.paused);
+  return unknown_subscription_field(name);
+}
+
+/// Appends the comma and name of a field that is not the first.
+std::string& next_field(std::string& out, std::string_view name) {
+  return out.append(", \"").append(name).append("\": ");
+}
+
+void append_target_fields(std::string& out, const queue::subscription_options& options) {
+  json_string_or_null(next_field(out, "url"), options.url);
+  json_string_or_null(next_field(out, "queue"), options.queue);
+  next_field(out, "headers") += '{';
+  for (const auto& [name, value] : options.headers) {
+    json_string(out.append(out.ends_with('{') ? "" : ", "), name);
+    if (options.controls.sealed_headers.empty())
+      json_string(out.append(": "), value);
+    else
+      out += ": null";
+  }
+  out += '}';
+  json_string_or_null(next_field(out, "dead_letter"), options.dead_letter);
+  next_field(out, "max_attempts") += options.url.empty() ? "null" : std::to_string(options.max_attempts);
+  constexpr std::array<std::string_view, 3> formats{"raw", "zaqar", "sns"};
+  json_string(next_field(out, "format"), formats.at(static_cast<std::size_t>(options.format)));
+}
+
+void append_topic_fields(std::string& out, const queue::subscription_options& options) {
+  const queue::topic_options& topic = options.topic;
+  next_field(out, "filter") += json_is_valid(topic.filter) ? json_compact(topic.filter) : "null";
+  json_string(next_field(out, "filter_scope"), topic.scope == queue::filter_scope::body ? "body" : "attributes");
+  if (options.format != queue::delivery_format::sns) return;
+  next_field(out, "envelope") += topic.enveloped ? "true" : "false";
+  json_string(next_field(out, "dialect_data"), json_is_valid(options.dialect_options) ? options.dialect_options : "{}");
+}
+
+void append_control_fields(std::string& out, const queue::subscription_view& view) {
+  const auto& controls = view.record.options.controls;
+  const bool has_url = !view.record.options.url.empty();
+  const auto for_url = [&](std::string_view name, const std::string& json) {
+    next_field(out, name) += has_url ? json : "null";
+  };
+  for_url("concurrency", std::to_string(controls.concurrency));
+  for_url("timeout", std::to_string(controls.timeout_s));
+  append_number(next_field(out, "rate"), view.rate);
+  append_number(next_field(out, "rate_period"), view.rate_period_s);
+  for_url("send_attributes", controls.sends_attributes ? "true" : "false");
+  for_url("ordered", view.ordered ? "true" : "false");
+  append_number(next_field(out, "max_backlog"), controls.max_backlog);
+  next_field(out, "copy_arrivals") += controls.copies_arrivals ? "true" : "false";
+}
+
+/// Leaves the object open.
+void append_attempt_result(std::string& out, queue::delivery_attempt attempt) {
+  // The text may quote a certificate, or be cut within a character.
+  const auto is_not_ascii = [](char c) { return static_cast<unsigned char>(c) > 0x7F; };
+  if (!utf8_is_valid(attempt.error)) std::ranges::replace_if(attempt.error, is_not_ascii, '?');
+  json_time(out.append("{\"time\": "), attempt.at);
+  next_field(out, "status") += attempt.status == 0 ? "null" : std::to_string(attempt.status);
+  json_string_or_null(next_field(out, "error"), attempt.error);
+}
+
+void append_attempt_fields(std::string& out, const queue::subscription_view& view) {
+  const auto& record = view.record;
+  next_field(out, "last_attempt");
+  if (record.last_attempt) append_attempt_result(out, *record.last_attempt);
+  out += record.last_attempt ? "}" : "null";
+  json_time(next_field(out, "failing_since"), view.health.since);
+  next_field(out, "recent_attempts") += '[';
+  for (auto attempt = record.recent_attempts.rbegin(); attempt != record.recent_attempts.rend(); ++attempt)
+    append_attempt(out.append(out.ends_with('[') ? "" : ", "), *attempt);
+  out += ']';
+}
+
+} // namespace
+
+void append_attempt(std::string& out, const queue::delivery_attempt& attempt) {
+  append_attempt_result(out, attempt);
+  append_number(next_field(out, "duration_ms"), attempt.duration_ms);
+  json_string_or_null(next_field(out, "webhook_id"), attempt.message);
+  append_number(next_field(out, "attempt"), attempt.number);
+  out += '}';
+}
+
+void subscription_fields::apply_to(burrow::queue::subscription_options& options) const {
+  if (url) options.url = *url;
+  if (queue) options.queue = *queue;
+  if (dead_letter) options.dead_letter = *dead_letter;
+  auto& controls = options.controls;
+  if (headers) {
+    options.headers = *headers;
+    controls.sealed_headers.clear();
+  }
+  if (concurrency) controls.concurrency = *concurrency;
+  if (timeout_s) controls.timeout_s = *timeout_s;
+  if (max_backlog) controls.max_backlog = *max_backlog;
+  if (copy_arrivals) controls.copies_arrivals = *copy_arrivals;
+  if (send_attributes) controls.sends_attributes = *send_attributes;
+  if (max_attempts) options.max_attempts = *max_attempts;
+  if (filter) options.topic.filter = *filter;
+  if (filter_scope) options.topic.scope = *filter_scope;
+  if (envelope) options.topic.enveloped = *envelope;
+  if (dialect_data) {
+    options.format = burrow::queue::delivery_format::sns;
+    options.dialect_options = *dialect_data;
+  }
+}
+
+problem invalid_subscription_field(std::string_view field, std::string detail) {
+  problem out{problem_type::invalid_parameter, std::move(detail), ", \"parameter\": "};
+  json_string(out.members, field);
+  return out;
+}
+
+std::variant<subscription_fields, problem> read_subscription_fields(std::string_view text) {
+  const problem not_an_object{problem_type::invalid_json, "The body must be a JSON object.", {}};
+  if (!json_is_valid(text)) return not_an_object;
+  subscription_fields out;
+  field_problem why;
+  json_scan scan{text};
+  const bool is_whole = json_object(scan, [&](std::string_view name, std::string_view value) {
+    why = read_subscription_field(name, value, out);
+    return !why;
+  });
+  if (!is_whole) return why.value_or(not_an_object);
+  if (out.secret && out.secret->empty()) out.secret.reset();
+  return out;
+}
+
+void append_subscription(std::string& out, const queue::subscription_view& view, instant now, std::string_view secret) {
+  const auto& record = view.record;
+  json_string(out.append("{\"id\": "), record.id);
+  json_string(next_field(out, "source"), view.source.queue);
+  append_target_fields(out, record.options);
+  append_control_fields(out, view);
+  append_topic_fields(out, record.options);
+  if (record.options.format == queue::delivery_format::sns && !record.options.url.empty())
+    next_field(out, "confirmed") += record.confirmed ? "true" : "false";
+  next_field(out, "paused") += view.paused ? "true" : "false";
+  json_time(next_field(out, "created"), record.created);
+  json_time(next_field(out, "expires"), record.expires);
+  json_string(next_field(out, "delivery_queue"), queue::delivery_queue_name(view.source.queue, record.id));
+  append_number(next_field(out, "backlog").append("{\"visible\": "), view.visible);
+  append_number(next_field(out, "delayed"), view.delayed);
+  append_number(next_field(out, "claimed"), view.claimed);
+  append_attempt_fields(out.append("}"), view);
+  const bool previous_signs = !record.previous_secret.empty() && record.previous_secret_expires > now;
+  json_time(next_field(out, "previous_secret_expires"), previous_signs ? record.previous_secret_expires : no_instant);
+  if (!secret.empty()) json_string(next_field(out, "secret"), secret);
+  out += '}';
+}
+
+} // namespace burrow
