@@ -1,6 +1,7 @@
 // The dialects that one thread serves, and the rule that assigns a request to one of them.
 #pragma once
 
+#include "actors/gateway/api/dialect.hpp"
 #include "actors/gateway/api/dialect_description.hpp"
 #include "actors/gateway/api/http.hpp"
 

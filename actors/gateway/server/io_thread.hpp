@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "actors/gateway/api/dialect_set.hpp"
 #include "actors/gateway/server/buffer_budget.hpp"
 #include "actors/gateway/api/call.hpp"
 #include "actors/gateway/server/connection_bound.hpp"

@@ -1,6 +1,7 @@
 #include "actors/gateway/server/startup_exchange.hpp"
 
 #include "actors/gateway/access/origin.hpp"
+#include "actors/gateway/api/dialect_set.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/beast/http/status.hpp>

@@ -2,6 +2,7 @@
 // this dialect.
 #include "actors/gateway/access/queue_rights.hpp"
 #include "actors/gateway/api/dialect_description.hpp"
+#include "actors/gateway/api/dialect_set.hpp"
 #include "actors/gateway/sqs/dialect_sqs.hpp"
 #include "test/support/gateway/gateway_client.hpp"
 
