@@ -49,6 +49,8 @@ CASES = [  # lint, file, content, what must be printed (None: nothing may be)
     ('layers', 'node/new/a.cpp', '', 'unknown folder'),
     ('layers', 'docs/a.md', '', 'docs:1: not one of the agreed entries'),
     ('layers', 'cluster/new/a.cpp', '', 'unknown room'),
+    ('layers', 'node/cli/a.cpp', '#include "cluster/queue/types/command.hpp"\n', "may not include the machine's commands"),
+    ('layers', 'cluster/base/a.hpp', '#include "cluster/raft/a_limits.hpp"\n', 'the limits of one layer'),
     ('tidy', 'node/a.cpp', 'int x;\n' * 601, 'a.cpp:600: 601 lines'),
     ('tidy', 'node/a.cpp', 'class a {\n  int f() {\n' + '    g();\n' * 60 + '  }\n};\n', 'a.cpp:2: function f has 62 lines'),
     ('tidy', 'node/a.cpp', 'a::a(int b)\n  : b_{b}\n  , c_(b) {\n' + '  g();\n' * 60 + '}\n', 'function a::a has 64 lines'),
