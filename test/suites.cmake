@@ -134,7 +134,7 @@ burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --
 # Every test/node/NAME_test.py is a quick suite unless it is listed here.
 set(timing_suites fairness rates weights)
 set(slow_suites account_limits addresses cluster_damage cluster_operate deep_backlog floods foreign_cluster job_failover
-  keys_after_removal layout_repair leave lost_leader_keys many_threads pinned_leader recover shards_per_account tasks
+  keys_after_removal layout_repair lost_leader_keys many_threads pinned_leader recover shards_per_account tasks
   turning_on zone_bodies)
 set(other_suites horizon keystone package prometheus schedule_cluster sqs_move unsaved_map upgrade upgrade_0_2 zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
