@@ -41,8 +41,8 @@ class wal_space {
 
  private:
   static constexpr std::size_t step_bytes = std::size_t{256} << 10U; ///< one sync waits for them
-  /// Zeros double what the disk writes. With larger syncs that costs more than their inodes.
-  static constexpr std::uint64_t sync_bytes_max = std::uint64_t{64} << 10U;
+  /// Zeros double what the disk writes. Larger syncs come from many clients, who share the cost of the inode.
+  static constexpr std::uint64_t sync_bytes_max = std::uint64_t{16} << 10U;
 
   const std::shared_ptr<rocksdb::FileSystem> disk_;
   const std::string path_;

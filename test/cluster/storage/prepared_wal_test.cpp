@@ -61,6 +61,13 @@ TEST_CASE("small syncs seldom find the WAL grown, and large ones write no zeros"
   CHECK(std::filesystem::file_size(s.wal()) < 2'020'000);
 }
 
+TEST_CASE("the syncs of many clients write no zeros after the first step") {
+  const wal_store s;
+  constexpr std::size_t syncs = 18, sync_bytes = 32'000;
+  for (std::size_t n = 0; n < syncs; ++n) s.put('a', sync_bytes, true);
+  CHECK(std::filesystem::file_size(s.wal()) < syncs * sync_bytes + 2000);
+}
+
 TEST_CASE("a WAL that is copied or done with has no zeros behind it") {
   wal_store s;
   for (const char key : {'a', 'b', 'c'}) s.put(key, 1000, true);
