@@ -21,14 +21,26 @@ error failed(const char* what, const std::string& path, errc code = errc::io_fai
   return {code, fmt::format("{} {}: {}", what, path, std::strerror(errno))};
 }
 
+/// A large file, such as an object of a backup, goes to the disk in slices. Syncs of the WAL on the same disk then wait
+/// for one slice instead of the whole file.
+constexpr std::size_t disk_slice_bytes = std::size_t{256} << 10U;
+
+/// Waits until the disk has received what was written so far. A write error is reported only once, so fsync() would
+/// miss one that was ignored here.
+bool send_to_disk(int file) {
+  if (::sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) == 0) return true;
+  return errno == ENOSYS || errno == EOPNOTSUPP || errno == EINTR;
+}
+
 result<void> write_and_sync(const std::string& path, int flags, std::string_view bytes) {
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | flags, 0640);
   if (file < 0) return failed("open", path);
   bool good = true;
   while (good && !bytes.empty()) {
-    const auto wrote = ::write(file, bytes.data(), bytes.size());
+    const auto wrote = ::write(file, bytes.data(), std::min(bytes.size(), disk_slice_bytes));
     if (wrote > 0) bytes.remove_prefix(static_cast<std::size_t>(wrote));
     else good = wrote < 0 && errno == EINTR;
+    if (good && !bytes.empty()) good = send_to_disk(file);
   }
   const bool wrote = good;
   good = good && ::fsync(file) == 0;
