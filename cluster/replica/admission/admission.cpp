@@ -11,9 +11,6 @@ namespace burrow {
 namespace {
 
 constexpr std::size_t command_overhead_bytes = 256;
-/// Per tenant and shard, while other tenants use the node. A limit on commands alone lets large bodies fill a batch
-/// with megabytes, which the other tenants' syncs then wait for. A disk of 125 MiB/s writes this much in 4 ms.
-constexpr std::size_t unwritten_bytes_max = 512 * limits::kib;
 
 std::size_t text_bytes_of(const queue::subscribe& what) {
   std::size_t total = (what.secret ? what.secret->size() : 0) + (what.attempt ? what.attempt->error.size() : 0);
@@ -79,7 +76,6 @@ std::size_t admission::backlog_of(const tenant_id& tenant) const {
 
 bool admission::may_go(const line& l) const {
   if (l.unwritten_max && l.unwritten >= *l.unwritten_max * l.weight) return false;
-  if (l.unwritten_max && l.unwritten_bytes >= unwritten_bytes_max * l.weight) return false;
   const auto all = options_.flight_commands_max;
   const auto left = turns_.size() > 1 ? all / (l.weight + 1) : 0; // for those who wait as well
   return l.flight < all - left;
@@ -106,7 +102,6 @@ std::vector<proposal> admission::take_entry() {
     bytes += next.bytes;
     work += next.work;
     bytes_ -= next.bytes;
-    l.unwritten_bytes += next.bytes;
     out.push_back(std::move(next.what));
     l.waiting.pop_front();
     --waiting_;
@@ -125,8 +120,6 @@ std::vector<proposal> admission::take_entry() {
 void admission::written(const tenant_id& tenant) {
   const auto at = tenants_.find(tenant);
   BURROW_ASSERT(at != tenants_.end() && at->second.unwritten > 0);
-  // The caller does not say which command it was, so subtract the average. The last one leaves exactly zero.
-  at->second.unwritten_bytes -= at->second.unwritten_bytes / at->second.unwritten;
   --at->second.unwritten;
 }
 

@@ -29,8 +29,7 @@ public:
   explicit admission(admission_options options = admission_options::standard()) : options_(options) {}
 
   /// Queues a proposal; moves from it only if it is accepted. Error: busy. `unwritten_max`: how many of its
-  /// tenant's may be on their way to the disk from now on, times its weight (flight_limit.hpp). With it, their bytes
-  /// are limited too.
+  /// tenant's may be on their way to the disk from now on, times its weight (flight_limit.hpp).
   result<void> add(proposal& what, std::optional<std::size_t> unwritten_max = {});
   /// What the next entry carries, empty if nothing may go now. Counts as in flight until done(). O(commands taken).
   [[nodiscard]] std::vector<proposal> take_entry();
@@ -55,7 +54,6 @@ private:
   struct line {
     std::deque<waiting_proposal> waiting;
     std::size_t flight = 0, unwritten = 0;
-    std::size_t unwritten_bytes = 0; ///< an estimate if the commands differ in size
     std::uint32_t weight = 1, in_a_row = 0;
     std::optional<std::size_t> unwritten_max;
   };

@@ -85,7 +85,7 @@ rocksdb::DBOptions rocks_db_options(const rocks_options& options, recovery mode)
   db.max_background_flushes = db.max_background_compactions = std::max(1, options.background_jobs / 2);
   // A sync of the WAL waits for the table data that is ahead of it on the disk, so tables go there in small pieces. A
   // rate limiter shortens that wait too, but needs the speed of the disk as a setting.
-  db.bytes_per_sync = 256 * kib;
+  db.bytes_per_sync = db.writable_file_max_buffer_size = 256 * kib;
   db.strict_bytes_per_sync = true;            // or else a flush fills the queue of a slow disk, ahead of those syncs
   db.allow_concurrent_memtable_write = false; // there is one writer
   db.enable_write_thread_adaptive_yield = false;

@@ -41,7 +41,7 @@ class wal_space {
 
  private:
   static constexpr std::size_t step_bytes = std::size_t{256} << 10U; ///< one sync waits for them
-  /// Zeros double what the disk writes. Larger syncs come from many clients, who share the cost of the inode.
+  /// Zeros double what the disk writes. With larger syncs that is many bytes for a small gain in rate.
   static constexpr std::uint64_t sync_bytes_max = std::uint64_t{16} << 10U;
 
   const std::shared_ptr<rocksdb::FileSystem> disk_;

@@ -26,10 +26,10 @@ error failed(const char* what, const std::string& path, errc code = errc::io_fai
 constexpr std::size_t disk_slice_bytes = std::size_t{256} << 10U;
 
 /// Waits until the disk has received what was written so far. A write error is reported only once, so fsync() would
-/// miss one that was ignored here.
+/// miss one that was ignored here. A call that is unsupported or interrupted leaves the work to fsync().
 bool send_to_disk(int file) {
   if (::sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) == 0) return true;
-  return errno == ENOSYS || errno == EOPNOTSUPP || errno == EINTR;
+  return errno == ENOSYS || errno == EOPNOTSUPP || errno == EINVAL || errno == EPERM || errno == EINTR;
 }
 
 result<void> write_and_sync(const std::string& path, int flags, std::string_view bytes) {

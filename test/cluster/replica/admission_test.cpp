@@ -67,34 +67,6 @@ TEST_CASE("beside others a tenant has as much on its way to the disk as it may, 
   CHECK(take(a) == numbers{4, 5});
 }
 
-TEST_CASE("beside others a tenant has a limited number of bytes on their way to the disk") {
-  constexpr std::size_t large = 200'000;
-  admission a({64, 100 * large, 64, 64, 100 * large, 64});
-  const auto add_limited = [&](const std::string& tenant, std::uint64_t number, std::size_t bytes,
-                               std::uint32_t weight = 1) {
-    auto p = of(tenant, number, bytes);
-    p.weight = weight;
-    REQUIRE(a.add(p, 24).ok());
-  };
-  for (std::uint64_t n = 1; n <= 6; ++n) add_limited("flood", n, large);
-  CHECK(take(a) == numbers{1, 2, 3});
-  add_limited("quiet", 10, 100);
-  CHECK(take(a) == numbers{10});
-  a.written("flood");
-  CHECK(take(a) == numbers{4});
-  add(a, "flood", 7, large); // alone again
-  CHECK(take(a) == numbers{5, 6, 7});
-
-  for (std::uint64_t n = 21; n <= 28; ++n) add_limited("heavy", n, large, 2);
-  CHECK(take(a).size() == 6);
-
-  add_limited("huge", 30, 10 * large);
-  add_limited("huge", 31, 100);
-  CHECK(take(a) == numbers{30}); // a command above the limit is not refused
-  a.written("huge");
-  CHECK(take(a) == numbers{31});
-}
-
 TEST_CASE("an entry ends at its count, its bytes and its work") {
   admission a(small);
   for (std::uint64_t n = 1; n <= 5; ++n) add(a, "t", n);
