@@ -1,4 +1,4 @@
-# The package's program: the release with profile-guided and link-time optimisation. deploy/optimize builds this tree
+# The release with profile-guided and link-time optimisation. deploy/optimize builds this tree
 # twice, and sets BURROW_PROFILE for each pass.
 set(CMAKE_BUILD_TYPE Release CACHE STRING "")
 set(CMAKE_CXX_COMPILER g++ CACHE STRING "")
