@@ -2,6 +2,7 @@
 import http.client
 import json
 import select
+import ssl
 import threading
 
 from support.assertions import Failed, eq, that
@@ -33,7 +34,7 @@ def send(t, method, path, fields, parts):
                 if not corner.tls and select.select([s], [], [], 0)[0]:
                     break
                 s.sendall(part)
-        except (BrokenPipeError, ConnectionResetError):
+        except (BrokenPipeError, ConnectionResetError, ssl.SSLEOFError):  # the last is a broken pipe under TLS
             pass
         response = http.client.HTTPResponse(s)
         try:
