@@ -6,7 +6,7 @@ from support.burrow_node import BINARY
 
 
 def clean_environment(**variables):
-    """Our environment without the settings, contexts and proxies of whoever runs the tests, and with `variables`."""
+    """Our environment without the settings, contexts and proxies of the user who runs the tests, and with `variables`."""
     inherited = {name: value for name, value in os.environ.items()
                  if not name.startswith(('BURROW_', 'XDG_')) and not name.lower().endswith('_proxy')}
     return {**inherited, **variables}
