@@ -8,6 +8,7 @@
 #include <doctest/doctest.h>
 
 #include <rocksdb/table.h>
+#include <thread>
 
 using namespace burrow;
 using namespace burrow::test;
@@ -54,7 +55,21 @@ struct blob_store {
     std::atomic<bool> cancelled{false};
     auto code = errc::ok;
     for (int run = 0; run < runs && code == errc::ok; ++run) code = opened->reclaim_space(cancelled).code();
+    wait_for_background_jobs();
     return code;
+  }
+  /// A job of RocksDB deletes obsolete files after it has installed its result, so a compaction can return before that.
+  void wait_for_background_jobs() const {
+    const auto is_running = [this](const std::string& property) {
+      std::uint64_t jobs = 0;
+      return opened->internals().db->GetIntProperty(property, &jobs) && jobs > 0;
+    };
+    using properties = rocksdb::DB::Properties;
+    for (int attempt = 0; attempt < 30'000; ++attempt) {
+      if (!is_running(properties::kNumRunningFlushes) && !is_running(properties::kNumRunningCompactions)) return;
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    }
+    FAIL("a flush or a compaction does not end");
   }
   void reopen() {
     opened.reset();
