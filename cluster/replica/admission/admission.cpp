@@ -43,7 +43,7 @@ std::size_t size_of(const proposal& p) {
 } // namespace
 
 admission_options admission_options::standard() {
-  return {limits::waiting_commands_max, limits::inflight_bytes_max,       limits::flight_commands_max,
+  return {limits::waiting_commands_max, 2 * limits::inflight_bytes_max,   limits::flight_commands_max,
           limits::entry_commands_max,   limits::entry_joined_bytes_max,
           limits::entry_messages_max - limits::entry_due_max};
 }
@@ -57,6 +57,7 @@ result<void> admission::add(proposal& what, std::optional<std::size_t> unwritten
   auto& l = at->second;
   // Half of the room stays for others, or a flood of one tenant would be everybody's 503.
   if (l.waiting.size() >= (options_.waiting_commands_max + 1) / 2) return errc::busy;
+  if (!l.waiting.empty() && l.waiting_bytes + size > options_.waiting_bytes_max / 2) return errc::busy;
   if (l.waiting.empty()) turns_.push_back(at);
   const auto work = queue::share_of(what.what);
   l.weight = what.weight;
@@ -64,6 +65,7 @@ result<void> admission::add(proposal& what, std::optional<std::size_t> unwritten
   l.waiting.push_back({std::move(what), size, work});
   ++waiting_;
   bytes_ += size;
+  l.waiting_bytes += size;
   return {};
 }
 
@@ -102,6 +104,7 @@ std::vector<proposal> admission::take_entry() {
     bytes += next.bytes;
     work += next.work;
     bytes_ -= next.bytes;
+    l.waiting_bytes -= next.bytes;
     out.push_back(std::move(next.what));
     l.waiting.pop_front();
     --waiting_;
@@ -136,6 +139,7 @@ std::vector<proposal> admission::drop_all() {
   for (const auto& at : turns_) {
     for (auto& w : at->second.waiting) out.push_back(std::move(w.what));
     at->second.waiting.clear();
+    at->second.waiting_bytes = 0;
     if (at->second.flight == 0) tenants_.erase(at);
   }
   turns_.clear();

@@ -16,7 +16,7 @@ namespace burrow {
 
 struct admission_options {
   std::size_t waiting_commands_max; ///< of all tenants; one tenant may have half of them
-  std::size_t waiting_bytes_max;
+  std::size_t waiting_bytes_max;    ///< likewise
   std::size_t flight_commands_max;  ///< in entries that are not applied yet
   std::size_t entry_commands_max;
   std::size_t entry_bytes_max;      ///< what is larger gets an entry of its own
@@ -53,7 +53,7 @@ private:
   };
   struct line {
     std::deque<waiting_proposal> waiting;
-    std::size_t flight = 0, unwritten = 0;
+    std::size_t waiting_bytes = 0, flight = 0, unwritten = 0;
     std::uint32_t weight = 1, in_a_row = 0;
     std::optional<std::size_t> unwritten_max;
   };

@@ -136,6 +136,22 @@ TEST_CASE("a flood of one tenant leaves room for another's proposal") {
   add(a, "quiet", 10);
 }
 
+TEST_CASE("a flood of large bodies leaves room for another tenant's large body") {
+  admission a(small);
+  const auto flood = [&] {
+    std::uint64_t accepted = 0;
+    for (std::uint64_t n = 1; n <= 8; ++n)
+      if (auto large = of("flood", n, 15'000); a.add(large).ok()) ++accepted;
+    return accepted;
+  };
+  CHECK(flood() == 3);
+  add(a, "quiet", 10, 15'000);
+  CHECK(take(a) == numbers{1});
+  CHECK(flood() == 1);
+  CHECK(a.drop_all().size() == 4);
+  CHECK(flood() == 3);
+}
+
 TEST_CASE("what waits is bounded in bytes, but one of any size may wait") {
   admission a(small);
   add(a, "t", 1, 200'000);
