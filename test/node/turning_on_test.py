@@ -75,9 +75,12 @@ def prepared(c):
     checks.check('the doctor counts on every node who sends no key yet', len(late) == 3 and '1 request' in late[0],
                  seen)
     checks.check('and who sends a bad one', [o for o, _ in seen].count('load') == 3, seen)
-    checks.check('and names accounts without a tenant', [o for o, _ in warnings_of(c[2], 'tenants')] == ['late'])
     counted = refused_later(c[0])
     checks.check('a metric counts them by reason', counted.get('missing') == counted.get('malformed') == 1, counted)
+    idle = c[0].client().call('PUT', '/v1.0/idle/jobs/~settings', {'max_messages': 5}).status
+    named = [o for o, _ in warnings_of(c[2], 'tenants')]
+    checks.check('the doctor names accounts without a tenant, even with only settings', named == ['idle, late'],
+                 (idle, named))
     sqs_clients(c[1])
 
 

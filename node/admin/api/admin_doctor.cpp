@@ -65,11 +65,13 @@ void add_certificate_facts(const admin_context& admin, const std::vector<prometh
 std::vector<finding> tenants_missing(const admin_context& admin) {
   constexpr std::uint32_t page_max = 1000;
   constexpr std::size_t accounts_max = 10'000;
+  constexpr bool include_empty = true; // an idle queue with settings would be locked out too
   std::set<std::string> accounts;
   std::string after;
   do {
-    const auto page =
-        admin.facts.identities->is_unused() ? usage_page{} : ask_usage(admin.system, admin.reach(), after, page_max);
+    const auto page = admin.facts.identities->is_unused()
+                          ? usage_page{}
+                          : ask_usage(admin.system, admin.reach(), after, page_max, include_empty);
     for (const auto& [name, usage] : page.accounts) accounts.insert(name);
     after = page.next;
   } while (!after.empty() && accounts.size() < accounts_max);
