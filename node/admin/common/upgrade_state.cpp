@@ -26,10 +26,15 @@ struct versioned_feature {
 };
 constexpr versioned_feature versioned_features[] = {
     {5, "backups of a cluster"},
+    {5, "subscriptions and partitioned queues"},
     {5, "claims and queue metadata in the Zaqar API"},
     {5, "SQS message attributes, policies and tags above the limits of 0.1.0"},
     {5, "SQS retention, dead letters and DeleteQueue as on Amazon SQS"},
     {5, "fixes to message groups, delayed messages, and retries after a leader change"},
+    {6, "burrow work, the workers of the clients, and the role worker"},
+    {6, "retry delays, queue rates, schedules, due times, and delays above 14 days"},
+    {6, "topics, subscription filters, and the SNS API"},
+    {6, "encrypted backups, imports without copies, and burrow tenant revoke-urls"},
     {6, "fixes to long delays, producer sequences, quotas, and the limits of partitioned queues"},
     {6, "counts of discarded messages that survive a restart"},
     {6, "limits, recent attempts, early retries and encrypted headers of webhooks"},
