@@ -56,7 +56,7 @@ def run(node, words, *more, status=(0,)):
 
 
 def follow(node, pattern, *more, status=(0,), **placeholders):
-    """`more` is what a terminal would ask for. Lists exit with 1 if they show a problem."""
+    """`more` is what a terminal would ask for. Lists exit with 8 if they show a problem."""
     run(node, [placeholders.get(word, word) for word in advised(node, pattern)], *more, status=status)
 
 
@@ -107,7 +107,7 @@ def failing_backups():
         follow(node, 'backup status', status=(0, 1))
         node.kill(signal.SIGTERM)
         settings = shutil.move(f'{node.data}/{LAST_SETTINGS}', node.scratch)
-        run(node, advised(node, 'doctor --config', '--data', node.data), settings, status=(0, 1))
+        run(node, advised(node, 'doctor --config', '--data', node.data), settings, status=(8,))  # warns that no backup exists
 
 
 def damaged_store():
@@ -140,8 +140,7 @@ def certificates():
             key.write('half of a renewal')
         run(node, advised(node, 'cert show', '--data', node.data), directory + '/n1.pem')
         with open(directory + '/open.conf', 'w', encoding='utf-8') as settings:  # read by the doctor, and never served
-            settings.write(f'data = {node.data}\ncluster = 0.0.0.0:{node.cluster}\nadvertise = {node.address}\n'
-                           'insecure_cluster = true\nauth = keys\n'
+            settings.write(f'data = {node.data}\ncluster = 0.0.0.0:{node.cluster}\ninsecure_cluster = true\nauth = keys\n'
                            f'http = 127.0.0.1:{node.http}\nadmin = 127.0.0.1:{node.admin}\n')
         run(node, advised(node, 'cert ca', '--config', settings.name), '--out', directory + '/new')
         run(node, advised(node, 'cert --help', '--config', settings.name))
@@ -155,10 +154,10 @@ def unfinalized_upgrade():
         node.kill(signal.SIGTERM)
         node.program = BINARY
         node.start('--upgrade-finalize', 'manual')
-        c.wait(node.ready, PATIENCE, 'the upgraded node')
+        c.wait(lambda: node.ready() and c.has_voters(1), PATIENCE, 'the upgraded node to lead shard 0')
         words = advised(node, 'upgrade finalize')
         followed.add('burrow upgrade status')  # advised in this state after a week
-        run(node, ['upgrade', 'status'], status=(0, 1))
+        run(node, ['upgrade', 'status'])
         run(node, words, '--yes')
 
 
@@ -178,16 +177,19 @@ def zone_advice(c):
     def prefer(zone):
         client.call('PUT', queue + '/~settings', {'zone': zone})
         client.call('PUT', queue + '/m', 'x')
+
+    def shard_of(name):
+        shard, = c.wait(lambda: c[0].ask(f'/admin/v1/shards?account=a&queue={name}'), PATIENCE, 'a list of shards')['shards']
+        return shard
     prefer('nowhere')
     follow(c[0], 'members')
-    shard, = c[0].ask('/admin/v1/shards?queue=a/zoned')['shards']
+    shard = shard_of('zoned')
     other = next(m for m in c.members[:3] if m.name != shard['leader'])
     c.wait(lambda: run_cli(c[0], 'shard', 'transfer-leader', str(shard['shard']), '--to', other.name).returncode == 0, PATIENCE, 'a pin')
     prefer(next(m.zone for m in c.members if m.zone != other.zone))
     c.wait(lambda: client.call('PUT', queue + '/m', 'x') and any('unpin' in one for one in all_advice(c[0])), PATIENCE, 'a conflict')
     follow(c[0], r'shard unpin \d+')
-    rival = next(name for n in range(100) if c[0].ask(f'/admin/v1/shards?queue={(name := f"a/rival{n}")}')['shards'][0]['shard']
-                 == shard['shard'])
+    rival = next(f'a/rival{n}' for n in range(100) if shard_of(f'rival{n}')['shard'] == shard['shard'])
     client.call('PUT', f'/v1.0/{rival}/~settings', {'zone': other.zone})
 
     def outvoted():
@@ -209,7 +211,7 @@ def cluster():
         run_cli(c[0], 'node', 'drain', 'n2', '--yes').check_returncode()
         follow(c[0], r'node drain \S+ --undo')
         c[2].kill()
-        follow(c[0], 'shards --problems', status=(0, 1))
+        follow(c[0], 'shards --problems', status=(8,))
         words = advised(c[0], r'serve --node \S+ --zone \S+ --join \S+')
         checks.check('decommission is not advised where it is refused', not any('decommission' in one for one in all_advice(c[0])))
         shutil.rmtree(c[2].data)
