@@ -142,6 +142,7 @@ def move(old):
     wait(lambda: bodies(old, 'orders-dead') and len(bodies(old, 'audit')) == 3, 'a dead letter and the copies')
     with Cluster(3 if FULL else 1, arguments=['--shards', '7']) as cluster:
         cluster.form() if FULL else cluster.grow()
+        cluster.wait(lambda: cluster.settled(len(cluster.members)), 120, 'the new cluster')
         new = cluster[0]
         script = ''.join(f'burrow context add {name} http://127.0.0.1:{node.admin} --key-file {node.data}/operator.key\n'
                          for name, node in (('old', old), ('new', new)))
