@@ -58,7 +58,7 @@ std::optional<problem_type> early_refusal(const http_parser& parser, const http_
   return parser.refused();
 }
 
-io_task<http_response> serve_health(io_thread& home, connection& owner, const http_request& request) {
+io_task<http_response> serve_health(io_thread& home, const http_request& request) {
   auto& shared = home.shared();
   std::vector<std::string> reasons;
   if (const auto kind = check_for(request)) {
@@ -66,10 +66,10 @@ io_task<http_response> serve_health(io_thread& home, connection& owner, const ht
       const problem missing{problem_type::not_found, {}, {}};
       co_return problem_response(request, missing);
     }
-    co_await suspend([&home, &owner, &reasons, check = *kind](std::unique_ptr<resumer> resume) {
+    co_await suspend([&home, &reasons, check = *kind](std::unique_ptr<resumer> resume) {
       const std::shared_ptr<resumer> kept{std::move(resume)};
-      auto receive = [&home, self = owner.shared_from_this(), kept, &reasons](std::vector<std::string> found) {
-        net::post(home.io(), [self, kept, &reasons, result = std::move(found)]() mutable {
+      auto receive = [&home, kept, &reasons](std::vector<std::string> found) {
+        net::post(home.io(), [kept, &reasons, result = std::move(found)]() mutable {
           reasons = std::move(result);
           kept->go();
         });
@@ -314,7 +314,7 @@ io_task<bool> http_exchange::answer() {
     answer_ = page_response(request_, access_.pages());
   } else if (asks_for_health(request_)) {
     route_ = "health";
-    answer_ = co_await serve_health(home_, connection_, request_);
+    answer_ = co_await serve_health(home_, request_);
   } else {
     co_await ask_elsewhere();
   }
@@ -339,8 +339,9 @@ io_task<void> http_exchange::ask_elsewhere() {
   if (!metrics) access_.take_viewer();
   co_await suspend([this, metrics, &shared](std::unique_ptr<resumer> resume) {
     const std::shared_ptr<resumer> kept{std::move(resume)};
-    auto hand_back = [this, self = connection_.shared_from_this(), kept](http_response r) {
-      net::post(home_.io(), [this, self, kept, made = std::move(r)]() mutable {
+    // `kept` owns the connection until go(). Another reference here could destroy it on the wrong thread.
+    auto hand_back = [this, kept](http_response r) {
+      net::post(home_.io(), [this, kept, made = std::move(r)]() mutable {
         answer_ = std::move(made);
         kept->go();
       });
