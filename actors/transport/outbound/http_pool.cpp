@@ -188,6 +188,10 @@ class curl_http_pool final : public http_pool {
     }
     for (const auto& transfer : transfers_) curl_multi_remove_handle(multi_.get(), transfer.first);
     transfers_.clear();
+    // The destructor of a task may report to an object that ends before the pool does, so tasks are dropped now.
+    decltype(tasks_) dropped;
+    const std::lock_guard lock{mutex_};
+    dropped.swap(tasks_);
   }
 
   /// Nothing: the pool has been stopped.
