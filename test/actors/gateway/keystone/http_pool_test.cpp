@@ -76,5 +76,13 @@ TEST_CASE("http pool: tasks run in order of their time") {
   CHECK(order == "ab");
 }
 
+TEST_CASE("http pool: a waiting task is destroyed when the pool stops") {
+  const auto pool = http_pool::start({}).value();
+  const auto captured = std::make_shared<int>();
+  pool->post([captured] {}, outbound_patience);
+  pool->stop();
+  CHECK(captured.use_count() == 1);
+}
+
 } // namespace
 } // namespace burrow::test
