@@ -46,7 +46,7 @@ target_include_directories(burrow_options INTERFACE ${PROJECT_SOURCE_DIR})
 target_compile_options(burrow_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wextra-semi -Wcast-align -Wundef
   -Wimplicit-fallthrough -Wformat=2 -fno-omit-frame-pointer
-  $<$<BOOL:${BURROW_WERROR}>:-Werror>
+  $<$<AND:$<BOOL:${BURROW_WERROR}>,$<NOT:$<BOOL:$<TARGET_PROPERTY:BURROW_PROFILED>>>>:-Werror>
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<BOOL:${CMAKE_UNITY_BUILD}>>:-Wno-subobject-linkage>
   $<$<CXX_COMPILER_ID:GNU>:-Wduplicated-cond;-Wlogical-op;-Wno-restrict;-Wno-maybe-uninitialized;-Wno-stringop-overflow>)
 if(BURROW_SANITIZE)

@@ -4,5 +4,3 @@ set(CMAKE_BUILD_TYPE Release CACHE STRING "")
 set(CMAKE_CXX_COMPILER g++ CACHE STRING "")
 set(CMAKE_C_COMPILER gcc CACHE STRING "")
 set(BURROW_TESTS OFF CACHE BOOL "")
-# The warnings of the optimiser depend on the profile, which differs from run to run.
-set(BURROW_WERROR OFF CACHE BOOL "")
