@@ -138,10 +138,12 @@ def readme_section(results):
     rows = [row._replace(label=label) for workload, label in HEADLINES.items()
             for row in ROWS if row.workload == workload and row.subject]
     source = (f'Medians of {results["rounds"]} rounds with 1 KiB messages. Machine: {machine(results)}, shared by the client and '
-              f'all servers. Versions: {versions(results)}.')
+              f'all servers. Versions: {versions(results)}. The loads are short, and rounds differ widely. All systems sync '
+              'before they confirm an insert, except "NATS, no sync", which can lose confirmed messages in a power failure.')
     ahead = {name: ', '.join(behind(results, name)) for name in results['versions'] if name != 'Burrow'}
     items = [paragraph(f'- **{title(name)}:** {subjects}.', '  ') for name, subjects in ahead.items() if subjects]
-    verdict = ['In the full comparison, these systems are ahead of Burrow:', '\n'.join(items)] if items else []
+    verdict = ['In the full comparison, these systems have a better median than Burrow, in some cases within the spread:',
+               '\n'.join(items)] if items else []
     return '\n\n'.join([paragraph(source), table(results, rows, with_spread=False), *verdict])
 
 
