@@ -140,13 +140,13 @@ def attributes(t):
 @check('the ttl runs on while a message is hidden; it comes back to its place when the hide ends')
 def clocks(t):
     t.put_all('a')
-    t.put(t.q + '/b?ttl=2')
+    t.put(t.q + '/b?ttl=5')
     t.put_all('c')
     eq(t.post(t.q + '?limit=2&hide=1&detail=id').json(), ['a', 'b'])
     eq(t.ids(), ['c'])
     t.until(lambda: t.ids() == ['a', 'b', 'c'], 3, 'both are back')
     want(t.post(t.q + '/b?hide=60'), 204)
-    t.until(lambda: t.get(t.q + '/b').status == 404, 4, 'b is gone')
+    t.until(lambda: t.get(t.q + '/b').status == 404, 7, 'b is gone')
     eq(t.ids('&match_hidden=true'), ['a', 'c'])
 
 

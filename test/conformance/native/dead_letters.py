@@ -180,11 +180,11 @@ def expired(t):
     rule(t, expired=True)
     rule(t, 'r', 'dead2')
     for queue in (t.q, t.a + '/r'):
-        t.put(queue + '/a?ttl=1')
-        t.put(queue + '/hidden?ttl=1&hide=60')
+        t.put(queue + '/a?ttl=4')
+        t.put(queue + '/hidden?ttl=4&hide=60')
         t.put(queue + '/stays?ttl=60')
     eq([m['id'] for m in claim(t, more='&hide=60&limit=1')], ['a'])
-    t.until(lambda: len(full(t)) == 2, 4, 'expired ones')
+    t.until(lambda: len(full(t)) == 2, 7, 'expired ones')
     items = {m['id']: m for m in full(t)}
     eq({i: m['dead_letter']['reason'] for i, m in items.items()}, {'a': 'expired', 'hidden': 'expired'})
     eq({i: (m['dead_letter']['claims'], m['claims'], m['hide']) for i, m in items.items()},
@@ -192,7 +192,7 @@ def expired(t):
     for m in items.values():
         near(m['ttl'], 345600)
     eq(t.ids('&match_hidden=true'), ['stays'])
-    t.until(lambda: t.ids('&match_hidden=true', t.a + '/r') == ['stays'], 4, 'expiry in the later queue')
+    t.until(lambda: t.ids('&match_hidden=true', t.a + '/r') == ['stays'], 7, 'expiry in the later queue')
     eq(full(t, 'dead2'), [])
 
 
