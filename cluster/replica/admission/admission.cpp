@@ -43,9 +43,9 @@ std::size_t size_of(const proposal& p) {
 } // namespace
 
 admission_options admission_options::standard() {
-  return {limits::waiting_commands_max, 2 * limits::inflight_bytes_max,   limits::flight_commands_max,
-          limits::entry_commands_max,   limits::entry_joined_bytes_max,
-          limits::entry_messages_max - limits::entry_due_max};
+  return {limits::waiting_commands_max,   2 * limits::inflight_bytes_max,
+          limits::flight_commands_max,    limits::entry_commands_max,
+          limits::entry_joined_bytes_max, limits::entry_messages_max - limits::entry_due_max};
 }
 
 result<void> admission::add(proposal& what, std::optional<std::size_t> unwritten_max) {

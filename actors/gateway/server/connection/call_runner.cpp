@@ -48,9 +48,8 @@ void note_taker(recent_takers& takers, const call& done, const identity::credent
 /// For a plan that the node runs, because no queue can do it alone. `owner` stays alive until the node is done.
 void submit_to_node(io_thread& home, const std::shared_ptr<connection>& owner, const call_ptr& waiting) {
   // The last copy of `done` can end on any thread, but a connection must be destroyed on its own.
-  const std::shared_ptr<void> held(nullptr, [&home, kept = owner](void* /*unused*/) mutable {
-    net::post(home.io(), [last = std::move(kept)] {});
-  });
+  const std::shared_ptr<void> held(
+      nullptr, [&home, kept = owner](void* /*unused*/) mutable { net::post(home.io(), [last = std::move(kept)] {}); });
   const auto done = [&home, held, waiting](operation_result outcome) {
     net::post(home.io(), [held, waiting, outcome = std::move(outcome)]() mutable {
       if (!waiting->resume) return; // the connection was closed meanwhile
