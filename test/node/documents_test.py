@@ -163,7 +163,7 @@ def backup(node, checks, scratch):
     local = {'sudo -u burrow ': '', 'sudo ': '', '-o burrow -g burrow ': '', '/var/backups/burrow': scratch + '/backups',
              '/var/lib/burrow': node.data}
     prepare, create, restore = (replaced(block_with(MANUAL + page, text), local) for page, text in (
-        ('backup.md', 'install -d'), ('backup.md', 'monday'), ('restore.md', 'monday')))
+        ('backup.md', 'install -d'), ('backup.md', 'monday'), ('restore-cluster.md', 'monday')))
     node.client().call('PUT', '/v1.0/demo/kept/before', b'x')
     session(node, checks, scratch, prepare + create, 'a backup is created and verified as backup.md says')
     node.client().call('PUT', '/v1.0/demo/kept/after', b'x')
