@@ -54,7 +54,7 @@ function(burrow_cpp_tests part slowdown)
       set(command burrow_${suite}_test)
     endif()
     math(EXPR cost "(0${cost_${suite}} + 5) * ${slowdown}")
-    burrow_test(${suite} PART ${part} COST ${cost} ENVIRONMENT ${ARGN} COMMAND ${command} --no-colors=1)
+    burrow_test(${suite} PART ${part} COST ${cost} ENVIRONMENT ${ARGN} COMMAND ${command} --no-colors=1 --duration=1)
   endforeach()
 endfunction()
 
@@ -107,25 +107,32 @@ burrow_test(dashboard_types PART lint COMMAND tsc -p node/dashboard)
 burrow_test(javascript_client PART lint COST 3 COMMAND test/lint/javascript_client.sh)
 burrow_test(generated_types PART lint COMMAND test/lint/fresh_types.sh)
 
-burrow_cpp_tests(suites 1)
+# burrow_world(name world first count [option...]): the quick check runs the first third of the seeds, and `sim` runs all.
+function(burrow_world name world first count)
+  math(EXPR third "(${count} + 2) / 3")
+  burrow_test(${name} PART suites COMMAND burrow_sim --world ${world} --from ${first} --count ${third} ${ARGN})
+  burrow_test(${name} PART sim COST 30 COMMAND burrow_sim --world ${world} --from ${first} --count ${count} ${ARGN})
+endfunction()
+
+# The same applies to the long seeded loops of the C++ suites (support/seeds.hpp).
+burrow_cpp_tests(suites 1 BURROW_SEED_PERCENT=34)
+burrow_cpp_tests(sim 1)
 burrow_test(kept_seeds PART suites COMMAND burrow_sim --kept test/sim/seeds.txt)
-burrow_test(raft_world PART suites COMMAND burrow_sim --world raft --from 1 --count 400)
-burrow_test(replica_world PART suites COMMAND burrow_sim --world replicas --from 1 --count 60)
-burrow_test(backup_world PART suites COMMAND burrow_sim --world replicas --from 6000000001 --count 20)
+burrow_world(raft_world raft 1 400)
+burrow_world(replica_world replicas 1 60)
+burrow_world(backup_world replicas 6000000001 20)
 # Seeds from 1000000000 on also draw queue settings, purges and deletions.
-burrow_test(settings_world PART suites COMMAND burrow_sim --world replicas --from 1000000001 --count 100)
+burrow_world(settings_world replicas 1000000001 100)
 # Seeds from 3000000000 on also fetch bodies from followers.
-burrow_test(bodies_world PART suites COMMAND burrow_sim --world replicas --from 3000000001 --count 40)
+burrow_world(bodies_world replicas 3000000001 40)
 # Odd seeds from 5000000000 on also finalize an upgrade.
-burrow_test(upgrade_world PART suites COMMAND burrow_sim --world replicas --from 5000000001 --count 30)
+burrow_world(upgrade_world replicas 5000000001 30)
 # Seeds from 7000000000 on also use subscriptions.
-burrow_test(fanout_world PART suites COMMAND burrow_sim --world replicas --from 7000000000 --count 30)
+burrow_world(fanout_world replicas 7000000000 30)
 # Seeds from 8000000000 on run jobs with outcomes, back-off and rates.
-burrow_test(jobs_world PART suites
-  COMMAND burrow_sim --world replicas --from 8000000000 --count 12 --needs jobs_settled)
+burrow_world(jobs_world replicas 8000000000 12 --needs jobs_settled)
 # Seeds from 9000000000 on have schedules.
-burrow_test(schedules_world PART suites
-  COMMAND burrow_sim --world replicas --from 9000000000 --count 6 --needs schedule_runs)
+burrow_world(schedules_world replicas 9000000000 6 --needs schedule_runs)
 burrow_test(partition_world PART suites
   COMMAND burrow_sim --world partitions --from 11000000000 --count 60 --each-case 2)
 burrow_test(bench_report PART suites COST 1 COMMAND test/bench/report_test.py)
