@@ -50,6 +50,9 @@ def linters(scratch):
     project.expect('a finding is not cached', 'tidy', 1, 'a.cpp:2:')
     project.write({'a.hpp': HEADER, 'b.cpp': 'int one() { return missing; }\n'})
     project.expect('a source that does not compile fails', 'tidy', 1, 'b.cpp:1:')
+    project.write({'a.cpp': SOURCE + 'static int shared;\n',
+                   'b.cpp': 'static int shared;\ndouble third(int x) { return 1.0 * (x / 3); }\n'})
+    project.expect('sources whose names clash are checked separately', 'tidy', 1, 'b.cpp:2:', 'integer-division')
     project.write({'test/tool.py': 'def f(x):\n    return x\n'})
     project.expect('tests need no type annotations', 'types', 0)
     project.write({'deploy/tool': '#!/usr/bin/env python3\nimport os\n\n\ndef f(x):\n    return x\n'})

@@ -15,8 +15,8 @@ import subprocess
 
 DROPPED = re.compile(r'-(fsanitize|fno-sanitize|Winvalid-pch|fpch|fno-pch|O\d|g1|Werror|W[a-z])')
 Unit = collections.namedtuple('Unit', 'group header flags')
-# Names in these folders clash often, so their sources are joined only as the build joins them.
-BY_BATCH = ('node/', 'test/')
+# Names clash often between these folders, so each is checked by itself even if they share a target.
+OWN_GROUP = re.compile(r'(node|test/cluster)/\w+/')
 
 
 def flags_of(command):
@@ -47,7 +47,8 @@ class ClangTidy:
             for source in re.findall(r'#include "(.*)"', self.read(entry['file'])) if batch else [entry['file']]:
                 source = os.path.relpath(source, self.root)
                 self.batches[source] = entry['file']
-                group = entry['file'] if source.startswith(BY_BATCH) else target
+                folder = OWN_GROUP.match(source)
+                group = f'{target} {folder[0]}' if folder else target
                 if not source.startswith('build/'):
                     yield source, Unit(group, header[0] if header else '', flags_of(entry['command']))
 
@@ -98,12 +99,14 @@ class ClangTidy:
             # As -include, clang would look for the header as the build precompiled it, with other flags.
             file.writelines(f'#include "{path}"\n' for path in [unit.header, *sorted({s for s, _ in files.values()})] if path)
         lines = json.dumps([{'name': path, 'lines': changed[path]} for path in files])
-        done = subprocess.run(['clang-tidy-14', '--quiet', '--header-filter=.*', '--line-filter=' + lines, joined, '--',
-                               *unit.flags], cwd=self.root, capture_output=True, text=True, errors='replace')
-        output = (done.stdout + done.stderr).replace(self.root + '/', '')
         batches = sorted({self.batches[source] for source, _ in files.values()})
+        flags = [*unit.flags, '-Wfatal-errors'] if len(batches) > 1 else unit.flags
+        done = subprocess.run(['clang-tidy-14', '--quiet', '--header-filter=.*', '--line-filter=' + lines, joined, '--',
+                               *flags], cwd=self.root, capture_output=True, text=True, errors='replace')
+        output = (done.stdout + done.stderr).replace(self.root + '/', '')
         if done.returncode != 0 and len(batches) > 1:  # names may clash between batches of the build
-            parts = [{path: item for path, item in files.items() if self.batches[item[0]] == one} for one in batches]
+            halves = batches[:len(batches) // 2], batches[len(batches) // 2:]
+            parts = [{path: item for path, item in files.items() if self.batches[item[0]] in half} for half in halves]
             return [line for part in parts for line in self.check(unit, part, changed)]
         if done.returncode != 0:
             return re.findall(r'^.*: error: .*$', output, re.M) or [f'{unit.group}: clang-tidy failed: {output[-1000:]}']
