@@ -13,7 +13,8 @@ string(COMPARE NOTEQUAL "${ci_compiler}" "" is_ci_compiler)
 option(BURROW_WERROR "Warnings are errors" ${is_ci_compiler})
 # Most of a compilation is reading headers. Eight sources read them once together, and a whole build takes a third of the
 # time; a change recompiles its seven neighbours, too. So names in unnamed namespaces are one of a kind in their folder.
-# Batches of 30 save only a tenth more in actors/, where optimisation dominates, but need up to 3 GiB and 4 minutes each.
+# Batches of 30 save two fifths in cluster/ but next to nothing in actors/ and node/, where one takes up to
+# 3 GiB and 4 minutes.
 set(BURROW_BATCH 8 CACHE STRING "Sources compiled together; 1: each by itself")
 
 if(NOT CMAKE_BUILD_TYPE)
