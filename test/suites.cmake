@@ -54,7 +54,7 @@ function(burrow_cpp_tests part slowdown)
       set(command burrow_${suite}_test)
     endif()
     math(EXPR cost "(0${cost_${suite}} + 5) * ${slowdown}")
-    burrow_test(${suite} PART ${part} COST ${cost} ENVIRONMENT ${ARGN} COMMAND ${command} --no-colors=1 --duration=1)
+    burrow_test(${suite} PART ${part} COST ${cost} ENVIRONMENT ${ARGN} COMMAND ${command} --no-colors=1)
   endforeach()
 endfunction()
 
@@ -141,8 +141,8 @@ burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --
 # Every test/node/NAME_test.py is a quick suite unless it is listed here.
 set(timing_suites fairness rates weights)
 set(slow_suites account_limits addresses cluster_damage cluster_operate deep_backlog floods foreign_cluster job_failover
-  keys_after_removal layout_repair lost_leader_keys many_threads pinned_leader recover shards_per_account tasks
-  turning_on zone_bodies)
+  keys_after_removal layout_repair lost_leader_keys many_threads openstack pinned_leader recover repair
+  shards_per_account shipped tasks turning_on zone_bodies)
 set(other_suites horizon keystone package prometheus schedule_cluster sqs_move unsaved_map upgrade upgrade_0_2 zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
@@ -163,8 +163,8 @@ burrow_test(dashboard PART node COST 90 HEAVY COMMAND test/dashboard/browser_tes
 burrow_test(generated_settings PART node COST 1 COMMAND test/lint/fresh_settings.sh)
 
 # The corners of test/support/matrix.py. The quick check runs chaos in the corner that is closest to production, and the
-# conformance suites in that one and the plain one, except that each of the two long suites leaves one to `slow`. The part
-# `matrix` runs the other corners.
+# conformance suites in that one and the plain one, except that each of the two long suites leaves one to `slow`. The native
+# suite also leaves its longest checks to `slow`. The part `matrix` runs the other corners.
 execute_process(COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python support/matrix.py
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} OUTPUT_VARIABLE corners COMMAND_ERROR_IS_FATAL ANY)
 string(REGEX MATCHALL "[a-z,]+" corners "${corners}")
@@ -179,7 +179,7 @@ foreach(corner ${corners})
   endif()
   foreach(dialect native sqs)
     set(part ${conformance_part})
-    if("${dialect}:${corner}" MATCHES "^(native:tls,close,nginx,keys|sqs:plain)$")
+    if("${dialect}:${corner}" MATCHES "^(native:(plain|tls,close,nginx,keys)|sqs:plain)$")
       set(part slow)
     endif()
     burrow_test(${dialect}:${corner} PART ${part} COST 120 HEAVY COMMAND test/conformance/${dialect}/run --matrix ${corner})
@@ -192,8 +192,11 @@ foreach(corner ${corners})
       COMMAND test/python test/chaos/run.py --short --seconds 2 --seed 1 --matrix ${corner})
   endif()
 endforeach()
+burrow_test(native:plain PART node COST 120 HEAVY COMMAND test/conformance/native/run --quick)
 
 # The parts that --full adds.
+
+burrow_test(cluster PART slow COST 80 COMMAND test/python test/node/cluster_test.py --full)
 
 foreach(world raft replicas partitions)
   burrow_test(fresh_${world} PART sim COST 120 COMMAND burrow_sim --world ${world} --seconds 120)

@@ -1,6 +1,9 @@
 #!/usr/bin/env test/python
 """A cluster of real processes: forming, growing under load, any node answers, kill -9 of the leader, all at once,
-rolling restart, drain, bad input on the cluster's ports. Prints `N passed, N failed`."""
+rolling restart, drain, bad input on the cluster's ports. Prints `N passed, N failed`.
+
+usage: cluster_test.py [--full] [--timing]     --full adds a cluster of six nodes
+"""
 import collections
 import functools
 import http.client
@@ -328,7 +331,7 @@ def lost_of(writers, port, account):
     return sorted(writers.acknowledged - set(names_stored(port, account)))
 
 
-for part in (refusals, grows_under_load, forms_together, grows_to_six):
+for part in (refusals, grows_under_load, forms_together, *([grows_to_six] if '--full' in sys.argv else [])):
     try:
         part()
     except (RuntimeError, OSError, http.client.HTTPException, KeyError, TypeError, subprocess.TimeoutExpired) as e:

@@ -3,6 +3,7 @@
 #include "cluster/base/random.hpp"
 #include "cluster/storage/rocks/rocks_internal.hpp"
 #include "cluster/storage/rocks/recovery/rocks_rescue.hpp"
+#include "test/support/seeds.hpp"
 #include "test/support/storage/rocks_directory.hpp"
 
 #include <algorithm>
@@ -162,7 +163,8 @@ class flipped_store {
 TEST_CASE("one flipped bit in any table is reported by whatever meets it, and takes nothing else along") {
   const whole_store whole;
   std::size_t mended = 0, met = 0;
-  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+  const auto seeds = burrow::test::seeds(40);
+  for (const auto seed : seeds) {
     const flipped_store flipped(whole, seed);
     CAPTURE(seed);
     CAPTURE(flipped.where());
@@ -200,6 +202,7 @@ TEST_CASE("one flipped bit in any table is reported by whatever meets it, and ta
     ++met;
     flipped.rescue(s);
   }
+  if (seeds.size() < 40) return;
   CHECK(mended > 3);
   CHECK(met > 10);
 }

@@ -158,7 +158,7 @@ def last_of_many(t):
 
 
 @check('100000 messages with one ttl: none is returned from then on, others are served, ~stats comes to 0 (check 43)',
-       where='own', heavy=True, bulk=True)
+       where='own', heavy=True, bulk=True, slow=True)
 def all_at_once(_):
     with Node() as node:
         node.start()
@@ -194,7 +194,7 @@ def all_at_once(_):
         t.close()
 
 
-@check('looking, asking and being refused make the node remember nothing', where='own', heavy=True, bulk=True)
+@check('looking, asking and being refused make the node remember nothing', where='own', heavy=True, bulk=True, slow=True)
 def forgetful(_):
     with Node() as node:
         node.start()

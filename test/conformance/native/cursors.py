@@ -76,7 +76,7 @@ def shape(t):
     eq(want(t.get(next_of(answer)), 200).json(), ['xxx'] * 5)
 
 
-@check('a reader by cursor through 5000 messages with inserts and deletes going on', heavy=True)
+@check('a reader by cursor through 5000 messages with inserts and deletes going on', heavy=True, slow=True)
 def busy(t):
     names, errors = t.fill(5000), []
     gone = set(names[::6])

@@ -55,7 +55,7 @@ def replaced(t):
     near(t.get(t.q + '/m').json()['ttl'], 60, 3)
 
 
-@check('20000 messages expire at once: none is returned, others are served, the counts come to 0', heavy=True)
+@check('20000 messages expire at once: none is returned, others are served, the counts come to 0', heavy=True, slow=True)
 def many(t):
     begin = time.monotonic()
     for at in range(0, 20000, 100):

@@ -46,14 +46,14 @@ REGISTRY = []
 current = threading.local()  # of this thread's check: its `name`, when it `began`, and a counter of its `cases`
 
 
-def check(name, where='shared', heavy=False, direct=False, bulk=False):
+def check(name, where='shared', heavy=False, direct=False, bulk=False, slow=False):
     """Registers a check. `shared` ones run side by side on one node, in accounts of their own; those `alone` share a
     second node, one after the other from its empty start; `own` ones get None and start what they need. Heavy
     ones wait until the others, which use short ttl and hide values, are done. `direct` ones are about what a proxy
     would answer or change itself, and bypass nginx. `bulk` ones consist of bulk clients' requests, which neither nginx
-    nor `Connection: close` affects, so they do not run in those corners."""
+    nor `Connection: close` affects, so they do not run in those corners. `run --quick` leaves out the `slow` ones."""
     def keep(function):
-        function.direct, function.bulk = direct, bulk
+        function.direct, function.bulk, function.slow = direct, bulk, slow
         REGISTRY.append((name, function, where, heavy))
         return function
     return keep

@@ -216,7 +216,7 @@ def meta(t):
     eq(t.ids(), ['d'])
 
 
-@check('match_meta examines 10000 messages, then says where to go on', heavy=True)
+@check('match_meta examines 10000 messages, then says where to go on', heavy=True, slow=True)
 def meta_scan(t):
     t.fill(10500)
     want(t.batch([{'id': 'last', 'body': 'x', 'meta': {'k': 'v'}}]), 200)

@@ -179,7 +179,7 @@ def claimed(t):
     that(seconds < 5, f'woken after {seconds} s')
 
 
-@check('max_claimed 0 is no bound: 130000 can be claimed', heavy=True)
+@check('max_claimed 0 is no bound: 130000 can be claimed', heavy=True, slow=True)
 def unbounded(t):
     put(t, 201, max_claimed=0)
     t.pour(130000)

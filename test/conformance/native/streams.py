@@ -266,7 +266,7 @@ def metric(node, name):
     return sum(float(line.rsplit(' ', 1)[1]) for line in page.splitlines() if re.match(name + r'[ {]', line))
 
 
-@check('readers that do not read make the node keep a page each, and are closed', where='own', heavy=True)
+@check('readers that do not read make the node keep a page each, and are closed', where='own', heavy=True, slow=True)
 def slow(_):
     with Node() as node:
         node.start()
