@@ -23,8 +23,7 @@ endif()
 # No object holds the path of its checkout, so that every checkout can use what another one has compiled.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 
-# By default g++ collects garbage from a heap of 128 MiB on, which takes about 6 % of its time. Most batches stay below
-# this size, and the largest ones exceed it anyway.
+# By default g++ collects garbage from a heap of 128 MiB on, which takes about 6 % of its time. This is 512 MiB.
 add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:--param=ggc-min-heapsize=524288>)
 
 find_program(LLD NAMES ld.lld-14 ld.lld)

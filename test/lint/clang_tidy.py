@@ -2,7 +2,7 @@
 
 A file is checked again when it, a project header that it includes, its flags or the linter's settings change. The cache
 lies outside the clone and holds no paths, so a new clone starts warm. Most of a run is spent on library headers, so the
-sources of one target are checked together, in one translation unit.
+sources of one target are checked together, in one translation unit (but see OWN_GROUP).
 """
 import collections
 import functools

@@ -198,12 +198,12 @@ TEST_CASE("moves lose no message and double none, whatever crashes between their
   }
   MESSAGE("crashes " << sum.crashes << ", left " << sum.left << ", arrived " << sum.arrived << ", again "
                      << sum.repeated << ", within a shard " << sum.local << ", removed " << sum.removed);
-  if (seeds.size() < 60) return;
+  if (seeds.size() < 20) return;
   // Else nothing was tested.
-  CHECK(sum.crashes > 200);
-  CHECK(sum.left > 500);
-  CHECK(sum.repeated > 100);
-  CHECK(sum.local > 100);
+  CHECK(sum.crashes > 200 * seeds.size() / 60);
+  CHECK(sum.left > 500 * seeds.size() / 60);
+  CHECK(sum.repeated > 100 * seeds.size() / 60);
+  CHECK(sum.local > 100 * seeds.size() / 60);
 }
 
 TEST_CASE("moves into queues that come and go lose no message and double none") {
@@ -213,7 +213,7 @@ TEST_CASE("moves into queues that come and go lose no message and double none") 
     const auto wrong = life(seed, sum, true);
     REQUIRE_MESSAGE(wrong.empty(), "BURROW_SEED=" << seed << " burrow_unit -tc='moves*': " << wrong);
   }
-  if (seeds.size() < 20) return;
-  CHECK(sum.arrived > 100);
-  CHECK(sum.returned > 100);
+  if (seeds.size() < 6) return;
+  CHECK(sum.arrived > 5 * seeds.size());
+  CHECK(sum.returned > 5 * seeds.size());
 }

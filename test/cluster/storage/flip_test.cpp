@@ -202,6 +202,7 @@ TEST_CASE("one flipped bit in any table is reported by whatever meets it, and ta
     ++met;
     flipped.rescue(s);
   }
+  if (seeds.size() > 10) CHECK(met > 0);
   if (seeds.size() < 40) return;
   CHECK(mended > 3);
   CHECK(met > 10);
