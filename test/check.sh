@@ -47,7 +47,8 @@ suites() {
 run_part() {
   case $part in
     # clang-tidy takes its flags and generated headers from the clang tree.
-    lint) deploy/build release burrow_generated && deploy/build asan burrow_generated && suites release "$cores" ;;
+    lint) echo "clang-tidy adds up to 25 min on two cores with an empty cache" &&
+      deploy/build release burrow_generated && deploy/build asan burrow_generated && suites release "$cores" ;;
     build) echo "up to 40 min on two cores with an empty compiler cache" && deploy/build release ;;
     bench) deploy/build release burrow_bench ;;
     asan) deploy/build release burrow_shims && deploy/build asan && suites asan "$cores" ;;
