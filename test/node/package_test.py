@@ -13,7 +13,9 @@ usage: package_test.py [--package FILE] [--released FILE] [--debian DIR] [--suit
 import argparse
 import glob
 import os
+import pathlib
 import platform
+import re
 import shutil
 import subprocess
 import sys
@@ -94,6 +96,17 @@ def test(checks, root, package, released):
         print(read(root + '/root/errors')[-12000:] or 'no output')
 
 
+def dead_links(package):
+    """The relative links in the package's manual that lead to no file."""
+    with tempfile.TemporaryDirectory() as root:
+        subprocess.run(['dpkg-deb', '--extract', package, root], check=True)
+        pages = list(pathlib.Path(root, 'usr/share/doc/burrow-queue/manual').rglob('*.md'))
+        if not pages:
+            return ['the package has no manual']
+        return [f'{page.name}: {link}' for page in pages for link in re.findall(r'\]\(([^):#\s]+)[#)]', page.read_text())
+                if not (page.parent / link).exists()]
+
+
 def main():
     parser = argparse.ArgumentParser()
     for option in ('--package', '--released', '--debian'):
@@ -106,6 +119,7 @@ def main():
         checks.check('the package can be tested', False, f'not installed: {missing}' if missing else 'needs root')
         return checks.finish()
     package = options.package or build(ROOT, 'burrow-queue', BINARY)
+    checks.equal('the links of the manual work', dead_links(package), [])
     with tempfile.TemporaryDirectory(prefix='burrow-debian-') as scratch:
         released = options.suite == 'bookworm' and (options.released or build_released(scratch + '/released'))
         root = scratch + '/root'
