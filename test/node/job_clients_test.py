@@ -181,10 +181,9 @@ def million_delayed(node):
         return time.monotonic() - begin
 
     def measure():
-        """Caches and write buffers are no cost of waiting. The first restart fills them again, from the log."""
-        for _ in range(2):
-            node.kill(15)
-            node.start()
+        """The time of a take and the resident MiB, after a restart that empties the caches."""
+        node.kill(15)
+        node.start()
         client = node.client()
         seconds = statistics.median(take_seconds(client) for _ in range(500))
         return seconds, process_figure(node, 'status', 'RssAnon') / 1024
@@ -195,17 +194,20 @@ def million_delayed(node):
             assert sender.call('POST', f'{path}/~messages?hide={30 * DAY}', {'messages': [{'body': 'x'}] * 100}).json()['failed'] == 0
 
     fill(1)
-    before = measure()
+    seconds_before, memory_before = measure()
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         list(pool.map(fill, [2500] * 4))
-    after = measure()
-    print(f'     a take: {before[0] * 1000:.2f} ms, then {after[0] * 1000:.2f} ms; memory: {before[1]:.0f} MiB, then {after[1]:.0f} MiB')
-    check('a million messages that are due in a month do not slow takes', after[0] < 1.5 * before[0])
-    check('and cost no memory', after[1] < before[1] + 16)
+    seconds, _ = measure()
+    print(f'     a take: {seconds_before * 1000:.2f} ms, then {seconds * 1000:.2f} ms')
+    check('a million messages that are due in a month do not slow takes', seconds < 1.5 * seconds_before)
     time.sleep(70)  # until the shard has forgotten the requests of this gateway
     writes = series(node, 'burrow_log_writes_total')
     time.sleep(15)
-    check('and no log entries', writes and series(node, 'burrow_log_writes_total') == writes)
+    check('and cost no log entries', writes and series(node, 'burrow_log_writes_total') == writes)
+    # Every restart fills the write buffers from the write-ahead log, until an idle node has flushed them, as it has by now.
+    _, memory = measure()
+    print(f'     memory: {memory_before:.0f} MiB, then {memory:.0f} MiB')
+    check('and no memory', memory < memory_before + 16)
 
 
 def main():
