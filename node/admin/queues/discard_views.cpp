@@ -11,6 +11,8 @@
 namespace burrow {
 namespace {
 
+using json = nlohmann::ordered_json;
+
 constexpr std::size_t discard_findings_max = 10; ///< of each check
 
 std::string discarded_text(const queue::discard_counts& counts) {
@@ -66,7 +68,6 @@ std::string subscription_discard_note(const std::string& id, const queue::discar
 
 void put_discards(nlohmann::ordered_json& into, const queue::discard_counts& counts,
                   const queue::expiry_forecast& next_expiry, instant now) {
-  using json = nlohmann::ordered_json;
   const auto last_of = [](const queue::discard_tally& tally) {
     return tally.count == 0 ? json() : json(at_text(tally.last));
   };
