@@ -23,7 +23,8 @@ const setting_row setting_rows[] = {
     {"admin", unit::text, &own::admin, 0, 0, true,
      "Addresses for administration and metrics. They also serve the native API."},
     {"sqs", unit::text, &own::sqs, 0, 0, true,
-     "Addresses of the SQS API, such as 127.0.0.1:9324. Setting this enables the SQS API, on the other listeners too."},
+     "Addresses of the SQS and SNS APIs, such as 127.0.0.1:9324. Setting this enables both, on the other listeners "
+     "too."},
     {"zaqar", unit::text, &own::zaqar, 0, 0, true,
      "Addresses of the OpenStack Zaqar v2 API, such as 127.0.0.1:8888. Setting this enables it."},
     {"auth", unit::text, &own::auth, 0, 0, true,
@@ -113,8 +114,8 @@ const setting_row setting_rows[] = {
      "HTTP proxy for all webhooks, such as http://proxy.example.com:3128. The proxy resolves names, so it must refuse "
      "internal addresses itself."},
     {"sqs.account", unit::text, &own::sqs_account, 0, 0, true,
-     "Account that SQS clients use with auth = none, regardless of their credentials."},
-    {"sqs.region", unit::text, &own::sqs_region, 0, 0, true, "Region in queue ARNs."},
+     "Account that SQS and SNS clients use with auth = none, regardless of their credentials."},
+    {"sqs.region", unit::text, &own::sqs_region, 0, 0, true, "Region in the ARNs of queues and topics."},
     {"sqs.url", unit::text, &own::sqs_url, 0, 0, true,
      "Prefix of queue URLs, such as https://sqs.example.com. Set it if clients connect through a proxy."},
     {"sqs.max_delay", unit::seconds, &own::sqs_max_delay, 900, limits::delay_s_max, true,
@@ -146,7 +147,7 @@ const setting_row setting_rows[] = {
      "permissions."},
     {"http.dashboard", unit::flag, &own::http_dashboard, 0, 0, true,
      "Also serve the dashboard on the public listeners, where a tenant signs in with a key and sees only its own "
-     "account. Requires auth = keys."},
+     "account. Not allowed with auth = none."},
     {"dashboard.name", unit::text, &own::dashboard_name, 0, 0, true,
      "Service name shown in the dashboard. If empty, the name is Burrow."},
     {"dashboard.accent", unit::text, &own::dashboard_accent, 0, 0, true,
@@ -158,15 +159,15 @@ const setting_row setting_rows[] = {
      "Comma-separated extra navigation links, such as Runbooks=https://wiki.example.org/queues."},
     {"dashboard.bodies", unit::flag, &own::dashboard_bodies, 0, 0, true,
      "Let operators see message bodies. If false, both the dashboard and the API hide bodies from operators; an "
-     "account's own keys can still read them. false requires auth = keys."},
+     "account's own keys can still read them. false is not allowed with auth = none."},
     {"compat.content_length_on_204", unit::flag, &own::content_length_on_204, 0, 0, true,
      "Add Content-Length: 0 to 204 responses. HTTP forbids this, but one client from 2011 fails without it."},
     {"compat.unknown_parameters", unit::flag, &own::unknown_parameters, 0, 0, true,
      "Ignore unknown query parameters on requests that change data, as the 2011 service did. A mistyped DELETE with "
      "?limt=1 then deletes all messages."},
     {"actors.threads", unit::count, &own::actor_threads, 1, 256, true,
-     "Number of threads that run queue and replica actors. With auto, it is 2 up to three cores, and otherwise half of "
-     "resources.cores, from 3 to 16."},
+     "Number of threads for long-running actor work, and for the work that busy HTTP threads hand over. With auto, it "
+     "is 2 up to three cores, and otherwise half of resources.cores, from 3 to 16."},
     {"actors.passivate", unit::seconds, &own::passivate, 1, 86'400, true,
      "Idle time after which a queue actor stops. The next request starts it again."},
     {"leaders.follow", unit::flag, &own::leaders_follow, 0, 0, true,
