@@ -12,6 +12,7 @@
 namespace burrow {
 namespace {
 
+using json = nlohmann::ordered_json;
 using keystone::project_state;
 constexpr std::size_t project_reads_max = 4; ///< at a time
 constexpr std::chrono::seconds orphan_page_time{2}, project_read_time_max{20};
@@ -51,7 +52,6 @@ std::optional<problem> problem_of_project(project_state state, const std::string
 
 identity_api::answer list_orphans(const keystone::authenticator* tokens, const identity_store& known,
                                   const settings& with, const std::string& after) {
-  using json = nlohmann::ordered_json;
   if (tokens == nullptr)
     return problem{problem_type::refused, "This node does not use Keystone, so no tenant has a project (auth).", {}};
   auto tenants = known.read([](const identity::table& all) { return all.tenants(); });
