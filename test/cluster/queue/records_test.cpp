@@ -125,15 +125,17 @@ TEST_CASE("a record with settings is read back as it was, and only its owner's b
   CHECK(decode_queue(encode(q)) == q);
   q.raised = 3;
   q.raised_ready = 2;
-  const std::uint64_t values[] = {1, 2, 3, 4, 1ULL << 40, 6, 0, 1, 0, 1, 10, 0, 600, 1, 0, 2, 5, 64, 10, 60, 20, 1, 5};
+  const std::vector<std::uint64_t> values{1,   2, 3, 4, 1ULL << 40, 6,  0,  1,  0,  1, 10, 0,
+                                          600, 1, 0, 2, 5,          64, 10, 60, 20, 1, 5,  1};
   std::size_t n = 0;
   each_rule([&]<class T>(setting which, std::optional<T> queue_rules::*member) {
     queue_record one;
     one.settings_revision = 5;
-    one.rules.*member = static_cast<T>(values[n++]);
+    one.rules.*member = static_cast<T>(values.at(n++));
     if (which < setting::groups) q.rules.*member = one.rules.*member;
     CHECK(decode_queue(encode(one)) == one);
   });
+  CHECK(n == values.size());
   const auto bytes = encode(q);
   CHECK(decode_queue(bytes) == q);
   for (std::size_t size = 17; size < bytes.size(); ++size) CHECK_FALSE(decode_queue(bytes.substr(0, size)));
