@@ -339,6 +339,22 @@ TEST_CASE("a message that waits for its turn in the work of an entry is not give
   CHECK(f.stats().moving == 3000);
 }
 
+// Only with groups does a listing read the records of claimed messages, and not the index of visible ones.
+TEST_CASE("a queue with groups does not list a message that waits to move") {
+  moves_fixture f;
+  f.run({{{}, {}, set_version{version_supported}}});
+  configure fair;
+  fair.to.named = bit_of(setting::groups);
+  fair.to.values.rules.groups = group_mode::fair;
+  REQUIRE(f.run_one<settings_reply>(fair).problem == errc::ok);
+  f.rule(1, far);
+  f.put_many(2);
+  REQUIRE(f.claim(1, 1s).items.size() == 1);
+  f.pass(1s);
+  CHECK(f.list(true).items.size() == 2);
+  CHECK(f.list().items.size() == 1);
+}
+
 TEST_CASE("a lost number holds back those that are 4096 beyond it") {
   moves_fixture f;
   f.rule(1, far);
