@@ -58,6 +58,13 @@ class PatchedBuild:
         with open(unit, encoding='utf-8') as f:
             return re.findall(r'^#include "(.*)"$', f.read(), re.M)
 
+    def unit_of(self, path):
+        """The entry of compile_commands.json that compiles this source."""
+        entry = self.units.get(os.path.join(ROOT, path))
+        if entry is None:
+            raise Failed(f'{path} is not compiled in this tree; a mutation cannot patch a header')
+        return entry
+
     def catches(self, target, texts, folder, fails):
         """Whether the program, with other texts of some sources, is one that `fails(path)` says yes to."""
         for way in (ALONE, WHOLE):
@@ -83,9 +90,7 @@ class PatchedBuild:
                 f.write(text)
         units = {}
         for path in texts:
-            entry = self.units.get(os.path.join(ROOT, path))
-            if entry is None:
-                raise Failed(f'{path} is not compiled in this tree')
+            entry = self.unit_of(path)
             units.setdefault(entry['file'], (entry, []))[1].append(path)
         objects = []
         for entry, paths in units.values():

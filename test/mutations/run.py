@@ -69,8 +69,9 @@ def test_names(program):
 
 
 def validate(builder, mutation):
-    """Checks that the mutation applies and that its test exists."""
-    mutation.patched_sources()
+    """Checks that the mutation applies to sources of the build, and that its test exists."""
+    for path in mutation.patched_sources():
+        builder.unit_of(path)
     if mutation.program == SIMULATOR:
         if not re.fullmatch(r'(raft|replicas|partitions) \d+', mutation.test):
             raise Failed(f'"{mutation.test}" is not a world and a seed')
