@@ -343,16 +343,18 @@ TEST_CASE("a message that waits for its turn in the work of an entry is not give
 TEST_CASE("a queue with groups does not list a message that waits to move") {
   moves_fixture f;
   f.run({{{}, {}, set_version{version_supported}}});
+  f.rule(1, far);
   configure fair;
+  fair.action = configure_action::merge;
   fair.to.named = bit_of(setting::groups);
   fair.to.values.rules.groups = group_mode::fair;
   REQUIRE(f.run_one<settings_reply>(fair).problem == errc::ok);
-  f.rule(1, far);
-  f.put_many(2);
-  REQUIRE(f.claim(1, 1s).items.size() == 1);
+  // More claims expire than a query processes before it reads.
+  f.put_many(3000);
+  for (int n = 0; n < 3; ++n) REQUIRE(f.claim(1000, 1s).items.size() == 1000);
   f.pass(1s);
-  CHECK(f.list(true).items.size() == 2);
-  CHECK(f.list().items.size() == 1);
+  CHECK_FALSE(f.list(true).items.empty());
+  CHECK(f.list().items.empty());
 }
 
 TEST_CASE("a lost number holds back those that are 4096 beyond it") {
