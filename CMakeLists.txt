@@ -7,7 +7,7 @@ set(BURROW_SANITIZE "" CACHE STRING "Sanitizers: empty, 'address,undefined' or '
 option(BURROW_FUZZ "Build the fuzz targets (clang only)" OFF)
 option(BURROW_TESTS "Build the tests and benchmarks" ON)
 option(BURROW_SIMULATOR "Build `burrow simulate` into the program" ON)
-# Warnings are errors with the compilers of Debian 12, which CI uses. Another compiler's new warnings stop no build.
+# Warnings are errors with the compilers of Debian 12, which the checks use. Another compiler's warnings stop no build.
 string(REGEX MATCH "^(GNU-12|Clang-14)\\." ci_compiler "${CMAKE_CXX_COMPILER_ID}-${CMAKE_CXX_COMPILER_VERSION}")
 string(COMPARE NOTEQUAL "${ci_compiler}" "" is_ci_compiler)
 option(BURROW_WERROR "Warnings are errors" ${is_ci_compiler})
