@@ -6,11 +6,11 @@ namespace {
 
 constexpr int drain_rounds_max = 100, idle_rounds_max = 10;
 
-queue::configure allow_takes() {
-  queue::configure what;
-  what.action = queue::configure_action::merge;
-  what.to.named = bit_of(queue::setting::pause_take) | bit_of(queue::setting::dead_letter);
-  return what;
+queue::configure reset_settings(std::uint32_t mask) {
+  queue::configure command;
+  command.action = queue::configure_action::merge;
+  command.to.named = mask;
+  return command;
 }
 
 queue::take take_all(queue::take_action action) {
@@ -26,7 +26,12 @@ queue::take take_all(queue::take_action action) {
 
 /// Gives up without a finding if the leader does not respond: other checks cover that.
 void replica_world::drain_queue(std::size_t shard, const queue_ref& queue) {
-  if (ask_leader(shard, queue::command{queue, {}, allow_takes()}) == nullptr) return;
+  const auto reset = [&](std::uint32_t mask) {
+    return ask_leader(shard, queue::command{queue, {}, reset_settings(mask)}) != nullptr;
+  };
+  if (!reset(bit_of(queue::setting::pause_take) | bit_of(queue::setting::dead_letter))) return;
+  // A low rate outlasts the idle rounds. This is a separate command, because earlier machine versions refuse it.
+  if (plan_.jobs > 0 && !reset(bit_of(queue::setting::rate))) return;
   queue::list_messages left;
   left.match_hidden = true;
   for (int round = 0, idle = 0; round < drain_rounds_max && idle < idle_rounds_max; ++round) {
