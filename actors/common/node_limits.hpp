@@ -21,9 +21,8 @@ inline constexpr std::size_t readers = 2;             ///< at least; a node with
 inline constexpr std::size_t pins_per_reader_max = 1; ///< so as many of a node as it has readers
 inline constexpr std::size_t drain_inputs_max = 256;
 
-// Disk reserve (cluster/README.md rule 7).
+// Disk reserve (cluster/README.md rule 7). These are the defaults on a large volume.
 inline constexpr std::uint64_t disk_low_bytes = 1 * gib, disk_stop_bytes = 256 * mib;
-inline constexpr std::uint64_t disk_low_per_cent = 5;
 
 static_assert(disk_stop_bytes < disk_low_bytes);
 

@@ -12,13 +12,15 @@
 namespace burrow {
 namespace {
 
-// Extend both with each release that raises queue::version_supported.
-static_assert(queue::version_supported == 6);
-
 /// The oldest release that can open a data directory of this version.
 const char* oldest_release_for(std::uint16_t version) {
-  return version <= queue::version_automatic ? "0.1.0" : "0.2.0";
+  for (const auto& released : queue::released_versions)
+    if (released.version >= version) return released.release;
+  return queue::released_versions.back().release;
 }
+
+// Extend the features with each release that raises queue::version_supported.
+static_assert(queue::version_supported == 7);
 
 struct versioned_feature {
   std::uint16_t version;

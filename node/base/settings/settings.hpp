@@ -86,7 +86,7 @@ struct settings {
   std::uint64_t write_buffer = 64 * limits::mib;
   std::uint64_t wal = 128 * limits::mib;
   std::uint64_t disk_low = limits::disk_low_bytes;
-  std::uint64_t disk_low_per_cent = limits::disk_low_per_cent;
+  std::uint64_t disk_low_per_cent = 0;
   std::uint64_t disk_stop = limits::disk_stop_bytes;
   std::uint64_t disk_timeout = 10;
   std::string disk_failure_marker;
