@@ -128,12 +128,12 @@ using sender_spawner = std::function<caf::actor(caf::event_based_actor& supervis
                                                 const std::shared_ptr<const queue_settings>&, const services&)>;
 /// `resolve` finds the tenant's webhook sender under this name, which no queue can have.
 inline constexpr std::string_view webhook_sender_name = "\nwebhooks";
-/// To the node supervisor: start delivering webhooks (gateway/delivery).
+/// To the node supervisor: start delivering webhooks (actors/webhooks).
 struct use_webhooks {
   caf::actor directory;
   sender_spawner spawn_sender;
 };
-/// To the node supervisor: start running schedules (gateway/scheduler).
+/// To the node supervisor: start running schedules (actors/scheduler).
 struct use_scheduler {
   caf::actor scheduler;
 };

@@ -1,7 +1,7 @@
 #include "node/cli/cli_client.hpp"
 
-#include "actors/gateway/text/base64.hpp"
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/base64.hpp"
+#include "actors/text/json_document.hpp"
 #include "cluster/codec/release_0_2.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/keys.hpp"

@@ -1,8 +1,8 @@
 #include "node/offline/backup_manifest.hpp"
 
 #include "actors/common/whole_file.hpp"
-#include "actors/gateway/text/json_document.hpp"
-#include "actors/gateway/text/json_syntax.hpp"
+#include "actors/text/json_document.hpp"
+#include "actors/text/json_syntax.hpp"
 #include "cluster/storage/rocks/apply_marker.hpp"
 #include "cluster/storage/rocks/rocks_marker.hpp"
 #include "node/base/files/audit.hpp"

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/common/leaders.hpp"
-#include "actors/gateway/router/forward_server.hpp"
-#include "actors/gateway/router/forwarding.hpp"
+#include "actors/dispatch/forward_server.hpp"
+#include "actors/dispatch/forwarding.hpp"
 #include "actors/identity/identity_actor.hpp"
 #include "actors/identity/rate_keeper.hpp"
 #include "actors/membership/placement_actor.hpp"

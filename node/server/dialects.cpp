@@ -7,9 +7,9 @@
 #include "actors/gateway/native/export/topic_json.hpp"
 #include "actors/gateway/native/schedule_json.hpp"
 #include "actors/gateway/native/settings_json.hpp"
-#include "actors/gateway/sqs/dialect_sqs.hpp"
-#include "actors/gateway/sqs/message_attributes.hpp"
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/gateway/aws/dialect_sqs.hpp"
+#include "actors/gateway/aws/sqs/message_attributes.hpp"
+#include "actors/text/json_document.hpp"
 #include "actors/gateway/zaqar/dialect_zaqar.hpp"
 
 #include <fmt/format.h>

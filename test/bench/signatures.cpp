@@ -1,7 +1,7 @@
 // What the check of a SigV4 signature costs: a SendMessage of 1 KiB, with a signing key that is known and with one that
 // has to be made. Python's hmac has made the signature.
 // usage: bench_signatures
-#include "actors/gateway/sqs/sigv4.hpp"
+#include "actors/gateway/aws/common/sigv4.hpp"
 
 #include <cstdio>
 #include <ctime>

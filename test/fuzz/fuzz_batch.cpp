@@ -1,5 +1,5 @@
 // The envelopes of ~messages, ~ack and ~settle: whatever is taken was JSON, keeps its bounds, and can be written down.
-#include "actors/gateway/text/json_scan.hpp"
+#include "actors/text/json_scan.hpp"
 #include "actors/gateway/native/batch_json.hpp"
 #include "actors/gateway/native/settle_json.hpp"
 #include "actors/gateway/api/names.hpp"

@@ -2,7 +2,7 @@
 // every zone, and an accepted schedule fits into the log and is shown as JSON.
 #include "actors/common/time_zones.hpp"
 #include "actors/gateway/native/schedule_json.hpp"
-#include "actors/gateway/text/json_scan.hpp"
+#include "actors/text/json_scan.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/schedule/cron.hpp"

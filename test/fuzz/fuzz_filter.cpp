@@ -1,7 +1,7 @@
 // A filter policy and, after a line feed, a body. The policy is refused with a reason in UTF-8, or is JSON that can be
 // matched within its budget. The tree accepts exactly the texts that the scanner does.
-#include "actors/gateway/filters/policy.hpp"
-#include "actors/gateway/text/json_scan.hpp"
+#include "actors/filters/policy.hpp"
+#include "actors/text/json_scan.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 // Any text as the input of burrow queue import: the result does not depend on how the text is split, and every accepted
 // message becomes one entry of a well-formed batch.
-#include "actors/gateway/text/json_scan.hpp"
+#include "actors/text/json_scan.hpp"
 #include "cluster/base/assert.hpp"
 #include "node/cli/transfer/import_entry.hpp"
 

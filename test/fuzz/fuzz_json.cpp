@@ -1,9 +1,9 @@
 // The recogniser of JSON against nlohmann's. Both must agree on everything but what is known: nlohmann skips a BOM,
 // stops at NUL, has no bound on depth, and takes numbers that are too large for it as errors.
 #include "actors/common/http_limits.hpp"
-#include "actors/gateway/text/json_scan.hpp"
-#include "actors/gateway/text/json_syntax.hpp"
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_scan.hpp"
+#include "actors/text/json_syntax.hpp"
+#include "actors/text/json_write.hpp"
 #include "cluster/base/assert.hpp"
 
 #include <nlohmann/json.hpp>

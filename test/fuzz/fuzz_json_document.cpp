@@ -1,6 +1,6 @@
 // The bounded JSON reader: what it returns is within the limits and can be copied and printed, and it refuses no valid
 // text that is well within them.
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "cluster/base/assert.hpp"
 
 #include <algorithm>

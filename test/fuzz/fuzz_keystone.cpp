@@ -1,7 +1,7 @@
 // Keystone's responses and the role map: what the parsers return is safe to put into URLs, logs and tenant names.
 #include "actors/gateway/access/keystone/wire.hpp"
-#include "actors/gateway/text/json_document.hpp"
-#include "actors/gateway/text/json_scan.hpp"
+#include "actors/text/json_document.hpp"
+#include "actors/text/json_scan.hpp"
 #include "cluster/base/assert.hpp"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // ~redrive: whatever is taken was JSON, keeps its bounds, and names only what can be named.
-#include "actors/gateway/text/json_scan.hpp"
+#include "actors/text/json_scan.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/native/redrive_json.hpp"
 #include "cluster/base/assert.hpp"

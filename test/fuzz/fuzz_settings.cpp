@@ -1,5 +1,5 @@
 // Settings as JSON: whatever is taken was JSON and keeps its bounds, and what is then in force is read back the same.
-#include "actors/gateway/text/json_scan.hpp"
+#include "actors/text/json_scan.hpp"
 #include "actors/gateway/native/export/dialect_data.hpp"
 #include "actors/gateway/native/settings_json.hpp"
 #include "cluster/base/assert.hpp"

@@ -1,8 +1,8 @@
 // Requests to SNS, against a topic that exists: every response is text that XML allows, and whatever is
 // published can be read back and rendered as a valid envelope.
-#include "actors/gateway/api/aws/envelope.hpp"
-#include "actors/gateway/sqs/dialect_sqs.hpp"
-#include "actors/gateway/text/json_scan.hpp"
+#include "actors/gateway/aws/common/envelope.hpp"
+#include "actors/gateway/aws/dialect_sqs.hpp"
+#include "actors/text/json_scan.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 

@@ -1,8 +1,8 @@
 // Requests to the SQS dialect: whatever is taken keeps its form, and both readers stay within what they were given.
-#include "actors/gateway/text/json_scan.hpp"
-#include "actors/gateway/sqs/message_attributes.hpp"
-#include "actors/gateway/sqs/queue_attributes.hpp"
-#include "actors/gateway/sqs/sigv4.hpp"
+#include "actors/text/json_scan.hpp"
+#include "actors/gateway/aws/sqs/message_attributes.hpp"
+#include "actors/gateway/aws/sqs/queue_attributes.hpp"
+#include "actors/gateway/aws/common/sigv4.hpp"
 #include "cluster/base/assert.hpp"
 
 #include <algorithm>

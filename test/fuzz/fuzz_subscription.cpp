@@ -2,7 +2,7 @@
 // subscription that is shown as JSON.
 #include "actors/gateway/api/subscription_rules.hpp"
 #include "actors/gateway/native/subscription_json.hpp"
-#include "actors/gateway/text/json_scan.hpp"
+#include "actors/text/json_scan.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/codec/log_codec.hpp"
 

@@ -1,8 +1,8 @@
 // What subscribers and receivers supply to webhooks: no accepted text can add a header. Opens no socket.
-#include "actors/gateway/webhooks/address_guard.hpp"
-#include "actors/gateway/webhooks/retry.hpp"
-#include "actors/gateway/webhooks/signature.hpp"
-#include "actors/gateway/webhooks/target.hpp"
+#include "actors/webhooks/rules/address_guard.hpp"
+#include "actors/webhooks/rules/retry.hpp"
+#include "actors/webhooks/rules/signature.hpp"
+#include "actors/webhooks/rules/target.hpp"
 
 #include <tuple>
 

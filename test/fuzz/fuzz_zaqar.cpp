@@ -1,7 +1,7 @@
 // Requests to the Zaqar dialect: any request gets a JSON response or an operation that the log accepts, and metadata
 // come back as they were stored. The input is a request line, header lines, an empty line and a body.
 #include "actors/gateway/api/dialect.hpp"
-#include "actors/gateway/text/json_scan.hpp"
+#include "actors/text/json_scan.hpp"
 #include "actors/gateway/zaqar/dialect_zaqar.hpp"
 #include "actors/gateway/zaqar/metadata.hpp"
 #include "actors/gateway/zaqar/signed_url.hpp"

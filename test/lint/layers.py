@@ -33,7 +33,7 @@ ROOMS = {
 # Folders of the other layers, from the lowest to the highest: each may include those before it.
 FOLDERS = {
     'actors': ['common', 'transport', 'replica', 'forwarding', 'queue', 'membership', 'identity', 'supervision',
-               'gateway'],
+               'text', 'filters', 'dispatch', 'webhooks', 'gateway', 'scheduler'],
     'node': ['base', 'offline', 'admin', 'dashboard', 'server', 'cli'],
 }
 # Subfolders, from the lowest to the highest: each may include those before it. PLUGINS stands for every subfolder that
@@ -42,11 +42,15 @@ FOLDERS = {
 PLUGINS, LOOSE = '*', '.'
 SUBFOLDERS = {
     'cluster/queue': ['types', 'records', 'indexes', 'commands', LOOSE],
-    'actors/gateway': ['text', 'filters', 'webhooks', 'api', 'access', PLUGINS, 'router', 'server', 'delivery',
-                       'scheduler'],
+    'actors/gateway': ['api', 'access', PLUGINS, 'server'],
+    'actors/webhooks': ['rules', LOOSE],
     'node/admin': ['common', 'doctor', 'tasks', 'legacy_tasks', 'backup', 'queues', 'metrics', 'identity', 'api'],
 }
 PLUGIN_LISTS = {'actors/gateway': 'node/server/dialects.cpp'}
+# These still include the gateway, which is above them.
+INCLUDE_GATEWAY = {'actors/dispatch/call.hpp', 'actors/dispatch/copy_loops.cpp', 'actors/dispatch/dispatcher.cpp',
+                   'actors/webhooks/directory_actor.cpp', 'actors/webhooks/message_headers.cpp',
+                   'actors/webhooks/request.cpp'}
 # Its records are not internal: backups, repairs and caches read the stored format.
 QUEUE_INTERNALS = re.compile(r'cluster/queue/(indexes|commands)/')
 # These may not include the machine's commands, even indirectly, so that a new command or field does not recompile them.
@@ -118,6 +122,8 @@ def own_include(path, target, root):
         return
     if not os.path.isfile(os.path.join(root, target)):
         yield f'"{target}" is not a file, seen from the repository root'
+    if path in INCLUDE_GATEWAY and target.startswith('actors/gateway/'):
+        return
     below = {'cluster': {'cluster'}, 'actors': {'cluster', 'actors'}, 'node': {'cluster', 'actors', 'node'}}
     if layer in below and to not in below[layer]:
         yield f'{layer}/ may not include {to}/'

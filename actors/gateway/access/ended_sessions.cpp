@@ -1,6 +1,6 @@
 #include "actors/gateway/access/ended_sessions.hpp"
 
-#include "actors/gateway/text/base64.hpp"
+#include "actors/text/base64.hpp"
 #include "actors/gateway/access/gate.hpp"
 
 #include <algorithm>

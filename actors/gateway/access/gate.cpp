@@ -1,6 +1,6 @@
 #include "actors/gateway/access/gate.hpp"
 
-#include "actors/gateway/text/base64.hpp"
+#include "actors/text/base64.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/access/keystone/authenticator.hpp"
 #include "actors/gateway/access/session.hpp"

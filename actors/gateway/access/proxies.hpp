@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/gateway/api/http.hpp"
-#include "actors/gateway/text/ip_network.hpp"
+#include "actors/text/ip_network.hpp"
 #include "cluster/base/result.hpp"
 
 #include <string>

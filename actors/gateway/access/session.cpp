@@ -1,6 +1,6 @@
 #include "actors/gateway/access/session.hpp"
 
-#include "actors/gateway/text/base64.hpp"
+#include "actors/text/base64.hpp"
 
 #include <charconv>
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/gateway/api/seal.hpp"
-#include "actors/gateway/webhooks/policy.hpp"
+#include "actors/webhooks/rules/policy.hpp"
 #include "cluster/queue/types/schedule.hpp"
 
 #include <functional>

@@ -1,6 +1,6 @@
 #include "actors/gateway/api/names.hpp"
 
-#include "actors/gateway/text/json_scan.hpp"
+#include "actors/text/json_scan.hpp"
 #include "cluster/base/limits.hpp"
 
 #include <algorithm>

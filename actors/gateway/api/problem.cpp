@@ -1,7 +1,7 @@
 #include "actors/gateway/api/problem.hpp"
 
-#include "actors/gateway/text/json_scan.hpp"
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_scan.hpp"
+#include "actors/text/json_write.hpp"
 #include "cluster/base/assert.hpp"
 
 #include <array>

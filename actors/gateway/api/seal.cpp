@@ -1,8 +1,8 @@
 #include "actors/gateway/api/seal.hpp"
 
-#include "actors/gateway/text/base64.hpp"
-#include "actors/gateway/text/hex.hpp"
-#include "actors/gateway/text/hmac.hpp"
+#include "actors/text/base64.hpp"
+#include "actors/text/hex.hpp"
+#include "actors/text/hmac.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/base/bytes.hpp"
 #include "cluster/queue/types/command.hpp"

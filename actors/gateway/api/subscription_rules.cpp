@@ -1,8 +1,8 @@
 #include "actors/gateway/api/subscription_rules.hpp"
 
-#include "actors/gateway/filters/policy_text.hpp"
-#include "actors/gateway/text/json_write.hpp"
-#include "actors/gateway/webhooks/target.hpp"
+#include "actors/filters/policy_text.hpp"
+#include "actors/text/json_write.hpp"
+#include "actors/webhooks/rules/target.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/queue/types/version_needed.hpp"
 #include "cluster/routing/operation.hpp"

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/gateway/api/problem.hpp"
-#include "actors/gateway/webhooks/policy.hpp"
+#include "actors/webhooks/rules/policy.hpp"
 
 #include <memory>
 #include <optional>

@@ -1,8 +1,8 @@
 #include "actors/gateway/native/batch_json.hpp"
 
-#include "actors/gateway/text/base64.hpp"
-#include "actors/gateway/text/json_scan.hpp"
-#include "actors/gateway/text/timestamp.hpp"
+#include "actors/text/base64.hpp"
+#include "actors/text/json_scan.hpp"
+#include "actors/text/timestamp.hpp"
 #include "actors/gateway/native/idempotency.hpp"
 #include "actors/gateway/native/parameters.hpp"
 #include "actors/gateway/api/names.hpp"

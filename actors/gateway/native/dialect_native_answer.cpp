@@ -1,5 +1,5 @@
 // Results to answers.
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_write.hpp"
 #include "actors/gateway/native/dialect_native_json.hpp"
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/etags.hpp"

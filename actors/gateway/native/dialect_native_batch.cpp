@@ -1,5 +1,5 @@
 // ~messages, ~ack, ~extend and ~settle: requests and answers.
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_write.hpp"
 #include "actors/gateway/native/batch_json.hpp"
 #include "actors/gateway/native/dialect_native_json.hpp"
 #include "actors/gateway/native/dialect_native_path.hpp"

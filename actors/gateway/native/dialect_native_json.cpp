@@ -1,9 +1,9 @@
 #include "actors/gateway/native/dialect_native_json.hpp"
 
 #include "actors/gateway/native/export/topic_json.hpp"
-#include "actors/gateway/text/base64.hpp"
-#include "actors/gateway/text/json_scan.hpp"
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/base64.hpp"
+#include "actors/text/json_scan.hpp"
+#include "actors/text/json_write.hpp"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
 // What a path of the native API addresses (native.md section 2.1). Private to dialect_native*.cpp.
 #pragma once
 
-#include "actors/gateway/text/json_scan.hpp"
-#include "actors/gateway/text/json_syntax.hpp"
+#include "actors/text/json_scan.hpp"
+#include "actors/text/json_syntax.hpp"
 #include "actors/gateway/native/dialect_native.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/native/native_routes.hpp"

@@ -1,5 +1,5 @@
 // ~settings: requests and answers.
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_write.hpp"
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/etags.hpp"
 #include "actors/gateway/native/export/dialect_data.hpp"

@@ -1,9 +1,9 @@
 #include "actors/gateway/native/parameters.hpp"
 
 #include "actors/common/http_limits.hpp"
-#include "actors/gateway/text/json_scan.hpp"
-#include "actors/gateway/text/json_write.hpp"
-#include "actors/gateway/text/timestamp.hpp"
+#include "actors/text/json_scan.hpp"
+#include "actors/text/json_write.hpp"
+#include "actors/text/timestamp.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "cluster/base/nearest.hpp"
 #include "cluster/queue/types/queue_limits.hpp"

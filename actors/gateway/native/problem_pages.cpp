@@ -1,6 +1,6 @@
 #include "actors/gateway/native/problem_pages.hpp"
 
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_write.hpp"
 
 #include <algorithm>
 #include <array>

@@ -2,9 +2,9 @@
 
 #include "actors/common/time_zones.hpp"
 #include "actors/gateway/native/batch_json.hpp"
-#include "actors/gateway/text/base64.hpp"
-#include "actors/gateway/text/json_members.hpp"
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/base64.hpp"
+#include "actors/text/json_members.hpp"
+#include "actors/text/json_write.hpp"
 #include "cluster/base/nearest.hpp"
 #include "cluster/schedule/runs.hpp"
 

@@ -1,9 +1,9 @@
 #include "actors/gateway/native/settings_json.hpp"
 
 #include "actors/gateway/api/names.hpp"
-#include "actors/gateway/text/hex.hpp"
-#include "actors/gateway/text/json_members.hpp"
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/hex.hpp"
+#include "actors/text/json_members.hpp"
+#include "actors/text/json_write.hpp"
 #include "cluster/base/bytes.hpp"
 #include "cluster/base/nearest.hpp"
 #include "cluster/queue/types/settings_table.hpp"

@@ -1,7 +1,7 @@
 #include "actors/gateway/native/settle_json.hpp"
 
-#include "actors/gateway/text/json_members.hpp"
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_members.hpp"
+#include "actors/text/json_write.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>

@@ -1,9 +1,9 @@
 #include "actors/gateway/native/subscription_json.hpp"
 
 #include "actors/gateway/api/names.hpp"
-#include "actors/gateway/filters/policy_text.hpp"
-#include "actors/gateway/text/json_members.hpp"
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/filters/policy_text.hpp"
+#include "actors/text/json_members.hpp"
+#include "actors/text/json_write.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>

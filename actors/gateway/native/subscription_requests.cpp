@@ -2,7 +2,7 @@
 
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/subscription_json.hpp"
-#include "actors/gateway/webhooks/signature.hpp"
+#include "actors/webhooks/rules/signature.hpp"
 
 namespace burrow {
 namespace {

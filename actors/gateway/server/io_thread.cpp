@@ -2,7 +2,7 @@
 
 #include "actors/common/loop_scheduler.hpp"
 #include "actors/gateway/server/connection/connection.hpp"
-#include "actors/gateway/router/dispatcher.hpp"
+#include "actors/dispatch/dispatcher.hpp"
 
 #include <boost/asio/dispatch.hpp>
 #include <caf/scoped_actor.hpp>

@@ -6,7 +6,7 @@
 
 #include "actors/gateway/api/dialect_set.hpp"
 #include "actors/gateway/server/buffer_budget.hpp"
-#include "actors/gateway/api/call.hpp"
+#include "actors/dispatch/call.hpp"
 #include "actors/gateway/server/connection_bound.hpp"
 #include "actors/gateway/server/gateway_actor.hpp"
 #include "actors/gateway/server/gateway_metrics.hpp"

@@ -1,7 +1,7 @@
 #include "actors/gateway/zaqar/document.hpp"
 
-#include "actors/gateway/text/json_members.hpp"
-#include "actors/gateway/text/json_syntax.hpp"
+#include "actors/text/json_members.hpp"
+#include "actors/text/json_syntax.hpp"
 
 #include <algorithm>
 #include <charconv>

@@ -1,8 +1,8 @@
 #include "actors/gateway/zaqar/message_json.hpp"
 
 #include "actors/gateway/api/names.hpp"
-#include "actors/gateway/text/hex.hpp"
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/hex.hpp"
+#include "actors/text/json_write.hpp"
 #include "actors/gateway/zaqar/metadata.hpp"
 #include "cluster/base/assert.hpp"
 

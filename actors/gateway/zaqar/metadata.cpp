@@ -1,7 +1,7 @@
 #include "actors/gateway/zaqar/metadata.hpp"
 
-#include "actors/gateway/text/json_scan.hpp"
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_scan.hpp"
+#include "actors/text/json_write.hpp"
 #include "actors/gateway/zaqar/document.hpp"
 #include "actors/gateway/zaqar/headers.hpp"
 #include "cluster/queue/types/queue_limits.hpp"

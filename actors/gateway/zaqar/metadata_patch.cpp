@@ -1,7 +1,7 @@
 #include "actors/gateway/zaqar/metadata_patch.hpp"
 
 #include "actors/gateway/api/names.hpp"
-#include "actors/gateway/text/json_scan.hpp"
+#include "actors/text/json_scan.hpp"
 #include "actors/gateway/zaqar/document.hpp"
 
 namespace burrow::zaqar {

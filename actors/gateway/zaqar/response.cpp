@@ -1,8 +1,8 @@
 #include "actors/gateway/zaqar/response.hpp"
 
-#include "actors/gateway/text/hex.hpp"
-#include "actors/gateway/text/json_scan.hpp"
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/hex.hpp"
+#include "actors/text/json_scan.hpp"
+#include "actors/text/json_write.hpp"
 #include "cluster/base/ids.hpp"
 
 #include <algorithm>

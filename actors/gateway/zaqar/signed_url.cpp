@@ -1,7 +1,7 @@
 #include "actors/gateway/zaqar/signed_url.hpp"
 
-#include "actors/gateway/text/json_write.hpp"
-#include "actors/gateway/text/timestamp.hpp"
+#include "actors/text/json_write.hpp"
+#include "actors/text/timestamp.hpp"
 #include "actors/gateway/zaqar/document.hpp"
 #include "cluster/base/bytes.hpp"
 

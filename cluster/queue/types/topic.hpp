@@ -46,7 +46,7 @@ struct topic_origin {
 
 /// The options of a subscription that only a topic allows.
 struct topic_options {
-  std::string filter{}; ///< a JSON policy (actors/gateway/filters); empty = every message
+  std::string filter{}; ///< a JSON policy (actors/filters); empty = every message
   filter_scope scope = filter_scope::attributes;
   bool enveloped = false;       ///< only with delivery_format::sns
   shard_id dead_letter_shard{}; ///< if the target is a queue. The dispatcher sets it

@@ -1,4 +1,4 @@
-// What the publisher needs from a filter language. actors/gateway/filters has the one that nodes use.
+// What the publisher needs from a filter language. actors/filters has the one that nodes use.
 #pragma once
 
 #include "cluster/routing/operation.hpp"

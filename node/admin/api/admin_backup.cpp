@@ -1,6 +1,6 @@
 // /admin/v1/backup and /admin/v1/restore. The work is in backup/cluster_backups.hpp and tasks/backup_task.hpp.
 #include "actors/gateway/api/names.hpp"
-#include "actors/gateway/text/json_syntax.hpp"
+#include "actors/text/json_syntax.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_request.hpp"

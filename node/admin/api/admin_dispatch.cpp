@@ -1,8 +1,8 @@
 #include "node/admin/api/admin_dispatch.hpp"
 
 #include "actors/gateway/access/gate.hpp"
-#include "actors/gateway/text/json_document.hpp"
-#include "actors/gateway/text/json_syntax.hpp"
+#include "actors/text/json_document.hpp"
+#include "actors/text/json_syntax.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_openapi.hpp"
 #include "node/admin/api/audited_command.hpp"

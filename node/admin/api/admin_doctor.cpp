@@ -1,6 +1,6 @@
 // /admin/v1/doctor: facts of this node and, in a cluster, what the others say of themselves and what the map shows.
 #include "actors/gateway/access/keystone/authenticator.hpp"
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_request.hpp"

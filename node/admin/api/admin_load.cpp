@@ -1,5 +1,5 @@
 // /admin/v1/load: what the nodes are doing, as counters that whoever watches takes the differences of.
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_request.hpp"

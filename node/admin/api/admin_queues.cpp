@@ -1,5 +1,5 @@
 // Routes about queues and their messages. queues/queue_api.hpp does the work that needs only the shards.
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_request.hpp"

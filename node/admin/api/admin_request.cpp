@@ -1,6 +1,6 @@
 #include "node/admin/api/admin_request.hpp"
 
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "node/admin/common/admin_json.hpp"
 
 namespace burrow {

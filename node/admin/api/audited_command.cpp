@@ -1,6 +1,6 @@
 #include "node/admin/api/audited_command.hpp"
 
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "node/base/text.hpp"
 
 namespace burrow {

@@ -1,5 +1,5 @@
 // What a backup and a tenant restore do while they hold the lease (cluster_backups.hpp).
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "actors/identity/identity_changes.hpp"
 #include "cluster/backup/create.hpp"
 #include "cluster/backup/restore_journal.hpp"

@@ -1,6 +1,6 @@
 #include "node/admin/backup/cluster_backups.hpp"
 
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "node/admin/backup/leased_job.hpp"
 #include "node/base/files/durable_file.hpp"

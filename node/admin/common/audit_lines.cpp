@@ -1,6 +1,6 @@
 #include "node/admin/common/audit_lines.hpp"
 
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/base/files/audit.hpp"
 #include "node/base/text.hpp"

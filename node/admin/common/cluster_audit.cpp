@@ -1,6 +1,6 @@
 #include "node/admin/common/cluster_audit.hpp"
 
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "node/admin/common/cluster_names.hpp"
 
 #include <algorithm>

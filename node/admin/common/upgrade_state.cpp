@@ -1,6 +1,6 @@
 #include "node/admin/common/upgrade_state.hpp"
 
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/queue/types/version.hpp"
 

@@ -2,7 +2,7 @@
 // unable to decrypt it and has added another. The functions block, so no actor may call them.
 #pragma once
 
-#include "actors/gateway/webhooks/sns_signer.hpp"
+#include "actors/webhooks/rules/sns_signer.hpp"
 #include "actors/identity/identity_changes.hpp"
 #include "actors/identity/secret_keys.hpp"
 

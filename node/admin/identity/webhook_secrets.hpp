@@ -1,7 +1,7 @@
 // `key reseal` for the signing secrets and headers of webhooks, which the shards of their queues store.
 #pragma once
 
-#include "actors/gateway/webhooks/policy.hpp"
+#include "actors/webhooks/rules/policy.hpp"
 #include "node/admin/common/shard_reach.hpp"
 
 namespace burrow {

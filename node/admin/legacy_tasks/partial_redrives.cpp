@@ -1,6 +1,6 @@
 #include "node/admin/legacy_tasks/partial_redrives.hpp"
 
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 #include "node/admin/legacy_tasks/redrive_selection.hpp"
 #include "node/admin/legacy_tasks/redrive_steps.hpp"

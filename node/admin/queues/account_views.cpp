@@ -1,6 +1,6 @@
 #include "node/admin/queues/account_views.hpp"
 
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 
 #include <algorithm>
 

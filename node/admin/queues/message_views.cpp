@@ -1,7 +1,7 @@
 #include "node/admin/queues/message_views.hpp"
 
-#include "actors/gateway/text/base64.hpp"
-#include "actors/gateway/text/json_scan.hpp"
+#include "actors/text/base64.hpp"
+#include "actors/text/json_scan.hpp"
 #include "cluster/identity/credential.hpp"
 #include "cluster/routing/summary_sum.hpp"
 #include "node/admin/common/cluster_names.hpp"

@@ -1,7 +1,7 @@
 #include "node/admin/tasks/backup_task.hpp"
 
 #include "actors/common/whole_file.hpp"
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/rocks/apply_marker.hpp"
 #include "node/base/files/accepted_loss.hpp"

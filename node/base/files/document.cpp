@@ -1,9 +1,9 @@
 #include "node/base/files/document.hpp"
 
 #include "actors/common/text_file.hpp"
-#include "actors/gateway/text/json_document.hpp"
-#include "actors/gateway/text/json_scan.hpp"
-#include "actors/gateway/text/json_syntax.hpp"
+#include "actors/text/json_document.hpp"
+#include "actors/text/json_scan.hpp"
+#include "actors/text/json_syntax.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 #include "node/base/settings/webhook_settings.hpp"
 
-#include "actors/gateway/webhooks/address_guard.hpp"
-#include "actors/gateway/webhooks/target.hpp"
+#include "actors/webhooks/rules/address_guard.hpp"
+#include "actors/webhooks/rules/target.hpp"
 
 namespace burrow {
 

@@ -1,5 +1,5 @@
 // `burrow members, shards, events`: how a cluster is. Changes to it: cli_change.cpp.
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"

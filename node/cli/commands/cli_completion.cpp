@@ -1,6 +1,6 @@
 // `burrow completion`: what a shell asks when somebody presses tab. The scripts are thin; what may come next is
 // answered here, from the one table of commands and flags, and names from the node that is meant, if it answers soon.
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "node/base/settings/settings.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"

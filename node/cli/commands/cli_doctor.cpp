@@ -1,7 +1,7 @@
 // `burrow doctor`: what may be wrong with a node and what to do about it; of a running one, or of a stopped one's
 // directory. Changes nothing.
 #include "actors/common/whole_file.hpp"
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "actors/transport/tls/certificates.hpp"
 #include "cluster/replica/recovery/repair.hpp"
 #include "cluster/storage/keys.hpp"

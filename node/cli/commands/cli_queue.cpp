@@ -4,7 +4,7 @@
 #include "actors/common/whole_file.hpp"
 #include "actors/gateway/api/http.hpp"
 #include "actors/gateway/api/trace_context.hpp"
-#include "actors/gateway/text/base64.hpp"
+#include "actors/text/base64.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"

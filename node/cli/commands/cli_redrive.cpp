@@ -1,6 +1,6 @@
 // `burrow queue redrive, tasks, cancel`: messages of one queue on to another, or back to where they came from. The node
 // does it by itself; the command only starts it, looks and, if asked to, waits.
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"

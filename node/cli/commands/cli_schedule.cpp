@@ -1,6 +1,6 @@
 // `burrow schedule`: messages that the cluster sends at recurring times.
-#include "actors/gateway/text/base64.hpp"
-#include "actors/gateway/text/json_scan.hpp"
+#include "actors/text/base64.hpp"
+#include "actors/text/json_scan.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/queue/types/schedule.hpp"
 #include "node/base/text.hpp"

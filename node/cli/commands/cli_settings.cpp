@@ -1,6 +1,6 @@
 // `burrow queue settings, pause, resume`: what a queue's owner may set, shown with where each value comes from, and
 // changed by name.
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"

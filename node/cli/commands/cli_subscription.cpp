@@ -1,6 +1,6 @@
 // `burrow subscription`: copies of a queue's messages for other queues and for webhooks.
 #include "actors/common/text_file.hpp"
-#include "actors/gateway/text/json_scan.hpp"
+#include "actors/text/json_scan.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/queue/types/subscription.hpp"
 #include "node/base/text.hpp"

@@ -1,5 +1,5 @@
 // `burrow tenant`: what each account holds, over all shards; who has one, and its bounds.
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 

@@ -1,6 +1,6 @@
 // `burrow top`: what the nodes, queues and shards are doing, live. On a terminal a screen of its own that is given back
 // whatever ends it; elsewhere one block, or one line of JSON, an interval.
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "node/base/control_characters.hpp"
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"

@@ -1,7 +1,7 @@
 // What `burrow apply` has to do. An old file must not undo a decision about security or delete messages, so it never
 // enables a key, resumes a tenant, a subscription or a schedule, or deletes a tenant.
-#include "actors/gateway/text/json_document.hpp"
-#include "actors/gateway/text/timestamp.hpp"
+#include "actors/text/json_document.hpp"
+#include "actors/text/timestamp.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/transfer/definitions.hpp"

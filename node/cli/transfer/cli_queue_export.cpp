@@ -1,5 +1,5 @@
 // `burrow queue export`: a queue's messages as JSON Lines, one page in memory at a time. The queue is not changed.
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "node/base/files/durable_file.hpp"
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"

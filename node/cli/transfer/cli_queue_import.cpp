@@ -1,8 +1,8 @@
 // `burrow queue import`: checks a file, inserts its messages, and reports the result.
 #include "actors/common/text_file.hpp"
-#include "actors/gateway/text/json_document.hpp"
-#include "actors/gateway/text/json_scan.hpp"
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_document.hpp"
+#include "actors/text/json_scan.hpp"
+#include "actors/text/json_write.hpp"
 #include "cluster/base/ids.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/node_process.hpp"

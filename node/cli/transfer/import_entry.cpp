@@ -1,10 +1,10 @@
 #include "node/cli/transfer/import_entry.hpp"
 
 #include "actors/gateway/api/names.hpp"
-#include "actors/gateway/text/base64.hpp"
-#include "actors/gateway/text/json_members.hpp"
-#include "actors/gateway/text/json_write.hpp"
-#include "actors/gateway/text/timestamp.hpp"
+#include "actors/text/base64.hpp"
+#include "actors/text/json_members.hpp"
+#include "actors/text/json_write.hpp"
+#include "actors/text/timestamp.hpp"
 #include "node/base/text.hpp"
 #include "node/server/dialects.hpp"
 

@@ -1,6 +1,6 @@
 #include "node/cli/transfer/message_importer.hpp"
 
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "cluster/queue/types/layout.hpp"
 
 #include <fmt/format.h>

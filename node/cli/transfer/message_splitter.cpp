@@ -1,7 +1,7 @@
 #include "node/cli/transfer/message_splitter.hpp"
 
-#include "actors/gateway/text/json_scan.hpp"
-#include "actors/gateway/text/json_syntax.hpp"
+#include "actors/text/json_scan.hpp"
+#include "actors/text/json_syntax.hpp"
 
 #include <fmt/format.h>
 

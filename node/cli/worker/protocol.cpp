@@ -1,6 +1,6 @@
 #include "node/cli/worker/protocol.hpp"
 
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 

@@ -1,5 +1,5 @@
 // Posts each job to a URL. The request has no time limit, and only the start of the response is read.
-#include "actors/gateway/webhooks/retry.hpp"
+#include "actors/webhooks/rules/retry.hpp"
 #include "actors/transport/outbound/curl_request.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/worker/job_handler.hpp"

@@ -1,7 +1,7 @@
 #include "node/offline/targets/backup_keys.hpp"
 
 #include "actors/common/text_file.hpp"
-#include "actors/gateway/text/hmac.hpp"
+#include "actors/text/hmac.hpp"
 #include "node/base/files/secret_key_file.hpp"
 
 #include <boost/algorithm/string/trim.hpp>

@@ -1,7 +1,7 @@
 #include "node/offline/targets/s3_credentials.hpp"
 
 #include "actors/common/text_file.hpp"
-#include "actors/gateway/text/hmac.hpp"
+#include "actors/text/hmac.hpp"
 #include "node/base/text.hpp"
 
 #include <boost/algorithm/string/trim.hpp>

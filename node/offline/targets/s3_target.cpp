@@ -1,6 +1,6 @@
 #include "node/offline/targets/s3_target.hpp"
 
-#include "actors/gateway/text/base64.hpp"
+#include "actors/text/base64.hpp"
 #include "node/base/text.hpp"
 #include "node/offline/targets/s3_credentials.hpp"
 

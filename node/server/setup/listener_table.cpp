@@ -1,6 +1,6 @@
 #include "node/server/setup/listener_table.hpp"
 
-#include "actors/gateway/webhooks/address_guard.hpp"
+#include "actors/webhooks/rules/address_guard.hpp"
 #include "node/base/settings/settings.hpp"
 
 #include <ifaddrs.h>

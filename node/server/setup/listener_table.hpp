@@ -2,7 +2,7 @@
 // of other nodes, so each known port counts on each known host. Thread-safe.
 #pragma once
 
-#include "actors/gateway/text/ip_network.hpp"
+#include "actors/text/ip_network.hpp"
 #include "actors/transport/host_cache.hpp"
 #include "cluster/placement/shard_map.hpp"
 

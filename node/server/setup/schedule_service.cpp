@@ -1,7 +1,7 @@
 #include "node/server/setup/schedule_service.hpp"
 
 #include "actors/gateway/access/queue_rights.hpp"
-#include "actors/gateway/scheduler/scheduler_actor.hpp"
+#include "actors/scheduler/scheduler_actor.hpp"
 #include "node/base/node_process.hpp"
 
 #include <caf/all.hpp>

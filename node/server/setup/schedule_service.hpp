@@ -1,4 +1,4 @@
-// Starts and stops the scheduler of this node (actors/gateway/scheduler).
+// Starts and stops the scheduler of this node (actors/scheduler).
 #pragma once
 
 #include "actors/gateway/server/gateway_actor.hpp"

@@ -1,7 +1,7 @@
 #include "node/server/setup/webhook_service.hpp"
 
-#include "actors/gateway/delivery/directory_actor.hpp"
-#include "actors/gateway/delivery/sender_actor.hpp"
+#include "actors/webhooks/directory_actor.hpp"
+#include "actors/webhooks/sender_actor.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "node/base/node_process.hpp"
 #include "node/server/dialects.hpp"

@@ -1,9 +1,9 @@
-// Starts and stops the delivery of webhooks on this node (actors/gateway/delivery).
+// Starts and stops the delivery of webhooks on this node (actors/webhooks).
 #pragma once
 
 #include "actors/common/cluster_version.hpp"
 #include "actors/gateway/api/node_hooks.hpp"
-#include "actors/gateway/webhooks/policy.hpp"
+#include "actors/webhooks/rules/policy.hpp"
 #include "node/base/settings/settings.hpp"
 #include "node/server/setup/listener_table.hpp"
 #include "node/server/setup/sns_key_loader.hpp"

@@ -1,4 +1,4 @@
-#include "actors/gateway/router/leader_view.hpp"
+#include "actors/dispatch/leader_view.hpp"
 #include "test/support/actor/actor_world.hpp"
 
 #include <doctest/doctest.h>

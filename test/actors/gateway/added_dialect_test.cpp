@@ -3,7 +3,7 @@
 #include "actors/gateway/access/queue_rights.hpp"
 #include "actors/gateway/api/dialect_description.hpp"
 #include "actors/gateway/api/dialect_set.hpp"
-#include "actors/gateway/sqs/dialect_sqs.hpp"
+#include "actors/gateway/aws/dialect_sqs.hpp"
 #include "test/support/gateway/gateway_client.hpp"
 
 #include <doctest/doctest.h>

@@ -1,5 +1,5 @@
 // Who is let in, over sockets and the fake actors: what a stranger, each role and a key with a pattern get.
-#include "actors/gateway/text/base64.hpp"
+#include "actors/text/base64.hpp"
 #include "actors/gateway/native/native_routes.hpp"
 #include "cluster/identity/token.hpp"
 #include "test/support/gateway/gateway_client.hpp"

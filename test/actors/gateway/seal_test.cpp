@@ -1,6 +1,6 @@
 // Receipts, cursors and names: what clients must not be able to make.
-#include "actors/gateway/text/hex.hpp"
-#include "actors/gateway/text/hmac.hpp"
+#include "actors/text/hex.hpp"
+#include "actors/text/hmac.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/api/seal.hpp"
 

@@ -1,6 +1,6 @@
 #include "test/support/actor/actor_nodes.hpp"
 
-#include "actors/gateway/router/forward_server.hpp"
+#include "actors/dispatch/forward_server.hpp"
 
 namespace burrow::test {
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/forwarding/shard_calls.hpp"
-#include "actors/gateway/router/dispatcher.hpp"
+#include "actors/dispatch/dispatcher.hpp"
 #include "test/support/actor/actor_world.hpp"
 #include "test/support/cluster/loop_transport.hpp"
 

@@ -3,7 +3,7 @@
 // gateway.
 #pragma once
 
-#include "actors/gateway/router/partition_options.hpp"
+#include "actors/dispatch/partition_options.hpp"
 #include "actors/replica/log_writer_actor.hpp"
 #include "actors/supervision/node_supervisor.hpp"
 #include "cluster/base/random.hpp"

@@ -1,7 +1,7 @@
 // Calls the SQS dialect without a socket: requests in, operations and answers out.
 #pragma once
 
-#include "actors/gateway/sqs/dialect_sqs.hpp"
+#include "actors/gateway/aws/dialect_sqs.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 #include "actors/gateway/access/keystone/wire.hpp"
 
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/text/json_document.hpp"
 #include "cluster/identity/token.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "actors/gateway/native/export/dialect_data.hpp"
 
-#include "actors/gateway/text/json_members.hpp"
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_members.hpp"
+#include "actors/text/json_write.hpp"
 
 namespace burrow {
 namespace {

@@ -2,8 +2,8 @@
 
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/native/settle_json.hpp"
-#include "actors/gateway/text/json_members.hpp"
-#include "actors/gateway/text/timestamp.hpp"
+#include "actors/text/json_members.hpp"
+#include "actors/text/timestamp.hpp"
 
 #include <limits>
 

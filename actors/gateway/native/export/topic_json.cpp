@@ -1,8 +1,8 @@
 #include "actors/gateway/native/export/topic_json.hpp"
 
 #include "actors/gateway/api/names.hpp"
-#include "actors/gateway/text/json_members.hpp"
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_members.hpp"
+#include "actors/text/json_write.hpp"
 
 #include <array>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "actors/gateway/native/openapi/openapi.hpp"
 
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_write.hpp"
 #include "actors/gateway/native/native_routes.hpp"
 
 #include <algorithm>

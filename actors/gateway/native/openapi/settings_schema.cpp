@@ -2,7 +2,7 @@
 // manual's table are generated from it, so it also has each setting's description, default and unit.
 #include "actors/gateway/native/openapi/openapi.hpp"
 #include "actors/gateway/native/settings_json.hpp"
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_write.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 
 namespace burrow {

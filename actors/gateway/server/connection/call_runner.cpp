@@ -2,7 +2,7 @@
 
 #include "actors/gateway/access/queue_rights.hpp"
 #include "actors/gateway/api/audited_operation.hpp"
-#include "actors/gateway/router/dispatcher.hpp"
+#include "actors/dispatch/dispatcher.hpp"
 #include "actors/gateway/server/connection/connection.hpp"
 
 #include <utility>

@@ -1,6 +1,6 @@
 #include "actors/gateway/server/connection/health.hpp"
 
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_write.hpp"
 
 namespace burrow {
 namespace {

@@ -2,7 +2,7 @@
 #include "actors/gateway/server/connection/http_exchange.hpp"
 
 #include "actors/gateway/access/origin.hpp"
-#include "actors/gateway/router/dispatcher.hpp"
+#include "actors/dispatch/dispatcher.hpp"
 #include "actors/gateway/server/connection/connection.hpp"
 #include "actors/gateway/server/connection/health.hpp"
 #include "actors/gateway/server/connection/merged_operation.hpp"

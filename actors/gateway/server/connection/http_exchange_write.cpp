@@ -1,7 +1,7 @@
 // The part of an exchange that writes a response, and records it in metrics and logs.
 #include "actors/gateway/server/connection/connection.hpp"
 
-#include "actors/gateway/router/dispatcher.hpp"
+#include "actors/dispatch/dispatcher.hpp"
 #include "cluster/base/limits.hpp"
 
 #include <boost/beast/http/status.hpp>

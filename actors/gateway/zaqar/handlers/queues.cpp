@@ -1,6 +1,6 @@
 // Requests on one queue as a whole (proto/api/zaqar.md sections 3 and 6). A queue exists while it has settings or
 // messages, so creating one stores its settings, even if they are empty.
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_write.hpp"
 #include "actors/gateway/zaqar/document.hpp"
 #include "actors/gateway/zaqar/handlers/handlers.hpp"
 #include "actors/gateway/zaqar/metadata_patch.hpp"

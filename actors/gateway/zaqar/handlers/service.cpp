@@ -1,5 +1,5 @@
 // Discovery and health, and the parts of the API that Burrow has nothing for (proto/api/zaqar.md sections 2 and 8).
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_write.hpp"
 #include "actors/gateway/zaqar/document.hpp"
 #include "actors/gateway/zaqar/handlers/handlers.hpp"
 

@@ -1,5 +1,5 @@
 // Subscriptions (proto/api/zaqar.md section 7). The rules are those of all dialects: api/subscription_rules.hpp.
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/json_write.hpp"
 #include "actors/gateway/zaqar/document.hpp"
 #include "actors/gateway/zaqar/handlers/handlers.hpp"
 #include "actors/gateway/zaqar/headers.hpp"

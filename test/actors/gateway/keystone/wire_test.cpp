@@ -1,7 +1,7 @@
 // What Burrow reads from Keystone's responses, what it sends there, and how roles are mapped.
 #include "actors/gateway/access/keystone/wire.hpp"
-#include "actors/gateway/sqs/sigv4_canonical.hpp"
-#include "actors/gateway/text/json_document.hpp"
+#include "actors/gateway/aws/common/sigv4_canonical.hpp"
+#include "actors/text/json_document.hpp"
 #include "cluster/identity/token.hpp"
 
 #include <doctest/doctest.h>

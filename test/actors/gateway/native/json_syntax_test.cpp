@@ -1,5 +1,5 @@
 // The position and encoding that a JSON error names.
-#include "actors/gateway/text/json_syntax.hpp"
+#include "actors/text/json_syntax.hpp"
 
 #include <doctest/doctest.h>
 

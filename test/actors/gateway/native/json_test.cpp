@@ -1,7 +1,7 @@
 // The recogniser of JSON against what is not JSON, and what it hands on of what is.
-#include "actors/gateway/text/base64.hpp"
-#include "actors/gateway/text/json_scan.hpp"
-#include "actors/gateway/text/json_write.hpp"
+#include "actors/text/base64.hpp"
+#include "actors/text/json_scan.hpp"
+#include "actors/text/json_write.hpp"
 #include "actors/gateway/native/batch_json.hpp"
 
 #include <doctest/doctest.h>

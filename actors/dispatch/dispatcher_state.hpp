@@ -1,0 +1,158 @@
+// The inside of the dispatcher actor. It turns messages into events of dispatching::dispatcher, and carries out the
+// effects. dispatcher.cpp has the connections and the timer, dispatcher_local.cpp the queue actors and replicas of this
+// node, dispatcher_forward.cpp the other nodes, and dispatcher_waiters.cpp the accounts' limits on held requests.
+//
+// scatter_gather.cpp, take_by_meta.cpp, dead_letters.cpp and look_first.cpp have requests in several steps. They see a
+// partitioned queue as one queue.
+#pragma once
+
+#include "actors/forwarding/body_calls.hpp"
+#include "actors/forwarding/forward_calls.hpp"
+#include "actors/dispatch/dispatcher.hpp"
+#include "actors/dispatch/leader_view.hpp"
+#include "actors/dispatch/long_poll.hpp"
+#include "actors/dispatch/partition_name.hpp"
+#include "cluster/routing/dispatch/dispatcher.hpp"
+
+#include <caf/actor_addr.hpp>
+#include <caf/event_based_actor.hpp>
+
+#include <list>
+#include <set>
+#include <string>
+#include <unordered_map>
+
+namespace burrow {
+
+class dispatcher_state;
+
+/// A request in several steps. Kept alive by the steps that are under way.
+class dispatcher_job : public std::enable_shared_from_this<dispatcher_job> {
+ public:
+  virtual ~dispatcher_job() = default;
+  /// An operation that it sent to a queue came back.
+  virtual void completed(dispatcher_state&, std::shared_ptr<operation_result>) {}
+  /// A question that it asked a shard was answered.
+  virtual void answered(dispatcher_state&, shard_id, result<queue::answer>) {}
+};
+using job_ptr = std::shared_ptr<dispatcher_job>;
+
+class dispatcher_state final : private dispatching::environment {
+ public:
+  dispatcher_state(caf::event_based_actor* self, dispatcher_options options);
+  caf::behavior make_behavior();
+
+  // For jobs.
+  void send(std::shared_ptr<operation> what, job_ptr job);
+  void ask(shard_id shard, decltype(queue::query::what) what, job_ptr job);
+  void finish(const call_ptr& what, std::shared_ptr<operation_result> outcome);
+  void begin(const call_ptr& what);
+  /// Continues a call whose targets are no topics.
+  void begin_checked(const call_ptr& what);
+  [[nodiscard]] const placement::routing& routing() const { return options_.routing; }
+
+ private:
+  using request_number = dispatching::request_number;
+  struct known_queue : dispatching::queue_entry {
+    partition_name name;
+    caf::actor handle; ///< null while it is being resolved
+    std::list<partition_name>::iterator used;
+  };
+
+  // dispatcher.cpp
+  [[nodiscard]] caf::actor me() const { return caf::actor_cast<caf::actor>(self_); }
+  void read_clock();
+  void on_work(dispatcher_work& work);
+  void on_timer();
+  void run_effects();
+  /// Ends the handling of a message.
+  void deliver();
+  void deliver_soon();
+  void set_timer();
+  void report_counters();
+  void carry_out(const dispatching::finish_request& effect);
+  void carry_out(const dispatching::finish_query& effect);
+
+  // dispatcher_local.cpp
+  [[nodiscard]] dispatching::queue_entry& entry_of(const operation& op) override;
+  [[nodiscard]] known_queue& queue_named(const queue_ref& name, shard_id partition);
+  void drop_old_queues();
+  void forget_replicas();
+  void on_resolved(const resolved& m);
+  void on_results(const shard_results& m);
+  void on_replicas(const replicas& m);
+  void on_down(const caf::down_msg& down);
+  void carry_out(const dispatching::open_queue& effect);
+  void carry_out(const dispatching::submit_here& effect);
+  void carry_out(const dispatching::withdraw_here& effect);
+  void carry_out(const dispatching::query_here& effect);
+  void carry_out(const dispatching::find_replicas& effect);
+  void carry_out(const dispatching::count_operation& effect);
+
+  // dispatcher_forward.cpp
+  [[nodiscard]] forward_net& net() const { return *options_.forward.net; }
+  [[nodiscard]] node_id known_leader(shard_id shard) const override { return net().table().leader_of(shard); }
+  [[nodiscard]] bool holds_replica(shard_id shard) const override { return net().table().held_here(shard); }
+  [[nodiscard]] node_id another_holder(shard_id shard, node_id avoided, std::size_t attempt) const override;
+  [[nodiscard]] std::uint32_t by_ref_above(const operation& op, shard_id shard, node_id to) const override;
+  void note_result(shard_id shard) override { leaders_.note_result(shard); }
+  void on_frame(const forward_in& m);
+  void on_lost(const forward_lost& m);
+  void on_fetched(body_fetcher::finished fetched);
+  void carry_out(const dispatching::forward_operation& effect);
+  void carry_out(const dispatching::forward_query& effect);
+  void carry_out(const dispatching::withdraw_remote& effect);
+  void carry_out(const dispatching::forget_remote& effect);
+  void carry_out(const dispatching::wake_shard& effect);
+  void carry_out(const dispatching::fetch_bodies& effect);
+
+  // dispatcher_waiters.cpp
+  /// If the account has too many waiters, the share is empty and the request will fail.
+  [[nodiscard]] budget_share waiter_share(request_number number, const tenant_id& tenant);
+  /// False if the account has too many watches on other nodes.
+  [[nodiscard]] bool reserve_watch(request_number number, const tenant_id& tenant);
+  void carry_out(const dispatching::hold_request& effect);
+  void carry_out(const dispatching::reserve_stream_slot& effect);
+
+  caf::event_based_actor* self_;
+  dispatcher_options options_;
+  leader_view leaders_;
+  dispatching::dispatcher core_;
+  instant now_;
+  std::vector<dispatching::effect> effects_; ///< being carried out
+  std::unordered_map<partition_name, known_queue, partition_name_hash, partition_name_equal> queues_;
+  std::list<partition_name> used_; ///< front = used last
+  std::unordered_map<caf::actor_addr, partition_name> by_address_;
+  std::vector<caf::actor> replicas_;
+  std::vector<call_ptr> ready_;
+  std::unique_ptr<forward_calls> calls_; ///< null: all shards lead here
+  std::unique_ptr<body_calls> bodies_;   ///< likewise
+  std::unordered_map<request_number, long_poll> polls_;
+  std::unordered_map<request_number, budget_share> remote_watches_;
+  std::set<instant> timers_; ///< that have not fired yet
+  dispatching::counters reported_;
+  partitioning::router_counters reported_of_router_;
+  bool replicas_asked_ = false, delivering_ = false;
+};
+
+/// For a change that If-None-Match forbids at some versions; false if it is none (look_first.cpp).
+[[nodiscard]] bool start_look_first(dispatcher_state& dispatcher, const call_ptr& what);
+
+/// For list_queues, list_tenants and their deletions (scatter_gather.cpp).
+void start_scatter_gather(dispatcher_state& dispatcher, call_ptr what);
+/// For read_limits.
+void start_read_limits(dispatcher_state& dispatcher, call_ptr what);
+/// For a take with match_meta: look first, then take what was found.
+void start_take_by_meta(dispatcher_state& dispatcher, call_ptr what);
+
+/// For a change of settings with a dead-letter rule; false if it is none (dead_letters.cpp).
+[[nodiscard]] bool start_set_rule(dispatcher_state& dispatcher, const call_ptr& what);
+/// For a subscription or a redrive that names a target; false if it is none (topic_targets.cpp).
+[[nodiscard]] bool start_topic_target_check(dispatcher_state& dispatcher, const call_ptr& call);
+[[nodiscard]] error topic_cannot_receive(const std::string& name);
+/// For a redrive or a subscription: on which shard its target lies. Gives a new subscription its id.
+void place_target(operation& what, const placement::routing& how);
+
+[[nodiscard]] std::shared_ptr<operation_result> failed_result(error why);
+
+} // namespace burrow

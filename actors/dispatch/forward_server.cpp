@@ -1,0 +1,281 @@
+#include "actors/dispatch/forward_server.hpp"
+
+#include "actors/forwarding/forward_calls.hpp"
+#include "actors/dispatch/dispatcher_state.hpp"
+#include "actors/replica/replica_handles.hpp"
+
+#include <caf/all.hpp>
+
+#include <map>
+#include <unordered_map>
+
+namespace burrow {
+
+/// The forward server's dispatcher → the forward server: these have their outcome.
+struct calls_done {
+  std::vector<call_ptr> calls;
+};
+
+} // namespace burrow
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::calls_done)
+
+namespace burrow {
+namespace {
+
+class forward_server {
+public:
+  static constexpr const char* actor_name = "forward_server";
+
+  forward_server(shell<forward_server>* self, forward_server_options options)
+    : self_(self), o_(std::move(options)), replicas_(self, o_.supervisor), calls_(o_.net, me()) {
+    self_->set_down_handler([this](const caf::down_msg& m) { down(m); });
+    start_dispatcher();
+    o_.net->serve_by(me());
+  }
+  ~forward_server() { caf::anon_send_exit(dispatcher_, caf::exit_reason::user_shutdown); }
+  forward_server(const forward_server&) = delete;
+  forward_server& operator=(const forward_server&) = delete;
+
+  caf::behavior behavior() {
+    return {
+        [this](const forward_in& m) { port_told(m.bytes) ? told_of(m) : asked_of_us(m); },
+        [this](flush_atom) { submit_arrived(); },
+        [this](calls_done& m) {
+          for (const auto& one : m.calls) done(one);
+        },
+        [this](shard_results& m) { results(m); },
+        [this](const forward_lost& m) {
+          for (const auto id : calls_.lost(m.peer))
+            if (const auto e = close(id)) refuse(*e, errc::not_leader);
+          if (m.link) lost(m.peer);
+        },
+        [this](const replicas& m) { replicas_.adopt(m); },
+    };
+  }
+
+private:
+  /// One that was asked and is not told yet.
+  struct entry {
+    node_id from;
+    ask_head head;
+    call_ptr operation; ///< or a replica's:
+    bool proposes = false;
+    bool is_held = false; ///< the operation has a `wait`
+  };
+  using name = std::tuple<node_id, std::uint32_t, std::uint64_t>;
+
+  [[nodiscard]] caf::actor me() const { return caf::actor_cast<caf::actor>(self_); }
+
+  void start_dispatcher() {
+    dispatcher_options options;
+    options.supervisor = o_.supervisor;
+    options.routing = o_.routing;
+    options.forward.net = o_.net;
+    options.deliver = [to = caf::actor_cast<caf::actor_addr>(self_)](std::vector<call_ptr> calls) {
+      if (const auto server = caf::actor_cast<caf::actor>(to)) caf::anon_send(server, calls_done{std::move(calls)});
+    };
+    dispatcher_ = spawn_dispatcher(self_->system(), std::move(options));
+    self_->monitor(dispatcher_);
+  }
+
+  // ---- questions ---------------------------------------------------------------------------------------------------
+
+  void asked_of_us(const forward_in& m) {
+    auto got = decode_ask(m.bytes);
+    if (!got) {
+      o_.net->metrics().forward_failed(forward_failure::malformed);
+      if (const auto head = asked_by(m.bytes)) tell(m.from, *head, operation_result{got.error(), {}, 0});
+      return;
+    }
+    const auto& head = got->head;
+    if (std::holds_alternative<asked_withdraw>(got->what)) return withdraw({m.from, head.port, head.number});
+    auto* const what = std::get_if<std::shared_ptr<operation>>(&got->what);
+    auto* const proposed = std::get_if<proposal>(&got->what);
+    entry e{m.from, head, nullptr, proposed != nullptr};
+    e.is_held = what != nullptr && (*what)->wait > duration{0};
+    if (what != nullptr) e.operation = call_of(m.from, head, std::move(*what));
+    if (flight_[m.from] >= o_.flight_max) return refuse(e, errc::busy);
+    if (auto* const read = std::get_if<body_read>(&got->what)) return read_bodies(std::move(e), std::move(*read));
+    const bool here = o_.net->table().leads_here(head.shard);
+    const auto replica = replicas_.of(head.shard);
+    if (const auto* const q = std::get_if<question>(&got->what); q != nullptr && !here && pass_on(e, *q)) return;
+    if (what == nullptr && (!here || !replica)) return refuse(e, errc::not_leader);
+    o_.net->metrics().forward_served();
+    const auto id = ++last_id_;
+    ++flight_[m.from];
+    if (what != nullptr) {
+      e.operation->asked_as = id;
+      if (arrived_.empty()) self_->send(self_, flush_atom_v);
+      arrived_.push_back(e.operation);
+      named_.emplace(name{m.from, head.port, head.number}, id);
+    } else {
+      shard_work work;
+      work.from = me();
+      if (proposed != nullptr) work.proposals.push_back(std::move(*proposed)), work.proposals.back().from = {id};
+      else work.questions.push_back(std::get<question>(std::move(got->what))), work.questions.back().from = {id};
+      self_->send(replica, std::move(work));
+    }
+    open_.emplace(id, std::move(e));
+  }
+
+  /// Operations that arrive together go to the dispatcher in one message, and so normally into one log entry.
+  void submit_arrived() {
+    if (!arrived_.empty()) self_->send(dispatcher_, dispatcher_work{std::exchange(arrived_, {}), {}, {}});
+  }
+
+  /// A follower serves it, too.
+  void read_bodies(entry e, body_read read) {
+    const auto replica = replicas_.of(e.head.shard);
+    if (!replica) return static_cast<void>(tell(e.from, e.head, bodies_effect{{}, errc::unavailable}));
+    read.from = {++last_id_};
+    ++flight_[e.from];
+    open_.emplace(last_id_, std::move(e));
+    shard_work work;
+    work.from = me();
+    work.body_reads.push_back(std::move(read));
+    self_->send(replica, std::move(work));
+  }
+
+  /// Operations are passed on by the dispatcher. Proposals are not: the replica whose they are sends them again.
+  bool pass_on(entry& e, const question& what) {
+    const auto to = o_.net->table().leader_of(e.head.shard);
+    if (e.head.hops >= limits::forward_hops_max || to.value == 0 || to == e.from) return false;
+    if (calls_.ask({last_id_ + 1, to, e.head.shard, e.head.hops + 1, e.head.patience}, what) != errc::ok) return false;
+    o_.net->metrics().forwarded(forward_kind::question);
+    ++flight_[e.from];
+    open_.emplace(++last_id_, std::move(e));
+    return true;
+  }
+
+  void told_of(const forward_in& m) {
+    const auto got = calls_.take(m);
+    const auto e = got ? close(got->id) : std::nullopt;
+    if (!e) return;
+    const auto* const answer = std::get_if<answer_effect>(&got->what.what);
+    if (answer != nullptr) tell(e->from, e->head, *answer, got->what.head.zone);
+    else refuse(*e, errc::malformed);
+  }
+
+  static call_ptr call_of(node_id from, const ask_head& head, std::shared_ptr<operation> what) {
+    auto out = std::make_shared<call>();
+    out->made.what = std::move(what);
+    out->hops = head.hops;
+    out->asked_by = from;
+    out->patience = head.patience;
+    return out;
+  }
+
+  void refuse(const entry& e, errc why) {
+    if (e.operation) tell(e.from, e.head, *failed_result(why));
+    else if (e.proposes) tell(e.from, e.head, reply_effect{{}, why, {}});
+    else tell(e.from, e.head, answer_effect{{}, why, {}});
+  }
+
+  // ---- outcomes ----------------------------------------------------------------------------------------------------
+
+  /// False: the asker cannot be reached.
+  template <class What>
+  bool tell(node_id to, const ask_head& head, const What& what, const zone_id& zone = {}) {
+    const auto leader = o_.net->table().leader_of(head.shard);
+    const result_head told{head.port, head.number, leader, zone.empty() ? o_.net->zone() : zone};
+    return o_.net->send(to, encode_result(told, what));
+  }
+
+  /// Nothing if nobody waits for it any more.
+  std::optional<entry> close(std::uint64_t id) {
+    auto node = open_.extract(id);
+    if (node.empty()) return std::nullopt;
+    auto& e = node.mapped();
+    named_.erase({e.from, e.head.port, e.head.number});
+    if (--flight_[e.from] == 0) flight_.erase(e.from);
+    return std::move(e);
+  }
+
+  void done(const call_ptr& what) {
+    const auto e = close(what->asked_as);
+    const bool told = e && tell(e->from, e->head, *what->outcome, what->outcome->zone);
+    // What may come again is answered again then: with the same claims.
+    const bool comes_again = !what->is_withdrawn && is_repeatable_command(*what->made.what);
+    if (!told && !comes_again) self_->send(dispatcher_, dispatcher_work{{}, {}, {what}});
+  }
+
+  void results(shard_results& m) {
+    for (auto& one : m.replies)
+      if (const auto e = close(one.to.value)) tell(e->from, e->head, one);
+    for (auto& one : m.answers)
+      if (const auto e = close(one.to.value)) tell(e->from, e->head, one);
+    for (auto& one : m.bodies)
+      if (const auto e = close(one.to.value)) tell(e->from, e->head, one);
+  }
+
+  // ---- askers and replicas that are gone ---------------------------------------------------------------------------
+
+  void withdraw(const name& which) {
+    submit_arrived(); // the dispatcher can only withdraw what it has
+    const auto found = named_.find(which);
+    if (found == named_.end()) return;
+    const auto e = close(found->second);
+    if (!e) return;
+    e->operation->is_withdrawn = true;
+    self_->send(dispatcher_, dispatcher_work{{}, {e->operation}, {}});
+  }
+
+  void lost(node_id peer) {
+    submit_arrived();
+    dispatcher_work work;
+    std::vector<std::uint64_t> ids;
+    for (const auto& [id, e] : open_)
+      if (e.from == peer) ids.push_back(id);
+    for (const auto id : ids) {
+      const auto e = close(id);
+      if (!e->operation) continue;
+      if (!is_repeatable_command(*e->operation->made.what))
+        work.withdraw.push_back(e->operation);
+      else if (e->is_held)
+        work.disconnect.push_back(e->operation);
+    }
+    if (!work.withdraw.empty() || !work.disconnect.empty()) self_->send(dispatcher_, std::move(work));
+  }
+
+  void down(const caf::down_msg& m) {
+    if (m.source == dispatcher_.address()) return dispatcher_lost();
+    const auto shard = replicas_.down(m);
+    if (!shard) return;
+    fail([&](const entry& e) { return !e.operation && e.head.shard == *shard; });
+  }
+
+  void dispatcher_lost() {
+    arrived_.clear();
+    start_dispatcher();
+    fail([](const entry& e) { return e.operation != nullptr; });
+  }
+
+  template <class Which>
+  void fail(Which which) {
+    std::vector<std::uint64_t> ids;
+    for (const auto& [id, e] : open_)
+      if (which(e)) ids.push_back(id);
+    for (const auto id : ids)
+      if (const auto e = close(id)) refuse(*e, errc::unknown_outcome);
+  }
+
+  shell<forward_server>* self_;
+  forward_server_options o_;
+  replica_handles replicas_;
+  forward_calls calls_; ///< questions that are passed on, by their ids in open_
+  caf::actor dispatcher_;
+  std::vector<call_ptr> arrived_; ///< not yet with the dispatcher
+  std::unordered_map<std::uint64_t, entry> open_;
+  std::map<name, std::uint64_t> named_; ///< operations, for those who withdraw them
+  std::unordered_map<node_id, std::size_t> flight_;
+  std::uint64_t last_id_ = 0;
+};
+
+} // namespace
+
+caf::actor spawn_forward_server(caf::actor_system& system, forward_server_options options) {
+  return system.spawn(run_shell<forward_server, forward_server_options>, std::move(options));
+}
+
+} // namespace burrow

@@ -1,0 +1,137 @@
+#include "actors/gateway/aws/common/envelope.hpp"
+
+#include "actors/text/base64.hpp"
+#include "actors/text/json_members.hpp"
+#include "actors/text/json_write.hpp"
+
+namespace burrow::aws {
+namespace {
+
+/// "unsigned" in Base64. Some clients check the shape of an envelope, so the fields must exist.
+constexpr std::string_view placeholder_signature = "dW5zaWduZWQ=";
+constexpr std::string_view placeholder_certificate = "00000000000000000000000000000000";
+constexpr std::string_view certificate_path_prefix = "/SimpleNotificationService-", certificate_path_suffix = ".pem";
+
+void append_envelope_field(std::string& out, std::string_view name, std::string_view value) {
+  out.append(",\"").append(name).append("\":");
+  json_string(out, value);
+}
+
+void append_envelope_attributes(std::string& out, const std::vector<typed_value>& attributes) {
+  out += R"(,"MessageAttributes":{)";
+  for (const auto& attribute : attributes) {
+    if (&attribute != attributes.data()) out += ',';
+    json_string(out, attribute.name);
+    out += R"(:{"Type":)";
+    json_string(out, attribute.type);
+    std::string encoded;
+    if (attribute.has_bytes) base64_append(encoded, attribute.value);
+    append_envelope_field(out, "Value", attribute.has_bytes ? encoded : attribute.value);
+    out += '}';
+  }
+  out += '}';
+}
+
+/// JSON allows U+FFFE and U+FFFF in a string, but the XML of a ReceiveMessage response does not.
+std::string escape_noncharacters(std::string json) {
+  constexpr std::string_view lead = "\xEF\xBF";
+  std::string out;
+  std::size_t copied = 0;
+  for (auto at = json.find(lead); at != std::string::npos && at + 2 < json.size(); at = json.find(lead, at + 2)) {
+    const char last = json[at + 2];
+    if (last != '\xBE' && last != '\xBF') continue;
+    out.append(json, copied, at - copied).append(last == '\xBE' ? "\\ufffe" : "\\uffff");
+    copied = at + 3;
+  }
+  if (copied == 0) return json;
+  out.append(json, copied);
+  return out;
+}
+
+} // namespace
+
+std::optional<std::string> structured_text(std::string_view body, std::string_view protocol) {
+  std::string_view own, fallback;
+  json_scan scan{body};
+  const bool is_object = json_object(scan, [&](std::string_view name, std::string_view value) {
+    if (value.starts_with('"') && name == protocol) own = value;
+    if (value.starts_with('"') && name == "default") fallback = value;
+    return true;
+  });
+  if (!is_object || (own.empty() && fallback.empty())) return std::nullopt;
+  return json_unquoted(own.empty() ? fallback : own);
+}
+
+notification notification_of(const queue::topic_origin& origin, std::string_view message, const arn_scope& scope,
+                             std::string_view base_url) {
+  const auto topic = topic_of_queue(origin.topic);
+  notification out;
+  out.message_id = uuid_of(origin.publish.high, origin.publish.low);
+  out.topic_arn = scope.topic_arn(topic);
+  out.subject = origin.subject;
+  out.message = message;
+  json_time(out.timestamp, instant{static_cast<std::int64_t>(origin.publish.high >> 16U)});
+  std::erase(out.timestamp, '"');
+  out.unsubscribe_url.append(base_url).append("/?Action=Unsubscribe&SubscriptionArn=");
+  out.unsubscribe_url.append(scope.subscription_arn(topic, origin.subscription));
+  if (origin.has(queue::topic_flag::sequenced)) {
+    out.sequence_number = sequence_number(place{origin.publish.low});
+    return out;
+  }
+  out.signature_version = origin.has(queue::topic_flag::sha256) ? "2" : "1";
+  out.signature = placeholder_signature;
+  out.certificate_url.append(base_url).append(certificate_path(placeholder_certificate));
+  return out;
+}
+
+std::string text_to_sign(const notification& fields) {
+  std::string out;
+  out.reserve(fields.message.size() + limits::kib);
+  const auto add = [&out](std::string_view name, std::string_view value) {
+    out.append(name).append(1, '\n').append(value).append(1, '\n');
+  };
+  add("Message", fields.message);
+  add("MessageId", fields.message_id);
+  if (!fields.subject.empty()) add("Subject", fields.subject);
+  if (!fields.token.empty()) add("SubscribeURL", fields.subscribe_url);
+  add("Timestamp", fields.timestamp);
+  if (!fields.token.empty()) add("Token", fields.token);
+  add("TopicArn", fields.topic_arn);
+  add("Type", fields.type());
+  return out;
+}
+
+std::string certificate_path(std::string_view id) {
+  return std::string{certificate_path_prefix}.append(id).append(certificate_path_suffix);
+}
+
+std::string_view certificate_id_in(std::string_view path) {
+  if (!path.starts_with(certificate_path_prefix) || !path.ends_with(certificate_path_suffix)) return {};
+  path.remove_prefix(certificate_path_prefix.size());
+  path.remove_suffix(certificate_path_suffix.size());
+  return path;
+}
+
+std::string render_envelope(const notification& fields, const std::vector<typed_value>& attributes) {
+  std::string out = std::string{R"({"Type":")"}.append(fields.type()).append(1, '"');
+  out.reserve(fields.message.size() + limits::kib);
+  append_envelope_field(out, "MessageId", fields.message_id);
+  if (!fields.sequence_number.empty()) append_envelope_field(out, "SequenceNumber", fields.sequence_number);
+  if (!fields.token.empty()) append_envelope_field(out, "Token", fields.token);
+  append_envelope_field(out, "TopicArn", fields.topic_arn);
+  if (!fields.subject.empty()) append_envelope_field(out, "Subject", fields.subject);
+  append_envelope_field(out, "Message", fields.message);
+  if (!fields.token.empty()) append_envelope_field(out, "SubscribeURL", fields.subscribe_url);
+  append_envelope_field(out, "Timestamp", fields.timestamp);
+  if (!fields.signature.empty()) {
+    append_envelope_field(out, "SignatureVersion", fields.signature_version);
+    append_envelope_field(out, "Signature", fields.signature);
+    append_envelope_field(out, "SigningCertURL", fields.certificate_url);
+  }
+  if (fields.token.empty()) append_envelope_field(out, "UnsubscribeURL", fields.unsubscribe_url);
+  if (!attributes.empty()) append_envelope_attributes(out, attributes);
+  out += '}';
+  return escape_noncharacters(std::move(out));
+}
+
+} // namespace burrow::aws

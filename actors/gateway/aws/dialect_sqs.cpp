@@ -1,0 +1,278 @@
+#include "actors/gateway/aws/dialect_sqs.hpp"
+
+#include "actors/common/http_limits.hpp"
+#include "actors/gateway/api/step.hpp"
+#include "actors/gateway/aws/common/body_hasher.hpp"
+#include "actors/gateway/aws/common/sigv4_canonical.hpp"
+#include "actors/gateway/aws/sns/confirmation.hpp"
+#include "actors/gateway/aws/sns/services.hpp"
+#include "cluster/base/assert.hpp"
+
+#include <algorithm>
+
+namespace burrow::sqs {
+namespace {
+
+constexpr std::uint32_t body_max = 1'048'576;
+constexpr std::int64_t ttl_s = 345'600;
+constexpr std::size_t sender_bytes_max = 64;
+
+/// What nobody has set has the defaults of this API, within the bounds of the server.
+queue::defaults defaults_of(queue::defaults server) {
+  server.ttl = std::chrono::seconds(ttl_s);
+  server.hide = duration{0};
+  server.body_bytes_max = std::min(server.body_bytes_max, body_max);
+  return server;
+}
+
+bool is_form(const http_request& request) {
+  return begins_ignoring_case(request.field("content-type"), "application/x-www-form-urlencoded");
+}
+
+/// The type decides: an old client sends a form together with X-Amz-Target.
+bool is_json(const http_request& request) {
+  return begins_ignoring_case(request.field("content-type"), "application/x-amz-json-1.0") ||
+         (!request.field("x-amz-target").empty() && !is_form(request));
+}
+
+sns::service likely_service(const http_request& request) {
+  return is_json(request) ? sns::service::sqs : sns::guess_service(request);
+}
+
+/// For a request that has not been read.
+http_response refused_in_any_service(const refusal& why, const http_request& request) {
+  const auto service = likely_service(request);
+  if (service != sns::service::sqs) return sns::common_refusal(service, why, request);
+  return refused(why, !is_json(request), request.request_id);
+}
+
+/// Whether it is the plan of an SNS request.
+bool has_steps(const plan& made) { return dynamic_cast<const step_sequence*>(made.context.get()) != nullptr; }
+
+/// Of a refused request, whose form is not worth parsing and may not have been read.
+bool may_be_receive(const http_request& request) {
+  if (is_json(request)) return request.field("x-amz-target").ends_with(".ReceiveMessage");
+  if (likely_service(request) != sns::service::sqs) return false;
+  const auto says = [&](std::string_view text) {
+    return request.query.find(text) != text.npos || request.body.find(text) != text.npos;
+  };
+  return says("Action=ReceiveMessage") || !says("Action=");
+}
+
+/// The access key id of a signature, for show.
+std::string signer_of(const http_request& request) {
+  const auto text = request.field("authorization");
+  constexpr std::string_view name = "Credential=";
+  const auto at = text.find(name);
+  if (at == text.npos) return {};
+  const auto id = text.substr(at + name.size(), text.find('/', at) - at - name.size());
+  const bool plain = std::ranges::all_of(id, [](char c) { return c > 0x20 && c < 0x7F; });
+  return plain && id.size() <= sender_bytes_max ? std::string{id} : std::string{};
+}
+
+class sigv4_signature final : public request_signature {
+ public:
+  sigv4_signature(const http_request& head, const signature_checker& by)
+      : by_(by) {
+    auto read = read_signature(head);
+    if (auto* wrong = std::get_if<refusal>(&read)) {
+      refuse(std::move(*wrong));
+    } else {
+      given_ = std::move(std::get<signature>(read));
+      key = given_.id;
+    }
+  }
+
+  bool hash_some(const http_request& request) override {
+    if (request.body.size() <= body_hasher::slice_bytes) return false;
+    given_.body_hash = hasher_.next(request.body);
+    return given_.body_hash.empty();
+  }
+  void check(const http_request& request, std::string_view secret, std::shared_ptr<const void> owner) override {
+    if (auto wrong = by_.check(request, given_, secret, std::move(owner))) refuse(std::move(*wrong));
+  }
+  [[nodiscard]] std::vector<signed_parts> candidates(const http_request& request) const override {
+    return signed_candidates(request, given_);
+  }
+  void refuse(identity::refusal because, std::string detail) override {
+    const bool ours = because == identity::refusal::stale;
+    const auto theirs = because == identity::refusal::token ? fault::wrong_signature : fault::unknown_key;
+    if (detail.empty()) detail = "The security token included in the request is invalid.";
+    refusal_ = {ours ? fault::unavailable : theirs, std::move(detail)};
+    why = because;
+  }
+  [[nodiscard]] http_response answer(const http_request& request) const override {
+    return refused_in_any_service(refusal_, request);
+  }
+
+ private:
+  void refuse(refusal wrong) {
+    refusal_ = std::move(wrong);
+    why = refusal_.why == fault::missing_token          ? identity::refusal::missing
+          : refusal_.why == fault::incomplete_signature ? identity::refusal::malformed
+                                                        : identity::refusal::unknown;
+  }
+
+  const signature_checker& by_;
+  signature given_;
+  body_hasher hasher_;
+  refusal refusal_;
+};
+
+} // namespace
+
+std::shared_ptr<const dialect_description> describe(const options& own) {
+  auto out = std::make_shared<dialect_description>();
+  out->name = "sqs";
+  out->create = [own](const dialect_environment& node) {
+    auto with = own;
+    with.partial_redrives = node.partial_redrives;
+    return std::make_unique<dialect_sqs>(std::move(with), node);
+  };
+  out->routes = {"sqs", "sqs_send", "sqs_receive", "sqs_delete", "sqs_change"};
+  out->routes.insert(out->routes.end(), sns::metric_routes.begin(), sns::metric_routes.end());
+  out->rename_queues = rename_allowed_sources;
+  return out;
+}
+
+dialect_sqs::dialect_sqs(options with, const dialect_environment& node)
+    : options_(std::move(with))
+    , tools_{defaults_of(node.defaults),
+             sealer{node.seal_keys, node.account_life},
+             {},
+             options_.max_delay_s,
+             {node.webhooks, defaults_of(node.defaults), node.subscriptions_max},
+             node.machine_version,
+             node.keys} {}
+
+bool dialect_sqs::recognizes(const http_request& head) const {
+  const bool asks = head.query.starts_with("Action=") || head.query.find("&Action=") != head.query.npos;
+  return asks || !head.field("x-amz-target").empty() || (head.method == http_method::post && is_form(head)) ||
+         sns::asks_for_certificate(head);
+}
+
+std::string_view dialect_sqs::account_of(const http_request& head) const {
+  // A stranger must not use up the buffers of an account.
+  return tools_.authenticates && !is_signed(head) ? head.client : std::string_view{options_.account};
+}
+
+bool dialect_sqs::is_signed(const http_request& head) const {
+  return !sns::asks_for_certificate(head) && !sns::unsigned_confirmation(head);
+}
+
+/// A confirmation with a bad token demands a key, so that it is counted and paced like any refused credential.
+identity::demand dialect_sqs::demand_of(const http_request& head) const {
+  identity::demand out;
+  if (sns::asks_for_certificate(head)) {
+    out.need = identity::right::open;
+  } else if (auto form = sns::unsigned_confirmation(head)) {
+    out.account = sns::confirming_tenant(tools_.seals, std::move(*form));
+    if (!out.account.empty()) out.need = identity::right::open;
+  }
+  return out;
+}
+
+body_rule dialect_sqs::body_limit(const http_request& head) const {
+  return {is_signed(head) ? limits::http_json_bytes_max : limits::kib, problem_type::request_too_large};
+}
+
+caller dialect_sqs::caller_of(const http_request& request) const {
+  caller out;
+  out.names = {request.tenant, request.account, options_.region, tools_.defaults.body_bytes_max};
+  if (request.tenant.empty()) { // nobody was asked
+    out.names.tenant = options_.account;
+    out.names.account = nobodys_number;
+    out.names.is_anonymous = true;
+  }
+  out.base_url = options_.url;
+  if (out.base_url.empty()) {
+    out.base_url = request.is_public_https() ? "https://" : "http://";
+    out.base_url += request.public_host().empty() ? "localhost" : request.public_host();
+    out.base_url += request.forwarded.prefix;
+  }
+  out.sender = signer_of(request);
+  if (request.path != "/") out.path_queue = request.path;
+  out.now = request.received;
+  return out;
+}
+
+plan dialect_sqs::begin(http_request& request) const {
+  // Nothing else in a request without a signature may select another action.
+  if (sns::asks_for_certificate(request)) return sns::begin_certificate_request(*tools_.subscriptions.policy, request);
+  if (auto confirmation = sns::unsigned_confirmation(request))
+    return sns::begin_request(sns::service::sns, tools_, request, caller_of(request), std::move(*confirmation));
+  if (is_json(request)) return begin_action(request, read_json(request.field("x-amz-target"), request.body));
+  auto decoded = decode_form(request.query, is_form(request) ? std::string_view{request.body} : std::string_view{});
+  if (auto* const why = std::get_if<refusal>(&decoded)) return begin_action(request, std::move(*why));
+  auto& form = std::get<pairs>(decoded);
+  const auto service = sns::service_of(form);
+  if (service == sns::service::sqs) return begin_action(request, read_form(std::move(form)));
+  return sns::begin_request(service, tools_, request, caller_of(request), std::move(form));
+}
+
+plan dialect_sqs::begin_action(const http_request& request, std::variant<input, refusal> read) const {
+  plan out;
+  out.route = "sqs";
+  if (const auto* why = std::get_if<refusal>(&read)) {
+    out.answer = refused_in_any_service(*why, request);
+    return out;
+  }
+  auto& given = std::get<input>(read);
+  const auto given_what = given.what; // the conversation takes the rest
+  out.route = facts_of(given_what).metric;
+  const auto by = caller_of(request);
+  conversation_ptr talk;
+  for (const auto make : {talk_of_messages, talk_of_receipts, talk_of_queues, talk_of_lists, talk_of_tasks})
+    if (!talk) talk = make(tools_, by, given);
+  BURROW_ASSERT(talk != nullptr);
+  out.what = talk->next(nullptr);
+  out.needs = talk->needs();
+  const auto* const cancel = out.what ? std::get_if<queue::cancel_task>(&out.what->what) : nullptr;
+  if (cancel != nullptr && is_partial(cancel->task) && options_.partial_redrives)
+    out.part = std::make_shared<partial_redrive>();
+  out.options.allow_cached_settings = given_what == action::send_message || given_what == action::send_message_batch ||
+                                      given_what == action::receive_message;
+  if (talk->refused) out.answer = refused(*talk->refused, !is_json(request), request.request_id);
+  out.context = std::move(talk);
+  return out;
+}
+
+bool dialect_sqs::goes_on(const http_request& request, plan& made, operation_result& outcome) const {
+  if (has_steps(made)) return step_sequence::resume(request, made, outcome);
+  auto& talk = static_cast<conversation&>(*made.context);
+  if (const auto* why = outcome.failed()) {
+    if (talk.needs_outcome()) talk.refused = refusal_of(*why);
+    return false;
+  }
+  if (options_.partial_redrives && continue_task_request(made.what, made.part, outcome)) return true;
+  auto next = talk.next(&outcome);
+  if (!next) return false;
+  made.what = std::move(next);
+  made.options.allow_cached_settings = false; // settings are read a second time only if the cached ones are in doubt
+  made.needs = talk.needs();
+  return true;
+}
+
+http_response dialect_sqs::finish(const http_request& request, const plan& made, operation_result& outcome) const {
+  if (has_steps(made)) return step_sequence::finish(made);
+  auto& talk = static_cast<conversation&>(*made.context);
+  if (talk.refused) return refused(*talk.refused, talk.asked().xml, request.request_id);
+  reply out{talk.asked()};
+  talk.answer(out, &outcome);
+  return out.done(request.request_id);
+}
+
+http_response dialect_sqs::refuse(const http_request& request, const problem& why) const {
+  if (why.type == problem_type::unauthorized && sns::unsigned_confirmation(request))
+    return sns::refusal_response(sns::invalid_token(), request);
+  auto told = refusal_of(why);
+  // A 403 to a receive ends a Celery worker (proto/api/sqs.md section 5.5).
+  if (told.why == fault::throttled && may_be_receive(request)) told.why = fault::unavailable;
+  return refused_in_any_service(told, request);
+}
+
+std::unique_ptr<request_signature> dialect_sqs::signature_of(const http_request& head) const {
+  return std::make_unique<sigv4_signature>(head, signatures_);
+}
+
+} // namespace burrow::sqs

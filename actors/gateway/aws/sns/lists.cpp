@@ -1,0 +1,132 @@
+// Lists of topics and subscriptions (proto/api/sns.md section 3). A token is the sealed name of the last item's queue:
+// that of the topic, or the delivery queue of the subscription.
+#include "actors/gateway/aws/sns/handlers.hpp"
+#include "actors/gateway/aws/sns/subscription_attributes.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
+
+#include <deque>
+
+namespace burrow::sns {
+namespace {
+
+constexpr std::size_t list_page_items_max = 100;
+
+struct listed_item {
+  std::string queue;
+  sqs::pairs fields;
+};
+
+/// `items` may have more than a page, which then gets a token.
+http_response list_response(const request& r, std::string_view list, const std::vector<listed_item>& items) {
+  auto out = r.result();
+  out.begin_object(list);
+  for (const auto& item : std::span{items}.first(std::min(items.size(), list_page_items_max))) {
+    out.begin_item("member");
+    for (const auto& [name, value] : item.fields) out.text(name, value);
+    out.end_item("member");
+  }
+  out.end_object(list);
+  if (items.size() > list_page_items_max)
+    out.text("NextToken", r.with.seals.seal_name(r.by.names.tenant, items[list_page_items_max - 1].queue));
+  return out.done(r.http.request_id);
+}
+
+/// Appends the subscriptions whose delivery queues come after `after`.
+void append_subscriptions(const request& r, std::string_view source, const queue::subscriptions_answer& found,
+                          std::string_view after, std::vector<listed_item>& items) {
+  if (found.topic_revision == 0) return;
+  for (const auto& one : found.items) {
+    auto name = queue::delivery_queue_name(source, one.record.id);
+    if (name > after)
+      items.push_back({std::move(name), subscription_summary(r, aws::topic_of_queue(source), one.record)});
+  }
+}
+
+/// Goes through the account's queues until it has found more than a page of topics, or of their subscriptions.
+class account_listing : public std::enable_shared_from_this<account_listing> {
+ public:
+  account_listing(const request& r, bool lists_subscriptions)
+      : r_(r)
+      , lists_subscriptions_(lists_subscriptions) {}
+
+  step start() {
+    const auto token = r_.form.text("NextToken");
+    if (token.empty()) return next();
+    last_item_ = r_.with.seals.open_name(r_.by.names.tenant, token).value_or("");
+    last_queue_ = last_item_.substr(0, lists_subscriptions_ ? last_item_.find('@') : std::string::npos);
+    if (aws::topic_of_queue(last_queue_).empty()) return invalid_parameter("NextToken");
+    if (lists_subscriptions_) unread_topics_.push_back(last_queue_);
+    return next();
+  }
+
+ private:
+  step next() {
+    if (items_.size() > list_page_items_max || (unread_topics_.empty() && !has_more_queues_))
+      return list_response(r_, lists_subscriptions_ ? "Subscriptions" : "Topics", items_);
+    return unread_topics_.empty() ? read_queues() : read_subscriptions();
+  }
+
+  step read_queues() {
+    queue::list_queues page{r_.by.names.tenant, last_queue_, {}, limits::list_items_max, true};
+    page.skips_delivery_queues = true;
+    return perform<queue::queues_answer>({r_.by.names.tenant, {}}, std::move(page),
+                                         [self = shared_from_this()](const queue::queues_answer& found) {
+                                           self->add_topics(found);
+                                           return self->next();
+                                         });
+  }
+
+  void add_topics(const queue::queues_answer& found) {
+    for (const auto& one : found.items) {
+      const auto topic = aws::topic_of_queue(one.name);
+      if (!one.topic || topic.empty()) continue;
+      if (!lists_subscriptions_)
+        items_.push_back({one.name, {{"TopicArn", r_.scope().topic_arn(topic)}}});
+      else if (one.subscriptions > 0)
+        unread_topics_.push_back(one.name);
+    }
+    has_more_queues_ = found.more && !found.items.empty();
+    if (has_more_queues_) last_queue_ = found.items.back().name;
+  }
+
+  step read_subscriptions() {
+    return perform<queue::subscriptions_answer>(
+        {r_.by.names.tenant, unread_topics_.front()}, queue::list_subscriptions{},
+        [self = shared_from_this()](const queue::subscriptions_answer& found) {
+          append_subscriptions(self->r_, self->unread_topics_.front(), found, self->last_item_, self->items_);
+          self->unread_topics_.pop_front();
+          return self->next();
+        });
+  }
+
+  const request& r_;
+  const bool lists_subscriptions_;
+  std::string last_item_;  ///< of the previous page
+  std::string last_queue_; ///< where the list of queues continues
+  bool has_more_queues_ = true;
+  std::deque<std::string> unread_topics_;
+  std::vector<listed_item> items_;
+};
+
+} // namespace
+
+step list_topics(const request& r) { return std::make_shared<account_listing>(r, false)->start(); }
+
+step list_subscriptions(const request& r) { return std::make_shared<account_listing>(r, true)->start(); }
+
+step list_subscriptions_by_topic(const request& r) {
+  static_assert(queue::subscriptions_per_queue_max <= list_page_items_max, "this list has only one page");
+  const auto topic = topic_in(r, "TopicArn");
+  if (const auto* const why = std::get_if<refusal>(&topic)) return *why;
+  if (!r.form.text("NextToken").empty()) return invalid_parameter("NextToken");
+  const auto source = r.queue_of(std::get<std::string>(topic));
+  return perform<queue::subscriptions_answer>(source, queue::list_subscriptions{},
+                                              [&r, source](const queue::subscriptions_answer& found) -> step {
+                                                if (found.topic_revision == 0) return topic_not_found();
+                                                std::vector<listed_item> items;
+                                                append_subscriptions(r, source.queue, found, {}, items);
+                                                return list_response(r, "Subscriptions", items);
+                                              });
+}
+
+} // namespace burrow::sns

@@ -1,0 +1,60 @@
+#include "actors/webhooks/attempt_reports.hpp"
+
+#include "cluster/queue/types/discard_counts.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace burrow::webhooks {
+namespace {
+
+/// Each report rewrites the subscription's record, so a busy subscription that only succeeds reports less often.
+constexpr duration report_every{1'000}, report_deliveries_every{10'000};
+/// Without recent attempts, a result that does not change is not worth more than this.
+constexpr duration report_same_every{60'000};
+/// A receiver that keeps failing and recovering must not fill the log.
+constexpr duration log_failure_every{600'000};
+
+} // namespace
+
+void attempt_reports::add(const queue::message& message, const attempt_outcome& outcome, bool keeps_recent,
+                          duration now) {
+  const bool is_same = reported_ && reported_->kind == outcome.kind && reported_->status == outcome.status;
+  if (!keeps_recent && is_same && now < reported_at_ + report_same_every) return unreported_.reset();
+  unreported_ = outcome;
+  if (!keeps_recent) return;
+  queue::add_recent_attempt(recent_,
+                            {outcome.ended, outcome.status, outcome.error,
+                             static_cast<std::uint32_t>(outcome.elapsed.count()), message.claims, message.id.text26()});
+}
+
+duration attempt_reports::due() const {
+  if (!unreported_) return duration::max();
+  if (!reported_) return duration{0};
+  const bool is_routine = reported_->kind == outcome_kind::delivered && recent_.size() == queue::recent_attempts_max &&
+                          std::ranges::all_of(recent_, &queue::delivery_attempt::is_delivered);
+  return reported_at_ + (is_routine ? report_deliveries_every : report_every);
+}
+
+void attempt_reports::take(queue::subscribe& into, duration now) {
+  if (!unreported_) return;
+  into.attempt = queue::delivery_attempt{.status = unreported_->status, .error = unreported_->error};
+  into.attempts = std::exchange(recent_, {});
+  reported_ = std::exchange(unreported_, std::nullopt);
+  reported_at_ = now;
+}
+
+void failure_log::add(const destination& to, const attempt_outcome& outcome, duration now) {
+  failures_ = outcome.kind == outcome_kind::delivered ? 0 : failures_ + 1;
+  if (failures_ == 0 && std::exchange(has_logged_failure_, false)) write(to, "is delivering again");
+  if (failures_ < queue::delivery_health::failing_after || now < next_failure_at_) return;
+  has_logged_failure_ = true;
+  next_failure_at_ = now + log_failure_every;
+  write(to, "is failing: " + outcome.describe());
+}
+
+void failure_log::write(const destination& to, const std::string& text) {
+  lines_.push_back("webhook " + queue::describe_queue(to.delivery_queue, true) + ' ' + text);
+}
+
+} // namespace burrow::webhooks

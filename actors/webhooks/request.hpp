@@ -1,0 +1,78 @@
+// The HTTP request that delivers one message, and what its response means. Pure.
+#pragma once
+
+#include "actors/webhooks/rules/policy.hpp"
+#include "actors/webhooks/rules/sns_signer.hpp"
+#include "actors/webhooks/rules/target.hpp"
+#include "actors/transport/outbound/http_pool.hpp"
+#include "cluster/queue/types/subscription.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace burrow::webhooks {
+
+/// Escaping and `post_data` can make a Zaqar notification many times larger than its message.
+inline constexpr std::size_t notification_bytes_max = std::size_t{4} << 20U;
+
+/// What the messages to a subscription of SNS have in common.
+struct sns_target {
+  const policy* rules = nullptr; ///< outlives the destination
+  std::optional<sns_signer> signer{};
+  std::string region{}, base_url{}, account{}, content_type{}, protocol{};
+  std::string topic{}; ///< the name of its queue
+  message_id subscription{};
+};
+
+/// A subscription to a URL, with its secrets and headers opened.
+struct destination {
+  queue::subscription_view view{};
+  shard_id shard{};
+  queue_ref delivery_queue{};
+  std::string url{}; ///< of the relay, if `mail` is set
+  std::optional<mail_target> mail{};
+  std::string key{}, previous_key{}; ///< empty = none
+  std::size_t placeholders = 0;      ///< in `post_data`
+  /// Why this node cannot deliver at all. The backlog then waits, and uses up no attempts.
+  std::string problem{};
+  attribute_reader attributes_of = nullptr;
+  std::optional<sns_target> sns{};
+
+  [[nodiscard]] const queue::delivery_controls& controls() const { return view.record.options.controls; }
+  [[nodiscard]] duration timeout() const { return std::chrono::seconds(controls().timeout_s); }
+};
+using destination_ptr = std::shared_ptr<const destination>;
+
+/// Only the envelopes of SNS need `signer`.
+[[nodiscard]] destination_ptr destination_of(queue::subscription_view view, shard_id shard, const policy& rules,
+                                             std::optional<sns_signer> signer = std::nullopt);
+
+/// An upper bound of the memory that a message occupies from its claim to the end of its request. It needs no body.
+[[nodiscard]] std::size_t memory_of(const destination& to, const queue::message& message);
+
+/// Errors: too_large; unavailable, if an envelope of SNS cannot be signed.
+[[nodiscard]] result<outbound_request> request_of(const destination& to, const queue::message& message,
+                                                  std::string_view stored_body, instant now);
+
+/// The request of `subscription test`. `id` is its webhook-id.
+[[nodiscard]] result<outbound_request> sample_request(const destination& to, message_id id, instant now);
+
+enum class outcome_kind : std::uint8_t { delivered, http_error, timeout, connection_error, refused };
+
+struct attempt_outcome {
+  outcome_kind kind = outcome_kind::delivered;
+  std::uint16_t status = 0;              ///< 0 = there was no response
+  std::string error{};                   ///< printable ASCII that fits the subscription's record
+  std::optional<duration> retry_after{}; ///< the receiver asks for a pause
+  instant ended{};
+  duration elapsed{0};
+
+  /// As in "the receiver responded with status 503".
+  [[nodiscard]] std::string describe() const;
+};
+
+[[nodiscard]] attempt_outcome outcome_of(const result<outbound_response>& response, instant now);
+
+} // namespace burrow::webhooks
