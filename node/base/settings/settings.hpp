@@ -87,6 +87,8 @@ struct settings {
   std::uint64_t wal = 128 * limits::mib;
   std::uint64_t disk_low = limits::disk_low_bytes;
   std::uint64_t disk_low_per_cent = 0;
+  /// Not a setting: neither of the two above is set, so the reserve grows with the store (resources/disk_reserve.hpp).
+  bool disk_low_grows = true;
   std::uint64_t disk_stop = limits::disk_stop_bytes;
   std::uint64_t disk_timeout = 10;
   std::string disk_failure_marker;
