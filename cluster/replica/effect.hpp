@@ -5,6 +5,7 @@
 // votes, acknowledgements) until persisted(ticket) comes, so every other effect may be carried out at once.
 #pragma once
 
+#include "cluster/base/large_variant.hpp"
 #include "cluster/base/result.hpp"
 #include "cluster/codec/peer.hpp"
 #include "cluster/queue/types/command.hpp"
@@ -186,8 +187,8 @@ struct call_effect {
 };
 
 using replica_effect =
-    std::variant<persist_effect, load_effect, reply_effect, answer_effect, notify_effect, usage_effect, role_effect,
+    large_variant<std::variant<persist_effect, load_effect, reply_effect, answer_effect, notify_effect, usage_effect, role_effect,
                  timer_effect, damaged_effect, time_ahead_effect, send_effect, pin_effect, unpin_effect, leader_effect,
-                 distrust_effect, call_effect, bodies_effect>;
+                 distrust_effect, call_effect, bodies_effect>>;
 
 } // namespace burrow

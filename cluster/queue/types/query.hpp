@@ -2,6 +2,7 @@
 // the shard's time now: what is due but not yet worked off is logically gone (cluster/README.md rule 13).
 #pragma once
 
+#include "cluster/base/large_variant.hpp"
 #include "cluster/queue/types/command.hpp"
 #include "cluster/queue/types/effect.hpp"
 
@@ -106,9 +107,9 @@ struct names_taken {
 
 struct query {
   queue_ref queue;
-  std::variant<list_messages, get_message, queue_stats, look, list_queues, list_tenants, tenant_total, registry_get,
+  large_variant<std::variant<list_messages, get_message, queue_stats, look, list_queues, list_tenants, tenant_total, registry_get,
                get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken, get_claim, list_subscriptions,
-               list_shard_subscriptions, list_purges, list_schedules, list_due_schedules>
+               list_shard_subscriptions, list_purges, list_schedules, list_due_schedules>>
       what;
   std::uint64_t revision = 0; ///< as in a command
 };
@@ -240,9 +241,9 @@ struct names_answer {
   std::vector<shard_id> other_partitions{}; ///< they may have the names too (version_arrivals)
 };
 
-using answer = std::variant<messages_answer, message_answer, stats_answer, look_answer, queues_answer, tenants_answer,
+using answer = large_variant<std::variant<messages_answer, message_answer, stats_answer, look_answer, queues_answer, tenants_answer,
                             registry_answer, settings_answer, tasks_answer, task_answer, leaving_answer,
                             look_ahead_answer, names_answer, subscriptions_answer, layout_mismatch, purges_answer,
-                            schedules_answer, due_schedules_answer>;
+                            schedules_answer, due_schedules_answer>>;
 
 } // namespace burrow::queue
