@@ -6,16 +6,13 @@ project(burrow VERSION 0.4.0 LANGUAGES C CXX)
 set(BURROW_SANITIZE "" CACHE STRING "Sanitizers: empty, 'address,undefined' or 'thread'")
 option(BURROW_FUZZ "Build the fuzz targets (clang only)" OFF)
 option(BURROW_TESTS "Build the tests and benchmarks" ON)
-option(BURROW_SIMULATOR "Build `burrow simulate` into the program" ON)
 # Warnings are errors with the compilers of Debian 12, which the checks use. Another compiler's warnings stop no build.
 string(REGEX MATCH "^(GNU-12|Clang-14)\\." ci_compiler "${CMAKE_CXX_COMPILER_ID}-${CMAKE_CXX_COMPILER_VERSION}")
 string(COMPARE NOTEQUAL "${ci_compiler}" "" is_ci_compiler)
 option(BURROW_WERROR "Warnings are errors" ${is_ci_compiler})
-# Most of a compilation is reading headers. Eight sources read them once together, and a whole build takes a third of the
-# time; a change recompiles its seven neighbours, too. So names in unnamed namespaces are one of a kind in their folder.
-# Batches of 30 save two fifths in cluster/ but next to nothing in actors/ and node/, where one takes up to
-# 3 GiB and 4 minutes.
-set(BURROW_BATCH 8 CACHE STRING "Sources compiled together; 1: each by itself")
+# Sources are compiled in the batches of deploy/presets/batches.txt, so a name in an unnamed namespace must be unique in
+# its library.
+set(BURROW_BATCH 0 CACHE STRING "1: compile each source by itself; any other value: in batches")
 
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "" FORCE)
@@ -27,13 +24,13 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 # Assertions (BURROW_ASSERT) do not depend on NDEBUG: they are on in every build.
 # -g1 keeps stack traces with lines, at a fraction of the link time of -g.
 set(BURROW_OPTIMIZE "-O2 -g1" CACHE STRING "Optimisation and debug flags")
-set(BURROW_TEST_OPTIONS "" CACHE STRING "More of them for the sources of test suites")
+# Test cases are mostly calls of assertions, and compile in half the time with -Og.
+set(BURROW_TEST_OPTIONS "-Og" CACHE STRING "More of them for the sources of test suites")
 set(CMAKE_C_FLAGS_RELEASE "${BURROW_OPTIMIZE}")
 set(CMAKE_CXX_FLAGS_RELEASE "${BURROW_OPTIMIZE}")
 
-if(BURROW_BATCH GREATER 1)
+if(NOT BURROW_BATCH EQUAL 1)
   set(CMAKE_UNITY_BUILD ON)
-  set(CMAKE_UNITY_BUILD_BATCH_SIZE ${BURROW_BATCH})
 endif()
 
 include(deploy/presets/tools.cmake)
@@ -96,10 +93,10 @@ function(burrow_precompile target)
   endif()
 endfunction()
 
-# g++ inlines until a source has grown by two fifths. Eight together reach that where each by itself would not: without
+# g++ inlines until a source has grown by two fifths. A batch reaches that where each source by itself would not: without
 # this a message costs 8 % more instructions. Its warnings of array bounds are false then, in its own headers. What is in
 # node/ is not on the way of a message.
-if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND BURROW_OPTIMIZE MATCHES "-O[23]")
   set(BURROW_LIBRARY_OPTIONS --param=inline-unit-growth=300 -Wno-array-bounds -Wno-stringop-overread)
 endif()
 add_subdirectory(proto)
@@ -112,6 +109,7 @@ add_subdirectory(node)
 if(BURROW_TESTS)
   find_package(doctest QUIET)
   if(doctest_FOUND)
+    enable_testing()
     add_subdirectory(test)
   else()
     message(STATUS "No tests in this tree: doctest is not installed (deploy/install test/packages.txt)")

@@ -1,7 +1,8 @@
 file(GLOB actor_sources CONFIGURE_DEPENDS common/*.cpp forwarding/*.cpp identity/*.cpp membership/*.cpp queue/*.cpp
   replica/*.cpp supervision/*.cpp)
 file(GLOB_RECURSE transport_sources CONFIGURE_DEPENDS transport/*.cpp)
-file(GLOB_RECURSE gateway_sources CONFIGURE_DEPENDS gateway/*.cpp)
+file(GLOB_RECURSE gateway_sources CONFIGURE_DEPENDS text/*.cpp filters/*.cpp dispatch/*.cpp gateway/*.cpp
+  webhooks/*.cpp scheduler/*.cpp)
 
 burrow_library(burrow_actors SOURCES ${actor_sources} LINK burrow_cluster burrow_codec CAF::core burrow_asio
   prometheus-cpp::core spdlog::spdlog fmt::fmt)

@@ -2,8 +2,6 @@
 foreach(room base queue raft sim replica membership placement routing identity codec storage backup schedule)
   file(GLOB_RECURSE ${room}_sources CONFIGURE_DEPENDS ${room}/*.cpp)
 endforeach()
-file(GLOB checker_sources CONFIGURE_DEPENDS sim/checkers/*.cpp sim/history.cpp)
-list(FILTER sim_sources EXCLUDE REGEX "/(history|checkers/[^/]*)\\.cpp$")
 set(rocks_sources ${storage_sources})
 list(FILTER storage_sources EXCLUDE REGEX "/storage/rocks/")
 list(FILTER rocks_sources INCLUDE REGEX "/storage/rocks/")
@@ -26,16 +24,14 @@ burrow_library(burrow_codec SOURCES ${codec_sources} LINK burrow_base burrow_que
 burrow_library(burrow_replica SOURCES ${replica_sources} LINK burrow_raft burrow_queue burrow_storage burrow_codec)
 burrow_library(burrow_backup SOURCES ${backup_sources} LINK burrow_replica burrow_placement nlohmann_json::nlohmann_json)
 target_compile_options(burrow_backup PRIVATE -O1)
-# What must hold in the simulation, other tests want, too; the worlds they do not.
-burrow_library(burrow_checkers SOURCES ${checker_sources} LINK burrow_raft burrow_replica)
-burrow_library(burrow_sim_world SOURCES ${sim_sources} LINK burrow_checkers burrow_backup burrow_raft burrow_replica
-  burrow_routing burrow_schedule)
+burrow_library(burrow_sim_world SOURCES ${sim_sources} LINK burrow_backup burrow_raft burrow_replica burrow_routing
+  burrow_schedule)
 burrow_library(burrow_rocks SOURCES ${rocks_sources} LINK burrow_storage rocksdb::rocksdb xxhash::xxhash lz4::lz4)
 
 # A fuzzer learns the bytes of a format from comparisons, at the price of a call for each. These get what is decoded
 # already, and the sanitized suites spend their time in them. Their branches are still counted.
 if(BURROW_FUZZ)
-  foreach(room queue raft replica membership placement checkers sim_world)
+  foreach(room queue raft replica membership placement sim_world)
     target_compile_options(burrow_${room} PRIVATE -fno-sanitize-coverage=trace-cmp,indirect-calls,stack-depth)
   endforeach()
 endif()

@@ -31,25 +31,18 @@ set(embedded_schemas ${generated}/node/admin_schema_files.cpp)
 configure_file(admin/api/schemas/embed.cpp.in ${embedded_schemas} @ONLY)
 set_source_files_properties(${embedded_schemas} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
-# Only these sources of the admin API include the machine's commands. Compiled alone, they do not make its handlers
-# depend on them.
-set_source_files_properties(admin/api/admin_api.cpp admin/api/admin_context.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 list(APPEND sources ${embedded_schemas})
-list(FILTER sources EXCLUDE REGEX "/(main|simulator)\\.cpp$")
+list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
 list(APPEND sources ${generated}/node/version.cpp)
 burrow_library(burrow_node SOURCES ${sources} LINK burrow_gateway burrow_transport burrow_actors burrow_rocks burrow_backup
-  Boost::program_options nlohmann_json::nlohmann_json prometheus-cpp::core spdlog::spdlog fmt::fmt)
+  burrow_sim_world Boost::program_options nlohmann_json::nlohmann_json prometheus-cpp::core spdlog::spdlog fmt::fmt)
 burrow_precompile(burrow_node <utility> <fmt/format.h> <nlohmann/json.hpp> <algorithm> <chrono> <cstdint> <functional>
   <map> <memory> <optional> <string> <string_view> <variant> <vector>)
-# No message waits for this code, which is a quarter of the build: larger batches, since half of the time goes into
-# headers, and -O1, which takes a fifth less.
+# No message waits for this code, which is a quarter of the build.
 set(BURROW_NODE_OPTIMIZE "-O1" CACHE STRING "Optimisation of what no message waits for")
-math(EXPR batch "2 * ${BURROW_BATCH}")
 get_target_property(type burrow_node TYPE)
 if(NOT type STREQUAL "INTERFACE_LIBRARY")
-  set_target_properties(burrow_node PROPERTIES UNITY_BUILD_BATCH_SIZE ${batch})
   target_compile_options(burrow_node PRIVATE ${BURROW_NODE_OPTIMIZE})
   add_dependencies(burrow_node burrow_version burrow_dashboard)
   target_include_directories(burrow_node PUBLIC ${generated})
@@ -69,9 +62,9 @@ function(burrow_program name)
   set_target_properties(${name} PROPERTIES OUTPUT_NAME burrow)
 endfunction()
 burrow_program(burrow cli/main.cpp)
-if(BURROW_SIMULATOR)
-  target_sources(burrow PRIVATE cli/simulator.cpp)
-  target_link_libraries(burrow PRIVATE burrow_sim_world)
-  target_compile_definitions(burrow PRIVATE BURROW_SIMULATOR)
-endif()
 set_target_properties(burrow PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+
+include(GNUInstallDirs)
+install(TARGETS burrow)
+install(FILES ../LICENSE ../deploy/burrow.conf.example ../deploy/CHANGELOG.md TYPE DOC)
+install(DIRECTORY ../deploy/manual TYPE DOC)

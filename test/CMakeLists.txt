@@ -5,18 +5,20 @@ set(CMAKE_LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)
 
 file(GLOB support_sources CONFIGURE_DEPENDS support/source_directory.cpp support/cluster/*.cpp support/queue/*.cpp
   support/routing/*.cpp)
-burrow_library(burrow_test_support SOURCES ${support_sources} LINK burrow_checkers burrow_cluster)
+burrow_library(burrow_test_support SOURCES ${support_sources} LINK burrow_sim_world burrow_cluster)
 set_source_files_properties(support/source_directory.cpp
   PROPERTIES COMPILE_DEFINITIONS BURROW_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 # Compiled once for all suites: doctest's implementation is the slowest part of a small test program.
 add_library(burrow_doctest OBJECT support/doctest_main.cpp)
-target_link_libraries(burrow_doctest PRIVATE burrow_options doctest::doctest)
+target_link_libraries(burrow_doctest PRIVATE burrow_options burrow_test_options doctest::doctest)
 
 # Linked behind burrow_options, so that the last word is theirs.
 add_library(burrow_test_options INTERFACE)
 # Sources that are compiled together see each other's globals.
 target_compile_options(burrow_test_options INTERFACE $<$<BOOL:${CMAKE_UNITY_BUILD}>:-Wno-shadow> ${BURROW_TEST_OPTIONS})
+# Each assertion is one call instead of a try block. An exception in it then fails the whole case.
+target_compile_definitions(burrow_test_options INTERFACE DOCTEST_CONFIG_SUPER_FAST_ASSERTS)
 
 set(BURROW_TEST_FILTER "" CACHE STRING "Build only the NAME_test.cpp files whose path matches this regular expression")
 
@@ -46,7 +48,8 @@ burrow_suite(burrow_unit GLOB ${pure} script/*.cpp LINK burrow_cluster)
 burrow_suite(burrow_storage_test GLOB cluster/storage/*.cpp support/storage/*.cpp LINK burrow_cluster burrow_rocks)
 burrow_suite(burrow_actor_test GLOB actors/common/*.cpp actors/forwarding/*.cpp actors/identity/*.cpp actors/membership/*.cpp actors/queue/*.cpp
   actors/replica/*.cpp actors/supervision/*.cpp support/actor/*.cpp LINK burrow_gateway burrow_actors)
-burrow_suite(burrow_gateway_test GLOB actors/gateway/*.cpp support/gateway/*.cpp LINK burrow_gateway)
+burrow_suite(burrow_gateway_test GLOB actors/text/*.cpp actors/filters/*.cpp actors/dispatch/*.cpp actors/gateway/*.cpp
+  actors/webhooks/*.cpp actors/scheduler/*.cpp support/gateway/*.cpp LINK burrow_gateway)
 # With the node's own maker of certificates, and nothing else of node/: that would link the store.
 burrow_suite(burrow_transport_test GLOB actors/transport/*.cpp support/transport/*.cpp ${PROJECT_SOURCE_DIR}/node/base/authority.cpp
   LINK burrow_transport fmt::fmt)
@@ -73,10 +76,6 @@ if(TARGET burrow_unit)
   set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   target_precompile_headers(burrow_unit PRIVATE <doctest/doctest.h> <algorithm> <cstdint> <map> <memory> <optional>
     <span> <string> <string_view> <variant> <vector>)
-endif()
-if(TARGET burrow_actor_test)
-  target_precompile_headers(burrow_actor_test PRIVATE <utility> <doctest/doctest.h> <caf/all.hpp>
-    <string> <vector>)
 endif()
 
 # Everything a fuzz target or benchmark may need; the linker drops what it does not use.

@@ -48,15 +48,15 @@ run_part() {
   case $part in
     # clang-tidy takes its flags and generated headers from the clang tree.
     lint) echo "clang-tidy adds up to 25 min on two cores with an empty cache" &&
-      deploy/build release burrow_generated && deploy/build asan burrow_generated && suites release "$cores" ;;
-    build) echo "up to 40 min on two cores with an empty compiler cache" && deploy/build release ;;
-    bench) deploy/build release burrow_bench ;;
-    asan) deploy/build release burrow_shims && deploy/build asan && suites asan "$cores" ;;
+      deploy/build dev burrow_generated && deploy/build asan burrow_generated && suites dev "$cores" ;;
+    build) echo "up to 40 min on two cores with an empty compiler cache" && deploy/build dev ;;
+    bench) deploy/build dev burrow_bench ;;
+    asan) deploy/build dev burrow_shims && deploy/build asan && suites asan "$cores" ;;
     fuzz) deploy/build asan burrow_fuzz && suites asan "$cores" ;;
     tsan) deploy/build tsan burrow_{threads,gateway,transport}_test && suites tsan "$cores" ;;
-    suites | sim | mutations) deploy/build release && suites release "$cores" ;;
+    suites | sim | mutations) deploy/build dev && suites dev "$cores" ;;
     # Suites that start nodes spend much of their time waiting.
-    *) deploy/build release burrow burrow_shims && suites release $((cores * 3 / 2)) ;;
+    *) deploy/build dev burrow burrow_shims && suites dev $((cores * 3 / 2)) ;;
   esac
 }
 

@@ -1,8 +1,6 @@
 # The suites that CTest runs. A label is a part of test/check.sh. COST is an estimate in seconds, which sets the time
 # limit. The longest suites start first, by their duration in costs.txt or else by COST.
 
-enable_testing()
-
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS costs.txt)
 file(STRINGS costs.txt durations REGEX "^[^# ]+ [0-9]+$")
 foreach(line ${durations})
@@ -32,7 +30,8 @@ function(burrow_test name)
   math(EXPR arg_COST "${arg_COST} * ${processors}")
   add_test(NAME ${arg_PART}/${name} COMMAND ${arg_COMMAND} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   # glibc in the C++ suites and jemalloc in the node overwrite freed memory, so a use after free is likely to show.
-  set(environment PYTHONDONTWRITEBYTECODE=1 MALLOC_PERTURB_=165 MALLOC_CONF=junk:free ${arg_ENVIRONMENT})
+  set(environment PYTHONDONTWRITEBYTECODE=1 MALLOC_PERTURB_=165 MALLOC_CONF=junk:free
+    BURROW_TREE=${PROJECT_BINARY_DIR} ${arg_ENVIRONMENT})
   set_tests_properties(${arg_PART}/${name} PROPERTIES LABELS ${arg_PART} COST ${arg_COST} TIMEOUT ${arg_TIMEOUT}
     RUN_SERIAL ${arg_ALONE} PROCESSORS ${processors} ENVIRONMENT "${environment}")
 endfunction()
@@ -136,7 +135,7 @@ burrow_world(schedules_world replicas 9000000000 6 --needs schedule_runs)
 burrow_test(partition_world PART suites
   COMMAND burrow_sim --world partitions --from 11000000000 --count 60 --each-case 2)
 burrow_test(bench_report PART suites COST 1 COMMAND test/bench/report_test.py)
-burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --dry-run)
+burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --tree ${PROJECT_BINARY_DIR} --dry-run)
 
 # Every test/node/NAME_test.py is a quick suite unless it is listed here.
 set(timing_suites fairness rates weights)

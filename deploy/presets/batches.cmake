@@ -1,54 +1,49 @@
-# Assigns the sources of every target to unity batches. Include this after all targets exist.
+# Assigns the sources of every target to the unity batches of batches.txt. Include this after all targets exist.
 #
-# A batch never spans folders, so a new file changes only the batches of its own folder in the compiler cache.
-# deploy/build lists the sources that differ from the last commit, and these compile alone: the first edit of a file
-# rebuilds its batch, and later edits compile one file.
+# deploy/build lists the sources that differ from the last commit. They leave their batch for a small one, so the first
+# edit of a file rebuilds its batch, and later edits compile only the edited files.
 
-foreach(kind added edited)
-  set(list_file ${PROJECT_BINARY_DIR}/${kind}_sources.txt)
-  if(NOT EXISTS ${list_file})
-    file(TOUCH ${list_file})
-  endif()
-  file(STRINGS ${list_file} ${kind}_sources)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${list_file})
+set(edited_file ${PROJECT_BINARY_DIR}/edited_sources.txt)
+if(NOT EXISTS ${edited_file})
+  file(TOUCH ${edited_file})
+endif()
+file(STRINGS ${edited_file} edited_sources)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${edited_file} ${CMAKE_CURRENT_LIST_DIR}/batches.txt)
+
+file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/batches.txt rows REGEX "^[a-z]")
+foreach(row ${rows})
+  separate_arguments(paths UNIX_COMMAND ${row})
+  list(POP_FRONT paths batch seconds)
+  foreach(path ${paths})
+    set(batch_of_${path} ${batch})
+  endforeach()
 endforeach()
 
-# Divides the sources of one folder, given relative to the project, into batches of nearly equal size.
-function(burrow_batch_folder target folder)
-  get_target_property(limit ${target} UNITY_BUILD_BATCH_SIZE)
-  list(LENGTH ARGN count)
-  math(EXPR batches "(${count} + ${limit} - 1) / ${limit}")
-  set(index 0)
-  foreach(source ${ARGN})
-    math(EXPR batch "${index} * ${batches} / ${count}")
-    math(EXPR index "${index} + 1")
-    if(NOT source IN_LIST edited_sources)
-      set_source_files_properties(${PROJECT_SOURCE_DIR}/${source} TARGET_DIRECTORY ${target}
-        PROPERTIES UNITY_GROUP ${folder}_${batch})
-    endif()
-  endforeach()
+# Sets `batch` for a source that is given relative to the project. It is empty for a source that compiles alone.
+function(burrow_find_batch source)
+  set(path ${source})
+  while(path AND NOT DEFINED batch_of_${path})
+    cmake_path(GET path PARENT_PATH path)
+  endwhile()
+  if(path AND source IN_LIST edited_sources)
+    set(batch ${batch_of_${path}}_edited PARENT_SCOPE)
+  else()
+    set(batch "${batch_of_${path}}" PARENT_SCOPE)
+  endif()
 endfunction()
 
 function(burrow_batch_target target)
   get_target_property(sources ${target} SOURCES)
   get_target_property(base ${target} SOURCE_DIR)
   list(FILTER sources INCLUDE REGEX "\\.cpp$")
-  list(SORT sources)
+  list(LENGTH sources count)
   foreach(source ${sources})
     cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${base})
-    get_source_file_property(alone ${source} TARGET_DIRECTORY ${target} SKIP_UNITY_BUILD_INCLUSION)
-    # The name of a batch must not contain the path of the checkout, or other checkouts miss it in the cache.
-    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
-    if(NOT alone AND NOT source IN_LIST added_sources)
-      cmake_path(GET source PARENT_PATH folder)
-      string(MAKE_C_IDENTIFIER ${folder} folder)
-      list(APPEND folders ${folder})
-      list(APPEND sources_in_${folder} ${source})
+    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE relative)
+    burrow_find_batch(${relative})
+    if(batch AND count GREATER 1)
+      set_source_files_properties(${source} TARGET_DIRECTORY ${target} PROPERTIES UNITY_GROUP ${batch})
     endif()
-  endforeach()
-  list(REMOVE_DUPLICATES folders)
-  foreach(folder ${folders})
-    burrow_batch_folder(${target} ${folder} ${sources_in_${folder}})
   endforeach()
   set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
 endfunction()

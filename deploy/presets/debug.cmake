@@ -7,3 +7,4 @@ set(BURROW_NODE_OPTIMIZE "-O0" CACHE STRING "")
 # Only `test/check.sh --full` builds with clang, so a commit can pass CI with warnings that only clang reports. They must
 # not stop the edit loop.
 set(BURROW_WERROR OFF CACHE BOOL "")
+set(BURROW_TEST_OPTIONS "" CACHE STRING "")

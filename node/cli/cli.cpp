@@ -304,10 +304,8 @@ bool cli_confirm_name(const cli_context& context, std::string_view question, std
 
 namespace {
 
-int run_words(std::vector<std::string> words, int (*simulator)(const cli_context&)) {
+int run_words(std::vector<std::string> words) {
   auto all = all_commands();
-  for (auto& command : all)
-    if (command.name == "simulate" && simulator != nullptr) command.run = simulator;
   if (words.size() > 1 && words[0] == "help") {
     words.erase(words.begin());
     words.emplace_back("--help");
@@ -340,10 +338,10 @@ int run_words(std::vector<std::string> words, int (*simulator)(const cli_context
 
 } // namespace
 
-int run_cli(int argc, char** argv, int (*simulator)(const cli_context&)) {
+int run_cli(int argc, char** argv) {
   open_output();
   try {
-    return output_code(run_words({argv + std::min(argc, 1), argv + argc}, simulator));
+    return output_code(run_words({argv + std::min(argc, 1), argv + argc}));
   } catch (const nlohmann::json::exception& failure) {
     return output_code(cli_error(exit_failed, fmt::format("unexpected JSON in a response: {}", failure.what())));
   }

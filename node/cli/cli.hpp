@@ -58,8 +58,8 @@ struct cli_command {
 };
 
 /// The sub-command named by argv, done; returns the exit code.
-int run_cli(int argc, char** argv, int (*simulator)(const cli_context&) = nullptr);
-/// `burrow simulate`, in programs that have it.
+int run_cli(int argc, char** argv);
+/// `burrow simulate`.
 int run_simulator(const cli_context& context);
 
 /// `serve` reads its arguments by the settings table, not by the shared flags.

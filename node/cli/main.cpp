@@ -11,10 +11,4 @@ const char* malloc_conf = "narenas:4,dirty_decay_ms:2000,muzzy_decay_ms:0,"
                           "background_thread:true,max_background_threads:1";
 }
 
-int main(int argc, char** argv) {
-#ifdef BURROW_SIMULATOR
-  return burrow::run_cli(argc, argv, burrow::run_simulator);
-#else
-  return burrow::run_cli(argc, argv);
-#endif
-}
+int main(int argc, char** argv) { return burrow::run_cli(argc, argv); }

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Names that two sources of a library or a test suite both declare in an unnamed namespace. Eight sources are compiled
-together (BURROW_BATCH), and a new file shifts which ones: what compiles today would not tomorrow.
+"""Names that two sources of a library or a test suite both declare in an unnamed namespace. Any two of them may be compiled
+together (deploy/presets/batches.txt).
 
 usage: batches.py TREE     TREE: a configured build tree; prints `file:line: what is wrong`; exit 1 if anything is
 """

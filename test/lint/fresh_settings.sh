@@ -2,10 +2,10 @@
 # Checks that deploy/burrow.conf.example, the generated pages of deploy/manual/reference and the dashboard's list of
 # queue settings match the program.
 # usage: fresh_settings.sh [--write]
-# Needs build/release/burrow, or the program that BURROW_BINARY names.
+# Needs build/dev/burrow, or the program that BURROW_BINARY names.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-burrow=${BURROW_BINARY:-build/release/burrow}
+burrow=${BURROW_BINARY:-${BURROW_TREE:-build/dev}/burrow}
 if [ ! -x "$burrow" ]; then echo "fresh_settings: $burrow is not built"; exit 1; fi
 
 export BURROW_BINARY=$burrow

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Applies each mutation of planted.txt and checks that its test fails. The test must pass without the mutation.
 
-usage: run.py [--tree release] [--jobs N] [--list | --dry-run | --search] [NAME...]      default: all mutations
+usage: run.py [--tree dev] [--jobs N] [--list | --dry-run | --search] [NAME...]      default: all mutations
 A mutation that is not caught, or no longer applies, counts as failed. The source tree is not changed: the patched copies
-are built in build/mutations/ (patched_build.py). The programs of the tree must be up to date (deploy/build release).
+are built in build/mutations/ (patched_build.py). The programs of the tree must be up to date (deploy/build dev).
 """
 import argparse
 import concurrent.futures
@@ -132,7 +132,7 @@ def count_failures(step, builder, mutations, jobs):
 
 def main():
     parser = argparse.ArgumentParser(usage=__doc__.split('\n')[2][7:])
-    parser.add_argument('--tree', default='release')
+    parser.add_argument('--tree', default='dev')
     parser.add_argument('--jobs', type=int, default=os.cpu_count())
     parser.add_argument('--list', action='store_true')
     parser.add_argument('--dry-run', action='store_true', help='only check that each applies and that its test exists')

@@ -11,7 +11,7 @@ import sys
 from support import releases
 from support.backup_drills import as_json, as_operator, backup_ids, contents, fails, fill, offline, run_drills
 from support.burrow_cluster import Cluster
-from support.burrow_node import ROOT, Checks
+from support.burrow_node import TREE, Checks
 from support.cli_run import remote
 from support.manual_pages import run
 
@@ -52,7 +52,7 @@ def failing_stat():
     with Cluster(1, SMALL) as c:
         node, target, control = c[0], c.directory + '/backups', c.directory + '/failing'
         node.arguments += ['--backup-to', target, '--backup-keep', '3']
-        node.environment = {'LD_PRELOAD': ROOT + '/build/release/test/failing_stat.so', 'BURROW_FAILING_STAT': control}
+        node.environment = {'LD_PRELOAD': TREE + '/test/failing_stat.so', 'BURROW_FAILING_STAT': control}
         start(c, node)
         fill(node, 'shop/orders', 100)
         kept = as_json(node, 'backup', 'create')['id']

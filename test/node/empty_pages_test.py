@@ -7,7 +7,7 @@ import concurrent.futures
 import json
 import sys
 
-from support.burrow_node import ROOT, Checks, Node
+from support.burrow_node import TREE, Checks, Node
 from support.cli_run import cli
 from support.waiting import wait
 
@@ -41,7 +41,7 @@ def check_expired(node):
     insert(client, 'jobs', EXPIRED, ttl=3600)
     insert(client, 'jobs', 10)
     node.kill()
-    node.environment = {'LD_PRELOAD': ROOT + '/build/release/test/clock_offset.so', 'BURROW_CLOCK_OFFSET_MS': '7200000'}
+    node.environment = {'LD_PRELOAD': TREE + '/test/clock_offset.so', 'BURROW_CLOCK_OFFSET_MS': '7200000'}
     node.start()
     with concurrent.futures.ThreadPoolExecutor() as pool:
         count = pool.submit(listed, node, 'jobs?detail=id')

@@ -111,7 +111,7 @@ def failed_sync_ends_it(checks):
 
 def main():
     if not os.path.exists(SHIM):
-        sys.exit(f'{SHIM} is missing: deploy/build release burrow_shims')
+        sys.exit(f'{SHIM} is missing: deploy/build dev burrow_shims')
     checks = Checks()
     for part in (never_sooner, failed_sync_ends_it):
         try:

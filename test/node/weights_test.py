@@ -34,7 +34,7 @@ def taken(node):
 
 def main():
     if not os.path.exists(SHIM):
-        sys.exit(f'{SHIM} is missing: deploy/build release burrow_shims')
+        sys.exit(f'{SHIM} is missing: deploy/build dev burrow_shims')
     with Node(arguments=['--auth', 'keys', '--shards', '1', '--limits-requests', '0', '--limits-bytes', '0']) as node:
         node.environment = {'LD_PRELOAD': SHIM, 'BURROW_SYNC_DIR': os.path.realpath(node.scratch),
                             'BURROW_SYNC_DELAY_MS': str(DELAY_MS)}

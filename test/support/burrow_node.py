@@ -1,6 +1,7 @@
 """Starts, kills and talks to a node of our own, for the tests that need a real process. Standard library only.
 
-The program is build/release/burrow, or what BURROW_BINARY names. Every node has its own temporary directory and free
+The program is that of the build tree BURROW_TREE (by default build/dev), or what BURROW_BINARY names.
+Every node has its own temporary directory and free
 ports on loopback; nothing else is ever signalled.
 """
 import http.client
@@ -19,9 +20,11 @@ import time
 from support.ports import free_ports
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-BINARY = os.environ.get('BURROW_BINARY', os.path.join(ROOT, 'build/release/burrow'))
+_IS_BENCHMARK = os.path.dirname(os.path.abspath(sys.argv[0])) == os.path.join(ROOT, 'test/bench')
+TREE = os.environ.get('BURROW_TREE', os.path.join(ROOT, 'build/release' if _IS_BENCHMARK else 'build/dev'))
+BINARY = os.environ.get('BURROW_BINARY', os.path.join(TREE, 'burrow'))
 TIMING = '--timing' in sys.argv
-SHIM = os.environ.get('BURROW_SLOW_SYNC', os.path.join(ROOT, 'build/release/test/slow_sync.so'))
+SHIM = os.environ.get('BURROW_SLOW_SYNC', os.path.join(TREE, 'test/slow_sync.so'))
 # A node sizes itself for the machine. Tests expect the same threads and buffers everywhere, unless they choose others.
 FIXED_RESOURCES = {'BURROW_RESOURCES_CORES': '2', 'BURROW_RESOURCES_MEMORY': '8GiB'}
 # Some tests hold thousands of connections, and the usual soft limit is 1024 files.

@@ -2,14 +2,14 @@
 import datetime
 import time
 
-from support.burrow_node import ROOT
+from support.burrow_node import TREE
 
 
 def set_clock(nodes, when):
     """From their next start, the nodes' clocks continue from this time in RFC 3339."""
     offset = datetime.datetime.fromisoformat(when).timestamp() - time.time()
     for node in nodes:
-        node.environment.update(LD_PRELOAD=ROOT + '/build/release/test/clock_offset.so',
+        node.environment.update(LD_PRELOAD=TREE + '/test/clock_offset.so',
                                 BURROW_CLOCK_OFFSET_MS=str(int(offset * 1000)))
     return offset
 

@@ -1,15 +1,8 @@
-// The words of `burrow simulate`. What it runs is in simulator.cpp, which the first program of a new clone does
-// without.
+// The options of `burrow simulate`. The command is in simulator.cpp, because it includes the machine.
 #include "node/cli/cli.hpp"
 
 namespace burrow {
 namespace {
-
-int without_simulator(const cli_context&) {
-  return cli_error(
-      exit_failed,
-      "this binary was built without the simulator; to add it, run `deploy/build release burrow` in the source tree");
-}
 
 constexpr cli_flag simulate_flags[] = {
     {"world", "WORLD", "raft simulates consensus only; replicas adds queues, stores and clients. Default: raft."},
@@ -25,7 +18,7 @@ std::vector<cli_command> simulate_commands() {
            "  burrow simulate --seconds 60\n"
            "  burrow simulate --seed 4711     # one reproducible run\n"
            "  burrow simulate --world replicas --seconds 60\n",
-           simulate_flags, 0, 0, without_simulator}};
+           simulate_flags, 0, 0, run_simulator}};
 }
 
 } // namespace burrow
