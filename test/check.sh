@@ -1,40 +1,41 @@
 #!/usr/bin/env bash
-# Installs what the tests need, builds, and runs the suites of test/suites.cmake with CTest. CI runs `lint`, and then the
-# quick check.
-# usage: test/check.sh            the quick check: build suites node chaos
-#        test/check.sh --full     those, and: slow lint asan fuzz sim mutations timing scenarios matrix bench clients
-#                                 package kubernetes
+# Installs what the tests need, builds, and runs the suites of test/suites.cmake with CTest.
+# usage: test/check.sh            the default check: build suites
+#        test/check.sh --ci       those, and: lint node chaos
+#        test/check.sh --full     those, and: slow asan fuzz sim mutations timing scenarios matrix bench clients package
+#                                 kubernetes. It skips the parts that have already passed on this commit.
 #        test/check.sh PART...    only these parts; `tsan` and `debian13` run only by name
 # The last line is `N passed, N failed`. The exit status is 1 if anything failed. Logs are in build/check/.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 export BURROW_QUIET=1 BURROW_NEED_TESTS=1
-unset BURROW_BINARY BURROW_SEED BURROW_SEED_PERCENT BURROW_CHAOS_SEED
+unset BURROW_BINARY BURROW_TREE BURROW_SEED BURROW_SEED_PERCENT BURROW_CHAOS_SEED
 # Debian 13 keeps /tmp in memory, but the tests of syncs, disk space and memory need a disk.
 if [ -z "${TMPDIR:-}" ] && [ "$(stat --file-system --format=%T /tmp)" = tmpfs ]; then export TMPDIR=/var/tmp; fi
-quick=(build suites node chaos)
-long=(slow lint asan fuzz sim mutations timing scenarios matrix bench clients package kubernetes)
-by_name=(tsan debian13)
+default=(build suites)
+ci=("${default[@]}" lint node chaos)
+full=("${ci[@]}" slow asan fuzz sim mutations timing scenarios matrix bench clients package kubernetes)
+known=("${full[@]}" tsan debian13)
 logs=$PWD/build/check
 cores=$(nproc)
 
-full=
+resume=
 case ${1:-} in
-  --full) full=1 && shift ;;
+  '') set -- "${default[@]}" ;;
+  --ci) set -- "${ci[@]}" "${@:2}" ;;
+  --full) shift && if [ $# = 0 ]; then resume=1 && set -- "${full[@]}"; fi ;;
   -h | --help) sed -n '2,/^set /s/^# //p' test/check.sh && exit ;;
 esac
-[ $# -gt 0 ] || set -- "${quick[@]}" ${full:+"${long[@]}"}
 for part; do
-  if [[ " ${quick[*]} ${long[*]} ${by_name[*]} " != *" $part "* ]]; then
-    echo "test/check.sh: unknown part '$part'; the parts are: ${quick[*]} ${long[*]} ${by_name[*]}" >&2
+  if [[ " ${known[*]} " != *" $part "* ]]; then
+    echo "test/check.sh: unknown part '$part'; the parts are: ${known[*]}" >&2
     exit 2
   fi
-  case $part in package | scenarios | debian13) full=1 ;; esac # they need the packages listed under [full]
 done
 
 # suites TREE JOBS: runs the suites of the current part.
 suites() {
-  local ctest=(ctest --test-dir "build/$1/test" --label-regex "^$part\$")
+  local ctest=(ctest --test-dir "build/$1/test" --build-config full --label-regex "^$part\$")
   "${ctest[@]}" --show-only=json-v1 | sed -n '/^{/,$p' | python3 test/support/expected_time.py "$2"
   "${ctest[@]}" --parallel "$2" --no-tests=error --output-on-failure \
     --output-junit "$logs/$part.xml" --test-output-size-passed 10000000 --test-output-size-failed 10000000 </dev/null
@@ -45,32 +46,67 @@ suites() {
 }
 
 run_part() {
+  # Suites that start nodes spend much of their time waiting.
+  local slots=$((cores * 3 / 2))
   case $part in
     # clang-tidy takes its flags and generated headers from the clang tree.
     lint) echo "clang-tidy adds up to 25 min on two cores with an empty cache" &&
       deploy/build dev burrow_generated && deploy/build asan burrow_generated && suites dev "$cores" ;;
-    build) echo "up to 40 min on two cores with an empty compiler cache" && deploy/build dev ;;
-    bench) deploy/build dev burrow_bench ;;
-    asan) deploy/build dev burrow_shims && deploy/build asan && suites asan "$cores" ;;
+    build) deploy/build dev ;;
+    suites) deploy/build dev && suites dev "$slots" ;;
+    sim | mutations) deploy/build dev && suites dev "$cores" ;;
+    bench) deploy/build release burrow_bench ;;
+    asan) deploy/build asan && suites asan "$cores" ;;
     fuzz) deploy/build asan burrow_fuzz && suites asan "$cores" ;;
     tsan) deploy/build tsan burrow_{threads,gateway,transport}_test && suites tsan "$cores" ;;
-    suites | sim | mutations) deploy/build dev && suites dev "$cores" ;;
-    # Suites that start nodes spend much of their time waiting.
-    *) deploy/build dev burrow burrow_shims && suites dev $((cores * 3 / 2)) ;;
+    # These test the program that ships.
+    timing | matrix | package) deploy/build release burrow burrow_shims && suites release "$slots" ;;
+    *) deploy/build dev burrow burrow_shims && suites dev "$slots" ;;
   esac
 }
 
+# Prints the commit, or nothing if the working tree differs from it.
+clean_commit() {
+  local changes
+  changes=$(git status --porcelain 2>/dev/null) && [ -z "$changes" ] && git rev-parse HEAD
+}
+
+# The record of a part that passed is its report, which is empty if the part only builds. A skipped case prevents it.
+record_part() {
+  [ -n "$commit" ] && [ "$(clean_commit)" = "$commit" ] || return 0
+  mkdir -p "$records"
+  if [ ! -f "$logs/$part.xml" ]; then
+    echo '<testsuite/>' >"$records/$part.xml"
+  elif CI=true python3 test/support/summary.py "$logs/$part.xml" >/dev/null; then
+    cp "$logs/$part.xml" "$records/$part.new" && mv "$records/$part.new" "$records/$part.xml"
+  fi
+}
+
 mkdir -p "$logs"
-failures=() times=() reports=()
-if ! deploy/install ${full:+--full} deploy/packages.txt test/packages.txt; then
-  failures+=(--failed packages)
-  set --
-fi
+commit=$(clean_commit)
+records=$logs/passed/${commit:-none}
+if [ "$resume" ] && [ -z "$commit" ]; then echo "The tree differs from its commit, so no part is skipped or recorded."; fi
+failures=() times=() reports=() pending=()
 for part; do
+  if [ "$resume" ] && [ -f "$records/$part.xml" ]; then
+    echo "== $part has already passed on this commit"
+    reports+=("$records/$part.xml")
+  else
+    pending+=("$part")
+  fi
+done
+
+# All packages come first, so that sudo asks for a password only at the start.
+if ! deploy/install --for "${pending[*]}" deploy/packages.txt test/packages.txt; then
+  failures+=(--failed packages)
+  pending=()
+fi
+trap 'exit 130' INT
+for part in "${pending[@]}"; do
   echo "== $part"
   begin=$SECONDS
-  rm -f "$logs/$part".{xml,log}
-  run_part || failures+=(--failed "$part")
+  rm -f "$logs/$part".{xml,log} "$records/$part.xml"
+  if run_part; then record_part; else failures+=(--failed "$part"); fi
   [ ! -f "$logs/$part.xml" ] || reports+=("$logs/$part.xml")
   times+=("$(printf '%7d s  %s' $((SECONDS - begin)) "$part")")
   if [ "$part" = build ] && [[ " ${failures[*]} " = *" build "* ]]; then break; fi

@@ -28,7 +28,11 @@ function(burrow_test name)
   endif()
   # Otherwise lighter suites would take each free slot before a HEAVY one, which would then run last.
   math(EXPR arg_COST "${arg_COST} * ${processors}")
-  add_test(NAME ${arg_PART}/${name} COMMAND ${arg_COMMAND} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  # A plain `ctest` runs the default check, and `ctest -C full` knows every suite.
+  if(NOT arg_PART STREQUAL "suites")
+    set(configurations CONFIGURATIONS full)
+  endif()
+  add_test(NAME ${arg_PART}/${name} ${configurations} COMMAND ${arg_COMMAND} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   # glibc in the C++ suites and jemalloc in the node overwrite freed memory, so a use after free is likely to show.
   set(environment PYTHONDONTWRITEBYTECODE=1 MALLOC_PERTURB_=165 MALLOC_CONF=junk:free
     BURROW_TREE=${PROJECT_BINARY_DIR} ${arg_ENVIRONMENT})
@@ -72,7 +76,7 @@ if(BURROW_SANITIZE)
   burrow_cpp_tests(asan 3 ${sanitizers} BURROW_SEED_PERCENT=10)
   foreach(dialect native sqs sns zaqar)
     burrow_test(conformance_${dialect} PART asan COST 200 ALONE
-      ENVIRONMENT ${sanitizers} BURROW_BINARY=${PROJECT_BINARY_DIR}/burrow
+      ENVIRONMENT ${sanitizers}
       COMMAND test/support/no_sanitizer_report.sh test/conformance/${dialect}/run)
   endforeach()
   foreach(target ${fuzz_targets})
@@ -91,6 +95,7 @@ endif()
 foreach(script layers tidy references deploy lint_test)
   burrow_test(${script} PART lint COMMAND python3 test/lint/${script}.py)
 endforeach()
+burrow_test(build_scripts PART lint COMMAND test/python test/deploy/build_scripts_test.py)
 burrow_test(batches PART lint COMMAND test/lint/batches.py ${PROJECT_BINARY_DIR})
 # Each version of a formatter or linter has other findings, so those of Debian 12 define the style.
 cmake_host_system_information(RESULT codename QUERY DISTRIB_VERSION_CODENAME)
@@ -106,7 +111,7 @@ burrow_test(dashboard_types PART lint COMMAND tsc -p node/dashboard)
 burrow_test(javascript_client PART lint COST 3 COMMAND test/lint/javascript_client.sh)
 burrow_test(generated_types PART lint COMMAND test/lint/fresh_types.sh)
 
-# burrow_world(name world first count [option...]): the quick check runs the first third of the seeds, and `sim` runs all.
+# burrow_world(name world first count [option...]): the default check runs the first third of the seeds, and `sim` runs all.
 function(burrow_world name world first count)
   math(EXPR third "(${count} + 2) / 3")
   burrow_test(${name} PART suites COMMAND burrow_sim --world ${world} --from ${first} --count ${third} ${ARGN})
@@ -137,7 +142,8 @@ burrow_test(partition_world PART suites
 burrow_test(bench_report PART suites COST 1 COMMAND test/bench/report_test.py)
 burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --tree ${PROJECT_BINARY_DIR} --dry-run)
 
-# Every test/node/NAME_test.py is a quick suite unless it is listed here.
+# Every test/node/NAME_test.py is in the part `node` unless it is listed here.
+set(default_suites cluster documents)
 set(timing_suites fairness rates weights)
 set(slow_suites account_limits addresses cluster_damage cluster_operate deep_backlog floods foreign_cluster job_failover
   keys_after_removal layout_repair lost_leader_keys many_threads openstack pinned_leader recover repair
@@ -153,17 +159,19 @@ foreach(suite ${node_suites})
   set(part node)
   if(suite IN_LIST slow_suites)
     set(part slow)
+  elseif(suite IN_LIST default_suites)
+    set(part suites)
   endif()
   burrow_test(${suite} PART ${part} COST 20 ENVIRONMENT ${environment_${suite}}
     COMMAND test/python test/node/${suite}_test.py)
 endforeach()
-burrow_test(crash_loop PART node COST 30 COMMAND test/python test/node/crash_loop.py --rounds 10 --seed 1)
+burrow_test(crash_loop PART suites COST 30 COMMAND test/python test/node/crash_loop.py --rounds 10 --seed 1)
 burrow_test(dashboard PART node COST 90 HEAVY COMMAND test/dashboard/browser_test.py)
 burrow_test(generated_settings PART node COST 1 COMMAND test/lint/fresh_settings.sh)
 
-# The corners of test/support/matrix.py. The quick check runs chaos in the corner that is closest to production, and the
-# conformance suites in that one and the plain one, except that each of the two long suites leaves one to `slow`. The native
-# suite also leaves its longest checks to `slow`. The part `matrix` runs the other corners.
+# The corners of test/support/matrix.py. The default check runs the conformance suites in the plain corner. CI runs them,
+# and chaos, also in the corner that is closest to production. The native suite leaves that corner and its longest checks
+# to `slow`. The part `matrix` runs the other corners.
 execute_process(COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python support/matrix.py
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} OUTPUT_VARIABLE corners COMMAND_ERROR_IS_FATAL ANY)
 string(REGEX MATCHALL "[a-z,]+" corners "${corners}")
@@ -171,14 +179,14 @@ foreach(corner ${corners})
   set(conformance_part matrix)
   set(chaos_part matrix)
   if(corner STREQUAL "plain")
-    set(conformance_part node)
+    set(conformance_part suites)
   elseif(corner STREQUAL "tls,close,nginx,keys")
     set(conformance_part node)
     set(chaos_part chaos)
   endif()
   foreach(dialect native sqs)
     set(part ${conformance_part})
-    if("${dialect}:${corner}" MATCHES "^(native:(plain|tls,close,nginx,keys)|sqs:plain)$")
+    if("${dialect}:${corner}" MATCHES "^native:(plain|tls,close,nginx,keys)$")
       set(part slow)
     endif()
     burrow_test(${dialect}:${corner} PART ${part} COST 120 HEAVY COMMAND test/conformance/${dialect}/run --matrix ${corner})
@@ -191,7 +199,7 @@ foreach(corner ${corners})
       COMMAND test/python test/chaos/run.py --short --seconds 2 --seed 1 --matrix ${corner})
   endif()
 endforeach()
-burrow_test(native:plain PART node COST 120 HEAVY COMMAND test/conformance/native/run --quick)
+burrow_test(native:plain PART suites COST 120 HEAVY COMMAND test/conformance/native/run --quick)
 
 # The parts that --full adds.
 

@@ -77,7 +77,7 @@ def step_run(root):
 
 
 def step_check(root):
-    logged('check', 'test/check.sh passes', inside(root, 'test/check.sh'))
+    logged('check', 'test/check.sh passes', inside(root, 'test/check.sh && test/check.sh node chaos'))
 
 
 def step_package(root):

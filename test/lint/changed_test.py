@@ -20,7 +20,7 @@ class Project:
 
     def __init__(self, root, cache):
         self.root, self.cache = root, cache
-        commands = [{'file': f'{root}/{name}', 'command': f'c++ -I{root} -o lib.dir/{name}.o -c {name}'}
+        commands = [{'file': f'{root}/{name}', 'command': f'c++ -Wshadow -Werror -I{root} -o lib.dir/{name}.o -c {name}'}
                     for name in ('a.cpp', 'b.cpp')]
         self.write({'build/asan/compile_commands.json': json.dumps(commands), '.gitignore': 'build\n',
                     'a.hpp': HEADER, 'a.cpp': SOURCE, 'b.cpp': 'int one() { return 1; }\n'})
@@ -53,6 +53,13 @@ def linters(scratch):
     project.write({'a.cpp': SOURCE + 'static int shared;\n',
                    'b.cpp': 'static int shared;\ndouble third(int x) { return 1.0 * (x / 3); }\n'})
     project.expect('sources whose names clash are checked separately', 'tidy', 1, 'b.cpp:2:', 'integer-division')
+    batch = project.root + '/build/asan/Unity/unity_all_cxx.cxx'
+    commands = [{'file': batch, 'command': f'c++ -Wshadow -Werror -I{project.root} -c {batch}'}]
+    project.write({batch: ''.join(f'#include "{project.root}/{name}"\n' for name in ('a.cpp', 'b.cpp')),
+                   'build/asan/compile_commands.json': json.dumps(commands), 'b.cpp': 'int one() { return 1; }\n'})
+    project.expect('a batch passes', 'tidy', 0)
+    project.write({'b.cpp': 'int same(int shared) { return shared; }\n'})
+    project.expect("clang's warning about an unchanged neighbour fails", 'tidy', 1, ' 1 files are not', 'b.cpp:1:', 'shadows')
     project.write({'test/tool.py': 'def f(x):\n    return x\n'})
     project.expect('tests need no type annotations', 'types', 0)
     project.write({'deploy/tool': '#!/usr/bin/env python3\nimport os\n\n\ndef f(x):\n    return x\n'})

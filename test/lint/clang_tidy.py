@@ -1,8 +1,9 @@
-"""Runs clang-tidy on the changed lines of C++ files, and remembers the files that passed.
+"""Compiles C++ files with clang's front end and warnings, runs clang-tidy on their changed lines, and remembers the files
+that passed.
 
 A file is checked again when it, a project header that it includes, its flags or the linter's settings change. The cache
-lies outside the clone and holds no paths, so a new clone starts warm. Most of a run is spent on library headers, so the
-sources of one target are checked together, in one translation unit (but see OWN_GROUP).
+lies outside the clone and holds no paths, so a new clone starts warm. A source is checked with its whole batch of the
+build, because its neighbours can cause a warning, and because most of a run is spent on library headers.
 """
 import collections
 import functools
@@ -13,10 +14,8 @@ import re
 import shlex
 import subprocess
 
-DROPPED = re.compile(r'-(fsanitize|fno-sanitize|Winvalid-pch|fpch|fno-pch|O\d|g1|Werror|W[a-z])')
-Unit = collections.namedtuple('Unit', 'group header flags')
-# Names clash often between these folders, so each is checked by itself even if they share a target.
-OWN_GROUP = re.compile(r'(node|test/cluster)/\w+/')
+DROPPED = re.compile(r'-(fsanitize|fno-sanitize|Winvalid-pch|fpch|fno-pch|O\d|g1)')
+Unit = collections.namedtuple('Unit', 'sources header flags')
 
 
 def flags_of(command):
@@ -35,22 +34,17 @@ class ClangTidy:
         self.cache = os.path.join(os.environ.get('XDG_CACHE_HOME') or os.path.expanduser('~/.cache'), 'burrow/clang-tidy')
         version = subprocess.run(['clang-tidy-14', '--version'], capture_output=True, text=True, check=True).stdout
         self.settings = re.search(r'version \S+', version)[0] + self.read('.clang-tidy')
-        self.batches = {}
         self.units = dict(self.read_units())
 
     def read_units(self):
         """(source, Unit) for every source of the clang build tree."""
         for entry in json.loads(self.read(os.path.join(self.tree, 'compile_commands.json'))):
-            target = re.search(r' -o \S*?(\w+)\.dir/', entry['command'])[1]
             header = re.search(r'\S+/cmake_pch\.hxx', entry['command'])
             batch = '/Unity/' in entry['file']
-            for source in re.findall(r'#include "(.*)"', self.read(entry['file'])) if batch else [entry['file']]:
-                source = os.path.relpath(source, self.root)
-                self.batches[source] = entry['file']
-                folder = OWN_GROUP.match(source)
-                group = f'{target} {folder[0]}' if folder else target
-                if not source.startswith('build/'):
-                    yield source, Unit(group, header[0] if header else '', flags_of(entry['command']))
+            paths = re.findall(r'#include "(.*)"', self.read(entry['file'])) if batch else [entry['file']]
+            sources = tuple(os.path.relpath(path, self.root) for path in paths)
+            unit = Unit(sources, header[0] if header else '', flags_of(entry['command']))
+            yield from ((source, unit) for source in sources if not source.startswith('build/'))
 
     @functools.cache
     def read(self, path):
@@ -78,16 +72,17 @@ class ClangTidy:
     def mark(self, path, source, lines):
         """The file in the cache that exists once these lines have passed."""
         flags = ' '.join(self.units[source].flags).replace(self.root, '')
-        inputs = [self.settings, flags, path, lines, [self.read(name) for name in sorted(self.includes(source))]]
+        inputs = [self.settings, flags, self.units[source].sources, path, lines,
+                  [self.read(name) for name in sorted(self.includes(source))]]
         return os.path.join(self.cache, hashlib.sha256(json.dumps(inputs).encode()).hexdigest())
 
     def plan(self, changed):
-        """{Unit: {path: (source, mark)}} of the files that are not known to pass."""
+        """{Unit: {path: mark}} of the files that are not known to pass."""
         work = collections.defaultdict(dict)
-        for path, lines in sorted(changed.items()):
+        for path, lines in sorted({**dict.fromkeys(self.units, []), **changed}.items()):
             source = self.source_for(path) if path.endswith(('.cpp', '.hpp')) else None
             if source and not os.path.exists(mark := self.mark(path, source, lines)):
-                work[self.units[source]][path] = source, mark
+                work[self.units[source]][path] = mark
         return work
 
     def check(self, unit, files, changed):
@@ -97,23 +92,19 @@ class ClangTidy:
         os.makedirs(os.path.dirname(joined), exist_ok=True)
         with open(joined, 'w') as file:
             # As -include, clang would look for the header as the build precompiled it, with other flags.
-            file.writelines(f'#include "{path}"\n' for path in [unit.header, *sorted({s for s, _ in files.values()})] if path)
-        lines = json.dumps([{'name': path, 'lines': changed[path]} for path in files])
-        batches = sorted({self.batches[source] for source, _ in files.values()})
-        flags = [*unit.flags, '-Wfatal-errors'] if len(batches) > 1 else unit.flags
-        done = subprocess.run(['clang-tidy-14', '--quiet', '--header-filter=.*', '--line-filter=' + lines, joined, '--',
-                               *flags], cwd=self.root, capture_output=True, text=True, errors='replace')
+            file.writelines(f'#include "{path}"\n' for path in [unit.header, *unit.sources] if path)
+        lines = json.dumps([{'name': path, 'lines': changed[path]} for path in files if path in changed])
+        command = ['clang-tidy-14', '--quiet', '--header-filter=.*', '--line-filter=' + lines, joined, '--']
+        if changed.keys().isdisjoint(files):
+            command = ['clang++-14', '-fsyntax-only', joined]
+        done = subprocess.run([*command, *unit.flags], cwd=self.root, capture_output=True, text=True, errors='replace')
         output = (done.stdout + done.stderr).replace(self.root + '/', '')
-        if done.returncode != 0 and len(batches) > 1:  # names may clash between batches of the build
-            halves = batches[:len(batches) // 2], batches[len(batches) // 2:]
-            parts = [{path: item for path, item in files.items() if self.batches[item[0]] in half} for half in halves]
-            return [line for part in parts for line in self.check(unit, part, changed)]
         if done.returncode != 0:
-            return re.findall(r'^.*: error: .*$', output, re.M) or [f'{unit.group}: clang-tidy failed: {output[-1000:]}']
+            return re.findall(r'^.*: error: .*$', output, re.M) or [f'{unit.sources[0]}: clang-tidy failed: {output[-1000:]}']
         findings = [line.removeprefix('./') for line in re.findall(r'^\S+:\d+:\d+: warning: .*$', output, re.M)]
         findings = [line for line in dict.fromkeys(findings) if line.split(':')[0] in files]
         os.makedirs(self.cache, exist_ok=True)
-        for path, (_, mark) in files.items():
+        for path, mark in files.items():
             if not any(line.startswith(path + ':') for line in findings):
                 open(mark, 'w').close()
         return findings

@@ -22,7 +22,7 @@ def commands_of(tree):
     # In the tree itself, CTest would overwrite the log of the run that started this script.
     with tempfile.TemporaryDirectory() as scratch:
         shutil.copy(f'{tree}/test/CTestTestfile.cmake', scratch)
-        listed = subprocess.run(['ctest', '--show-only=json-v1'], cwd=scratch, capture_output=True, text=True, check=True)
+        listed = subprocess.run(['ctest', '-C', 'full', '--show-only=json-v1'], cwd=scratch, capture_output=True, text=True, check=True)
     return [suite.get('command', []) for suite in json.loads(listed.stdout)['tests']]
 
 

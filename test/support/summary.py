@@ -32,8 +32,9 @@ def failed_cases(case):
 
 def how_to_repeat(name):
     part = name.partition('/')[0]
-    tree = {'asan': 'asan', 'fuzz': 'asan', 'tsan': 'tsan'}.get(part, 'dev')
-    return f"log: build/check/{part}.log; repeat: ctest --test-dir build/{tree}/test --output-on-failure -R '^{name}$'"
+    tree = {'asan': 'asan', 'fuzz': 'asan', 'tsan': 'tsan', 'timing': 'release', 'matrix': 'release',
+            'package': 'release'}.get(part, 'dev')
+    return f"log: build/check/{part}.log; repeat: ctest --test-dir build/{tree}/test -C full --output-on-failure -R '^{name}$'"
 
 
 def main():

@@ -1,0 +1,128 @@
+#!/usr/bin/env test/python
+"""The scripts around the build and the check, on small trees of their own: jobs, progress, packages, services, and a
+full check that continues."""
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+from support.burrow_node import ROOT, Checks
+
+GIB = 2 ** 30
+checks = Checks()
+
+
+def create_files(root, files):
+    for name, text in files.items():
+        path = root / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(str(text))
+        path.chmod(0o755)
+
+
+def output_of(*command, stdin='', **variables):
+    return subprocess.run(command, input=stdin, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120,
+                          env={**os.environ, **variables}).stdout
+
+
+def jobs_follow_memory(scratch):
+    for name, gib, group, limits, expected in [
+        ('the cores', 64, '0::/', {'memory.max': 'max'}, '8'),
+        ("the machine's memory", 4, '0::/', {}, '2'),
+        ('a container', 64, '0::/', {'memory.max': 4 * GIB}, '2'),
+        ('a parent group', 64, '0::/a/b', {'a/b/memory.max': 'max', 'a/memory.high': 6 * GIB}, '3'),
+        ('a container with cgroup v1', 64, '4:memory:/docker/1', {'memory/memory.limit_in_bytes': 4 * GIB}, '2'),
+        ('a minimum of one', 1, '0::/', {}, '1'),
+    ]:
+        root = scratch / name
+        create_files(root, {'proc/meminfo': f'MemAvailable: {gib * 2 ** 20} kB\n', 'proc/self/cgroup': group + '\n'})
+        create_files(root / 'sys/fs/cgroup', limits)
+        # nproc obeys this variable.
+        printed = output_of(ROOT + '/deploy/build_jobs', '2000', root, OMP_NUM_THREADS='8')
+        checks.equal(f'jobs are limited by {name}', printed.split()[-1], expected)
+
+
+def progress_follows_cost(scratch):
+    steps = ''.join(f'[{number}/2] Building CXX object Unity/unity_{name}_cxx.cxx.o\n'
+                    for number, name in enumerate(('small', 'large'), 1))
+    create_files(scratch, {'presets/batches.txt': '# comment\n\nsmall 10 a\nlarge 90 b c\n', 'plan': steps})
+    script = shutil.copy(ROOT + '/deploy/build_progress', scratch)
+    checks.equal('progress is by cost, and errors pass through',
+                 output_of(script, scratch / 'plan', '2', '0', stdin=steps + 'a.cpp: error\n'),
+                 'build: 10 %, about 1 min left\na.cpp: error\n')
+
+
+def parts_select_packages(scratch):
+    """Without apt on the path, the script only names the packages."""
+    for program in ('bash', 'dirname', 'grep'):
+        (scratch / program).symlink_to(shutil.which(program))
+
+    def selected(*options):
+        return set(output_of(ROOT + '/deploy/install', *options, 'test/packages.txt', PATH=str(scratch)).split())
+
+    heavy = {'nginx-light', 'prometheus', 'chromium', 'python3-keystone', 'haproxy'}
+    default = selected('--for', 'build suites')
+    checks.check('the default check installs no server or browser', 'python3-boto3' in default and not default & heavy, default)
+    checks.equal('a part installs its own', selected('--for', 'chaos') & heavy, {'nginx-light'})
+    checks.equal('--full installs all', selected('--full') & heavy, heavy)
+
+
+def services_stay_disabled(scratch):
+    """Runs the commands that debhelper puts into a postinst, against a directory."""
+    postinst = ('if deb-systemd-helper --quiet was-enabled demo.service; then deb-systemd-helper enable demo.service; fi;'
+                'update-rc.d demo defaults')
+
+    def enabling_links(root, path):
+        create_files(root, {
+            'lib/systemd/system/demo.service': '[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.target\n',
+            'etc/init.d/demo': '### BEGIN INIT INFO\n# Provides: demo\n# Default-Start: 2\n# Default-Stop: 0\n### END INIT INFO\n'})
+        output_of('sh', '-c', postinst, PATH=path, DPKG_ROOT=str(root), DPKG_MAINTSCRIPT_PACKAGE='demo')
+        return len([*root.glob('etc/systemd/system/*.wants/*'), *root.glob('etc/rc?.d/S*')])
+
+    system = '/usr/sbin:/usr/bin:/sbin:/bin'
+    checks.equal('Debian enables a service', enabling_links(scratch / 'plain', system), 2)
+    checks.equal('our installation does not', enabling_links(scratch / 'ours', f'{ROOT}/deploy/no_services:{system}'), 0)
+    checks.equal('nor does a later upgrade', enabling_links(scratch / 'ours', system), 0)
+
+
+def full_check_continues(scratch):
+    """A project whose build is empty, with one suite in each part. A suite fails while build/fail-PART exists."""
+    parts = 'suites lint node chaos slow asan fuzz sim mutations timing scenarios matrix clients package kubernetes'.split()
+    suites = ''.join(f'add_test({part}/one test ! -e {scratch}/build/fail-{part})\n'
+                     f'set_tests_properties({part}/one PROPERTIES LABELS {part} COST 1)\n' for part in parts)
+    scripts = ('test/check.sh', 'test/support/summary.py', 'test/support/expected_time.py', 'deploy/install')
+    create_files(scratch, {
+        **{name: pathlib.Path(ROOT, name).read_text() for name in scripts},
+        **{f'build/{tree}/test/CTestTestfile.cmake': suites for tree in ('dev', 'asan', 'release')},
+        'deploy/build': '#!/bin/sh\n', 'deploy/packages.txt': '', 'test/packages.txt': '', '.gitignore': 'build\n',
+        'build/fail-sim': ''})
+
+    def commit():
+        for words in (['init'], ['add', '.'], ['-c', 'user.name=test', '-c', 'user.email=', 'commit', '-m', 'change']):
+            subprocess.run(['git', *words], cwd=scratch, check=True, capture_output=True)
+
+    def run_check(argument):
+        printed = output_of(scratch / 'test/check.sh', argument)
+        return [part for part in re.findall(r'^== (\w+)$', printed, re.M) if part in parts], printed.splitlines()[-1]
+
+    commit()
+    run_check('suites')
+    checks.equal('--full skips a part that passed by name', run_check('--full'), (parts[1:], '14 passed, 1 failed'))
+    (scratch / 'build/fail-sim').unlink()
+    checks.equal('it repeats the failed part, and counts all', run_check('--full'), (['sim'], '15 passed, 0 failed'))
+    checks.equal('a named part always runs', run_check('sim')[0], ['sim'])
+    create_files(scratch, {'source': ''})
+    checks.equal('a changed tree runs everything', run_check('--full')[0], parts)
+    commit()
+    checks.equal('and so does a new commit', run_check('--full')[0], parts)
+
+
+if __name__ == '__main__':
+    for case in (jobs_follow_memory, progress_follows_cost, parts_select_packages, services_stay_disabled,
+                 full_check_continues):
+        with tempfile.TemporaryDirectory() as directory:
+            case(pathlib.Path(directory))
+    sys.exit(checks.finish())
