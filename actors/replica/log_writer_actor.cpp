@@ -77,7 +77,9 @@ private:
     tell(batch);
     count(batch);
     wrote_at_ = o_.clock().steady;
-    if (wrote_at_ - checked_at_ >= o_.disk_check_every) check_disk();
+    bytes_until_check_ -= std::min<std::uint64_t>(batch.bytes, bytes_until_check_);
+    // A fast disk fills a small reserve in less than the interval.
+    if (wrote_at_ - checked_at_ >= o_.disk_check_every || bytes_until_check_ == 0) check_disk();
     arm(o_.idle_after);
     tell_busy();
     if (!queue_.empty() && !flushing_) {
@@ -158,7 +160,8 @@ private:
   void check_disk() {
     checked_at_ = o_.clock().steady;
     const auto space = o_.data->space();
-    const auto low = std::max(o_.low_bytes, space.total / 100 * o_.low_per_cent);
+    const auto low = o_.low_bytes();
+    bytes_until_check_ = low / 64;
     const auto below = [&](bool was, std::uint64_t mark) { return space.free < (was ? mark + mark / 2 : mark); };
     const disk_state now{below(disk_.low, low), below(disk_.stop, o_.stop_bytes)};
     if (o_.metrics) o_.metrics->disk_free(space.free);
@@ -212,6 +215,7 @@ private:
   std::optional<duration> armed_;
   std::optional<duration> synced_at_; ///< of the last sync, until it is marked
   duration checked_at_{-1'000'000'000}, wrote_at_{0}, last_sync_{0};
+  std::uint64_t bytes_until_check_ = 0;
   bool flushing_ = false, failed_ = false, stopping_ = false, unsynced_ = false;
 };
 

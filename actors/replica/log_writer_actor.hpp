@@ -34,10 +34,10 @@ struct log_writer_options {
   std::function<void()> when_idle;
   duration idle_after{10'000};
   duration disk_check_every{1'000}; ///< while writing, and as long as the disk is low
-  /// Free bytes below which inserts are refused (besides `low_per_cent` of the file system), and nothing is
-  /// written. Each ends at 1.5 times its value, or a state at the mark would flap.
-  std::uint64_t low_bytes = limits::disk_low_bytes, stop_bytes = limits::disk_stop_bytes;
-  std::uint64_t low_per_cent = 0;
+  /// Free bytes below which inserts are refused, and below which nothing is written. Each state ends at 1.5 times its
+  /// value, or it would flap.
+  std::function<std::uint64_t()> low_bytes = [] { return limits::disk_low_bytes; };
+  std::uint64_t stop_bytes = limits::disk_stop_bytes;
   std::size_t queued_bytes_max = limits::writer_queued_bytes_max;
   /// Returns whether inserts must be refused, because the store is stalled or memory is short. Called after each batch,
   /// and every `pressure_check_every` while it returns true. May be null.

@@ -4,8 +4,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include <algorithm>
-
 namespace burrow {
 
 void log_notice(const shard_notice& n) {
@@ -26,8 +24,7 @@ void log_notice(const shard_notice& n) {
   }
 }
 
-void log_disk(const settings& with, const disk_state& now, const disk_space& space) {
-  const auto low = std::max(with.disk_low, space.total / 100 * with.disk_low_per_cent);
+void log_disk(const settings& with, const disk_state& now, const disk_space& space, std::uint64_t low) {
   const auto free = human_size(space.free);
   if (now.stop)
     return spdlog::error("the disk is full: {} free for {}; all writes stop below disk.stop ({}). Free some space",

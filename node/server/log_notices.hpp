@@ -9,6 +9,6 @@
 namespace burrow {
 
 void log_notice(const shard_notice& n);
-void log_disk(const settings& with, const disk_state& now, const disk_space& space);
+void log_disk(const settings& with, const disk_state& now, const disk_space& space, std::uint64_t low);
 
 } // namespace burrow

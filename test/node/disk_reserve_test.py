@@ -4,11 +4,15 @@
 With the marks set above the free space there is, which needs no rights; and on a small file system of our own that is
 filled and emptied while the node runs, which needs root (else a line `skipped`). There it is also filled faster than the
 node looks: the node ends in order, with a line in its log, and has lost nothing when there is room again.
-usage: disk_reserve_test.py
+With the default settings, clients fill a volume of 512 MiB, and drain it after kill -9.
+usage: disk_reserve_test.py [--full]     --full also fills it with small messages
 """
+import base64
+import concurrent.futures
 import contextlib
 import http.client
 import os
+import random
 import shutil
 import subprocess
 import sys
@@ -192,9 +196,67 @@ def fill_faster_than_it_looks(checks):
                          f'{len(missing)} of {len(stored)}')
 
 
+def insert_until_low(node: Node, writer: int, body_bytes: int) -> int:
+    """Returns the number of messages that were stored. Their bodies cannot be compressed."""
+    client, chance, stored = node.client(), random.Random(writer), 0
+    count = min(100, MIB // body_bytes)
+    batch = {'atomic': True, 'messages': [{'body': base64.b64encode(chance.randbytes(body_bytes * 3 // 4)).decode()}
+                                          for _ in range(count)]}
+    for _ in range(100_000):
+        response = client.call('POST', f'/v1.0/disk{writer}/q/~messages', batch)
+        if response.status < 300:
+            stored += count
+        elif response.json()['type'] == '/problems/no-space':
+            return stored
+        else:
+            assert response.status == 503, response.body
+    raise AssertionError('the volume never became low')
+
+
+def claim_and_acknowledge_all(node: Node, writer: int) -> int:
+    client, drained = node.client(), 0
+    for _ in range(100_000):
+        response = client.call('POST', f'/v1.0/disk{writer}/q?limit=100&hide=600&detail=full&on_empty=200')
+        assert response.status == 200, response.body
+        receipts = [{'id': m['id'], 'receipt': m['receipt']} for m in response.json()]
+        if not receipts:
+            break
+        response = client.call('POST', f'/v1.0/disk{writer}/q/~ack', {'messages': receipts})
+        assert response.status == 200 and response.json()['failed'] == 0, response.body
+        drained += len(receipts)
+    return drained
+
+
+def fill_and_drain(checks: Checks, place: str, body_bytes: int) -> None:
+    writers = range(16)
+    with Node(data=os.path.join(place, 'new', 'data'), arguments=['--limits-requests=0', '--limits-bytes=0']) as node, \
+            concurrent.futures.ThreadPoolExecutor(len(writers)) as pool:
+        node.start()
+        checks.equal('the first insert on a volume of 512 MiB is stored', insert_status(node.client()), 201)
+        checks.check('the reserve is a metric',
+                     f'burrow_disk_reserve_bytes {128 * MIB}' in node.admin_client().call('GET', '/metrics').body.decode())
+        stored = list(pool.map(lambda writer: insert_until_low(node, writer, body_bytes), writers))
+        checks.check(f'{sum(stored)} messages of {body_bytes} bytes fill it', sum(stored) * (body_bytes + 200) > 200 * MIB)
+        node.kill()
+        node.start(60)
+        checks.equal('after kill -9 all are drained',
+                     list(pool.map(lambda writer: claim_and_acknowledge_all(node, writer), writers)), stored)
+        checks.check('inserts resume', eventually(lambda: insert_status(node.client()) == 204, 90, interval=0.2), node.log_tail())
+        checks.check('writes never stopped', 'the disk is full' not in node.log_tail(MIB), node.log_tail())
+
+
+def default_reserve(checks: Checks) -> None:
+    for body_bytes in (200_000, 2000, 200) if '--full' in sys.argv else (200_000,):
+        with small_disk(512 * MIB) as place:
+            if not place:
+                checks.skip('the default reserve', 'no file system may be mounted here')
+                return
+            fill_and_drain(checks, place, body_bytes)
+
+
 def main():
     checks = Checks()
-    for part in (above_free_space, fill_and_empty, fill_faster_than_it_looks):
+    for part in (above_free_space, fill_and_empty, fill_faster_than_it_looks, default_reserve):
         try:
             part(checks)
         except Exception as e:  # a part that cannot go on is one failure; the other still runs

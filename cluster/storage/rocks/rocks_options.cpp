@@ -1,4 +1,5 @@
 // The settings of RocksDB and why each is not its default (cluster/storage/README.md).
+#include "cluster/storage/rocks/compaction_size.hpp"
 #include "cluster/storage/rocks/rocks_internal.hpp"
 #include "cluster/storage/rocks/rocks_memtable.hpp"
 
@@ -52,7 +53,7 @@ rocksdb::ColumnFamilyOptions family_options(const rocks_options& options,
   family.target_file_size_base = std::min(64 * mib, options.wal_bytes_max);
   family.max_bytes_for_level_base = 4 * family.target_file_size_base;
   family.level_compaction_dynamic_level_bytes = true;
-  family.max_compaction_bytes = 256 * mib; // the disk reserve is sized for two
+  family.max_compaction_bytes = compaction_bytes_max(options.wal_bytes_max); // the disk reserve is sized for two
   // Young levels are rewritten soon or deleted before: packing them is wasted on a queue.
   family.compression_per_level = {rocksdb::kNoCompression, rocksdb::kNoCompression, rocksdb::kLZ4Compression,
                                   rocksdb::kLZ4Compression, rocksdb::kLZ4Compression, rocksdb::kLZ4Compression,

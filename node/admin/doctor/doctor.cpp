@@ -5,6 +5,7 @@
 #include "cluster/storage/keys.hpp"
 #include "node/admin/doctor/recent_counters.hpp"
 #include "node/base/resource_usage.hpp"
+#include "node/base/resources/disk_reserve.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>
@@ -62,7 +63,7 @@ private:
     const auto& s = f.with;
     if (f.disk_total == 0)
       return say(severity::bad, "disk", s.data, "cannot read the free space", "check that the directory exists");
-    const auto low = std::max(s.disk_low, f.disk_total / 100 * s.disk_low_per_cent);
+    const auto low = disk_reserve_of(s, f.disk_total, f.table_bytes);
     const auto seen =
         fmt::format("{} free, {} % used; inserts stop below {}, all writes below {}", human_size(f.disk_free),
                     used_per_cent(f.disk_used, f.disk_free), human_size(low), human_size(s.disk_stop));
@@ -234,9 +235,9 @@ private:
     if (!s.accept_loss.empty())
       say(severity::warn, "config", "accept_loss", "still set: the next lost write would be accepted silently",
           "remove it from the configuration");
-    if (s.disk_low < s.disk_stop + s.wal + 2 * (256 * limits::mib))
+    if (s.disk_low < s.disk_stop + working_space_of(s))
       say(severity::warn, "config", "disk.low", "the log and two compactions do not fit between disk.stop and disk.low",
-          fmt::format("set it to at least {}", human_size(s.disk_stop + s.wal + 2 * (256 * limits::mib))));
+          fmt::format("set it to at least {}", human_size(s.disk_stop + working_space_of(s))));
     if (s.http_metrics && s.auth == "none")
       say(severity::warn, "config", "http.metrics", "the public listeners expose the traffic metrics of all tenants",
           "read the metrics from the admin listener, or set auth = keys");
@@ -313,6 +314,7 @@ doctor_facts machine_facts(const settings& with, bool disk_hung) {
   out.disk_free = disk.available;
   out.disk_total = disk.size;
   out.disk_used = disk.used;
+  out.table_bytes = read_table_bytes(with.data);
   struct statfs kind {};
   if (::statfs(with.data.c_str(), &kind) == 0) out.in_memory = kind.f_type == TMPFS_MAGIC || kind.f_type == RAMFS_MAGIC;
   // The rounds stop after sync_rounds_time, so only a single sync that exceeds disk.timeout reaches this limit.

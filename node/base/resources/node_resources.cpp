@@ -4,6 +4,7 @@
 #include "cluster/queue/types/version.hpp"
 #include "cluster/storage/format.hpp"
 #include "node/base/files/cluster_files.hpp"
+#include "node/base/resources/disk_reserve.hpp"
 
 #include <spdlog/spdlog.h>
 
@@ -18,7 +19,8 @@ constexpr std::chrono::minutes pressure_warned_every{1};
 
 node_resources::node_resources(const settings& with, std::uint64_t shards, std::shared_ptr<rocks_store> store,
                                std::shared_ptr<prometheus::Registry> registry)
-    : sizes_(sizing_of(with, shards))
+    : settings_(with)
+    , sizes_(sizing_of(with, shards))
     , store_(std::move(store))
     , memory_(with.memory)
     , metrics_(std::move(registry))
@@ -44,7 +46,12 @@ bool node_resources::check_pressure() {
 
 void node_resources::refresh_metrics() {
   metrics_.measure_threads();
-  metrics_.store_measured(store_->stats());
+  metrics_.store_measured(store_->stats(), disk_reserve());
+}
+
+std::uint64_t node_resources::disk_reserve() const {
+  const auto stats = settings_.disk_low_grows ? store_->stats() : store_stats{};
+  return disk_reserve_of(settings_, store_->space().total, stats.table_bytes - stats.blob_bytes);
 }
 
 void node_resources::stop() {

@@ -26,6 +26,8 @@ class node_resources {
   [[nodiscard]] const node_sizing& sizes() const { return sizes_; }
   /// Returns whether the store is stalled or memory is short. Only the log writer calls this.
   [[nodiscard]] bool check_pressure();
+  /// The free space below which inserts are refused. Any thread; it costs as much as rocks_store::stats().
+  [[nodiscard]] std::uint64_t disk_reserve() const;
   void wait_for_memory() { memory_.wait_for_room(); }
   /// Call this before the metrics are served.
   void refresh_metrics();
@@ -35,6 +37,7 @@ class node_resources {
  private:
   void reclaim_periodically();
 
+  const settings settings_;
   const node_sizing sizes_;
   const std::shared_ptr<rocks_store> store_;
   memory_guard memory_;

@@ -51,6 +51,7 @@ resource_metrics::resource_metrics(std::shared_ptr<prometheus::Registry> registr
       gauges("burrow_inserts_paused", "1 while inserts are refused because the store is behind or memory is short.");
   paused_by_store_ = &paused->Add({{"reason", "store"}});
   paused_by_memory_ = &paused->Add({{"reason", "memory"}});
+  reserve_ = &gauges("burrow_disk_reserve_bytes", "Free disk space below which inserts are refused.")->Add({});
   blob_bytes_ = &gauges("burrow_store_blob_bytes", "Size of the files that hold bodies of 4 KiB or more.")->Add({});
   blob_garbage_ =
       &gauges("burrow_store_blob_garbage_bytes", "Bytes in those files that are known to belong to deleted messages.")
@@ -67,7 +68,8 @@ void resource_metrics::inserts_paused(bool by_store, bool by_memory) {
   paused_by_memory_->Set(by_memory ? 1 : 0);
 }
 
-void resource_metrics::store_measured(const store_stats& stats) {
+void resource_metrics::store_measured(const store_stats& stats, std::uint64_t reserve_bytes) {
+  reserve_->Set(static_cast<double>(reserve_bytes));
   blob_bytes_->Set(static_cast<double>(stats.blob_bytes));
   blob_garbage_->Set(static_cast<double>(stats.blob_garbage_bytes));
 }

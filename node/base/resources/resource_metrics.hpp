@@ -26,14 +26,14 @@ class resource_metrics {
 
   void sized_for(std::uint64_t cores, std::uint64_t memory_bytes);
   void inserts_paused(bool by_store, bool by_memory);
-  void store_measured(const store_stats& stats);
+  void store_measured(const store_stats& stats, std::uint64_t reserve_bytes);
   /// Adds the CPU time that each thread has used since the last call. Reads one file per thread.
   void measure_threads();
 
  private:
   std::shared_ptr<prometheus::Registry> registry_;
   prometheus::Family<prometheus::Counter>* thread_cpu_;
-  prometheus::Gauge *cores_, *memory_, *paused_by_store_, *paused_by_memory_, *blob_bytes_, *blob_garbage_;
+  prometheus::Gauge *cores_, *memory_, *paused_by_store_, *paused_by_memory_, *reserve_, *blob_bytes_, *blob_garbage_;
   std::mutex mutex_;
   std::map<std::string, std::uint64_t> ticks_; ///< already counted, by thread id
 };

@@ -2,6 +2,7 @@
 
 #include "cluster/queue/types/machine_limits.hpp"
 #include "cluster/replica/replica_limits.hpp"
+#include "node/base/resources/disk_reserve.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>
@@ -35,19 +36,42 @@ std::uint64_t write_buffer_for(const settings& s) { return memory_share(s, 16, 8
 // A start reads the WAL into memory.
 std::uint64_t wal_for(const settings& s) { return memory_share(s, 8, 16, 128); }
 
+/// A share of the volume in whole MiB. A volume of unknown size counts as large.
+std::uint64_t volume_share(std::uint64_t volume_bytes, std::uint64_t divisor, std::uint64_t most) {
+  return volume_bytes == 0 ? most : std::min(volume_bytes / divisor / limits::mib * limits::mib, most);
+}
+std::uint64_t wal_on(const settings& s, std::uint64_t volume_bytes) {
+  return volume_share(volume_bytes, 64, wal_for(s));
+}
+/// An automatic disk.low is not resolved yet, and is then above any share.
+std::uint64_t disk_stop_on(const settings& s, std::uint64_t volume_bytes) {
+  const auto share = volume_share(volume_bytes, 16, limits::disk_stop_bytes);
+  return share < s.disk_low ? share : s.disk_low / 4;
+}
+std::uint64_t disk_low_on(const settings& s, std::uint64_t volume_bytes) {
+  // Even a very large store.wal does not raise it beyond this. `doctor` warns if that does not fit.
+  const auto most = std::max(limits::disk_low_bytes - limits::disk_stop_bytes, volume_bytes / 25);
+  return std::max(volume_share(volume_bytes, 4, limits::disk_low_bytes),
+                  s.disk_stop + volume_share(volume_bytes, 2, std::min(working_space_of(s), most)));
+}
+
 struct automatic_setting {
   std::uint64_t settings::*target;
-  std::uint64_t (*derive)(const settings&); ///< null: detected
+  /// With neither function, the value is detected.
+  std::uint64_t (*derive)(const settings&) = nullptr;
+  std::uint64_t (*derive_on)(const settings&, std::uint64_t volume_bytes) = nullptr;
 };
-/// The detected settings come first, because the others depend on them.
-constexpr std::array<automatic_setting, 8> automatic_settings{{{&settings::cores, nullptr},
-                                                               {&settings::memory, nullptr},
-                                                               {&settings::http_threads, http_threads_for},
-                                                               {&settings::actor_threads, actor_threads_for},
-                                                               {&settings::http_connections, connections_for},
-                                                               {&settings::block_cache, block_cache_for},
-                                                               {&settings::write_buffer, write_buffer_for},
-                                                               {&settings::wal, wal_for}}};
+/// Each setting depends only on those before it.
+constexpr std::array<automatic_setting, 10> automatic_settings{{{&settings::cores},
+                                                                {&settings::memory},
+                                                                {&settings::http_threads, http_threads_for},
+                                                                {&settings::actor_threads, actor_threads_for},
+                                                                {&settings::http_connections, connections_for},
+                                                                {&settings::block_cache, block_cache_for},
+                                                                {&settings::write_buffer, write_buffer_for},
+                                                                {&settings::wal, nullptr, wal_on},
+                                                                {&settings::disk_stop, nullptr, disk_stop_on},
+                                                                {&settings::disk_low, nullptr, disk_low_on}}};
 
 bool is_row_of(const setting_row& row, const automatic_setting& one) {
   const auto* const target = std::get_if<std::uint64_t settings::*>(&row.target);
@@ -62,7 +86,7 @@ bool is_automatic(const setting_row& row) {
 
 std::string default_of(const setting_row& row) { return is_automatic(row) ? "auto" : value_of(row, settings{}); }
 
-void resolve_automatic_settings(loaded_settings& loaded, const machine_resources& machine) {
+void resolve_automatic_settings(loaded_settings& loaded, const machine_resources& machine, std::uint64_t volume_bytes) {
   auto& values = loaded.values;
   for (const auto& one : automatic_settings) {
     const auto& row = *std::ranges::find_if(settings_table(), [&](const auto& r) { return is_row_of(r, one); });
@@ -70,8 +94,12 @@ void resolve_automatic_settings(loaded_settings& loaded, const machine_resources
     loaded.sources[static_cast<std::size_t>(&row - settings_table().data())] = "default"; // which `auto` is
     const auto detected =
         one.target == &settings::cores ? machine.cores : machine.memory_bytes / limits::mib * limits::mib;
-    values.*one.target = std::clamp(one.derive != nullptr ? one.derive(values) : detected, row.low, row.high);
+    const auto value = one.derive != nullptr      ? one.derive(values)
+                       : one.derive_on != nullptr ? one.derive_on(values, volume_bytes)
+                                                  : detected;
+    values.*one.target = std::clamp(value, row.low, row.high);
   }
+  values.disk_low_grows = !loaded.is_set("disk.low") && !loaded.is_set("disk.low_per_cent");
 }
 
 node_sizing sizing_of(const settings& with, std::uint64_t shards) {
@@ -82,7 +110,10 @@ node_sizing sizing_of(const settings& with, std::uint64_t shards) {
   out.store_jobs = usable_cores(with) < 16 ? 2 : 4;
   // The largest request must fit.
   out.http_buffer_bytes = memory_share(with, 8, 24, limits::http_buffered_bytes_max / limits::mib);
-  out.writer_queue_bytes = memory_share(with, 8, 24, limits::writer_queued_bytes_max / limits::mib);
+  // What is queued when the disk becomes low is still written, first to the WAL and then to tables.
+  const auto queued_mib_max = std::clamp<std::uint64_t>((with.disk_low - with.disk_stop) / 3 / limits::mib, 24,
+                                                        limits::writer_queued_bytes_max / limits::mib);
+  out.writer_queue_bytes = memory_share(with, 8, 24, queued_mib_max);
   out.shard_cache_bytes = std::clamp<std::size_t>(per_shard, 128 * limits::kib, limits::shard_cache_bytes_max);
   out.replication_bytes = std::clamp<std::size_t>(per_shard, 256 * limits::kib, limits::raft_inflight_bytes_max);
   return out;

@@ -17,8 +17,9 @@ inline constexpr std::uint64_t automatic_value = ~std::uint64_t{0};
 [[nodiscard]] bool is_automatic(const setting_row& row);
 /// The default as users write it: `auto`, or the value.
 [[nodiscard]] std::string default_of(const setting_row& row);
-/// Replaces each automatic setting that is not set, or is set to `auto`, with its value for this machine.
-void resolve_automatic_settings(loaded_settings& loaded, const machine_resources& machine);
+/// Replaces each automatic setting that is not set, or is set to `auto`, with its value for this machine and for
+/// the volume of the data directory.
+void resolve_automatic_settings(loaded_settings& loaded, const machine_resources& machine, std::uint64_t volume_bytes);
 
 /// The sizes that have no setting of their own.
 struct node_sizing {

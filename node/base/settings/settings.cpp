@@ -7,6 +7,7 @@
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/access/proxies.hpp"
 #include "actors/gateway/server/tls_ciphers.hpp"
+#include "node/base/resources/disk_reserve.hpp"
 #include "node/base/resources/sizing.hpp"
 #include "node/base/settings/backup_settings.hpp"
 #include "node/base/settings/brand.hpp"
@@ -308,7 +309,7 @@ class settings_reader {
   }
 
   result<loaded_settings> finish() {
-    resolve_automatic_settings(out_, detect_resources());
+    resolve_automatic_settings(out_, detect_resources(), read_volume_bytes(out_.values.data));
     // Some clouds label zones in upper case, and nodes accept only lower case from each other.
     if (in_cluster(out_.values)) out_.values.zone = lower_case(out_.values.zone);
     for (const auto& wrong : check(out_.values)) {

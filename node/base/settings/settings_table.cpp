@@ -219,12 +219,14 @@ const setting_row setting_rows[] = {
      "resources.memory, at most 64 MiB."},
     {"store.wal", unit::bytes, &own::wal, 8 * mib, 64 * gib, true,
      "Size limit of the write-ahead log, and therefore of the data that a restart must replay. With auto, it is 1/8 "
-     "of resources.memory, at most 128 MiB."},
+     "of resources.memory, at most 1/64 of the volume and 128 MiB."},
     {"disk.low", unit::bytes, &own::disk_low, mib, gib * 1024 * 1024, true,
-     "Free disk space below which inserts get 503 no-space. Takes and deletes still work."},
+     "Free disk space below which inserts get 503 no-space. Takes and deletes still work. With auto, it is a "
+     "quarter of the volume, at most 1 GiB, and grows with the store."},
     {"disk.low_per_cent", unit::per_cent, &own::disk_low_per_cent, 0, 90, true,
      "Like disk.low, as a percentage of the disk. The larger of the two applies."},
-    {"disk.stop", unit::bytes, &own::disk_stop, mib, 1024 * gib, true, "Free disk space below which all writes stop."},
+    {"disk.stop", unit::bytes, &own::disk_stop, mib, 1024 * gib, true,
+     "Free disk space below which all writes stop. With auto, it is 1/16 of the volume, at most 256 MiB."},
     {"disk.timeout", unit::seconds, &own::disk_timeout, 1, 600, true,
      "Time after which an unfinished write counts as a hung disk. The node is then not ready, and leads no shards."},
     {"disk.failure_marker", unit::text, &own::disk_failure_marker, 0, 0, true,
@@ -303,7 +305,8 @@ std::string settings_text(const settings& from) {
   for (const auto& row : settings_table()) {
     const auto value = value_of(row, from);
     const bool here_only = row.key == "data" || row.key == "accept_loss" || row.key.starts_with("resources.");
-    if (!here_only && value != value_of(row, shipped)) out += fmt::format("{} = \"{}\"\n", row.key, value);
+    const bool is_default = row.key == "disk.low" ? from.disk_low_grows : value == value_of(row, shipped);
+    if (!here_only && !is_default) out += fmt::format("{} = \"{}\"\n", row.key, value);
   }
   return out;
 }

@@ -22,9 +22,10 @@ void set_store_actors(node_supervisor_options& options, const settings& with, co
     if (auto marked = store->mark_synced(now.count()); !marked) end_process(marked.error());
   };
   writer.when_idle = [idle = &node.idle] { idle->idle(); };
-  writer.when_disk_changes = [with](const disk_state& now, const disk_space& space) { log_disk(with, now, space); };
-  writer.low_bytes = with.disk_low;
-  writer.low_per_cent = with.disk_low_per_cent;
+  writer.when_disk_changes = [with, resources = &node.resources](const disk_state& now, const disk_space& space) {
+    log_disk(with, now, space, resources->disk_reserve());
+  };
+  writer.low_bytes = [resources = &node.resources] { return resources->disk_reserve(); };
   writer.stop_bytes = with.disk_stop;
   writer.queued_bytes_max = sizes.writer_queue_bytes;
   writer.check_pressure = [resources = &node.resources] { return resources->check_pressure(); };

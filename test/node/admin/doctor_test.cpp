@@ -65,8 +65,12 @@ TEST_CASE("each thing that is wrong is found, and says what to do") {
     for (const auto& one : diagnose(f))
       if (one.how != severity::ok) CHECK_MESSAGE(!one.advice.empty(), one.check);
   };
-  wrong("disk", severity::warn, [](auto& f) { f.disk_free = 60ULL << 30; });
-  wrong("disk", severity::bad, [](auto& f) { f.disk_free = 40ULL << 30; });
+  wrong("disk", severity::warn, [](auto& f) { f.disk_free = 1500ULL << 20; });
+  wrong("disk", severity::bad, [](auto& f) { f.disk_free = 900ULL << 20; });
+  wrong("disk", severity::bad, [](auto& f) {
+    f.disk_free = 40ULL << 30;
+    f.table_bytes = 900ULL << 30;
+  });
   wrong("sync", severity::warn, [](auto& f) { f.sync_seconds = {0.03, 0.03, 0.03}; });
   wrong("sync", severity::bad, [](auto& f) { f.sync_seconds = {0.3, 0.3, 0.3}; });
   wrong("sync", severity::bad, [](auto& f) { f.sync_seconds.clear(); });

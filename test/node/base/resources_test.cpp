@@ -1,5 +1,6 @@
 // Detection of cgroup limits from fixture files, the sizes that follow from them, and the memory guard.
 #include "cluster/replica/replica_limits.hpp"
+#include "node/base/resources/disk_reserve.hpp"
 #include "node/base/resources/machine.hpp"
 #include "node/base/resources/memory_guard.hpp"
 #include "node/base/resources/sizing.hpp"
@@ -110,6 +111,31 @@ TEST_CASE("buffers follow the memory, up to the sizes of release 0.1.0") {
   CHECK(settings_text(large).empty());
   CHECK(sizing_of(large, 64).http_buffer_bytes == limits::http_buffered_bytes_max);
   CHECK(sizing_of(large, 64).shard_cache_bytes == limits::shard_cache_bytes_max);
+}
+
+TEST_CASE("the disk reserve follows the volume and the store, unless it is set") {
+  using mebibytes = std::vector<std::uint64_t>;
+  const auto low_stop_wal = [](std::uint64_t volume_mib, std::uint64_t tables_mib,
+                               std::vector<std::string> flags = {}) {
+    auto loaded = load_settings(flags, {}).value();
+    if (!loaded.is_set("disk.low")) loaded.values.disk_low = automatic_value;
+    resolve_automatic_settings(loaded, {2, 8 * limits::gib}, volume_mib << 20U);
+    const auto& with = loaded.values;
+    return mebibytes{disk_reserve_of(with, volume_mib << 20U, tables_mib << 20U) >> 20U, with.disk_stop >> 20U,
+                     with.wal >> 20U};
+  };
+  CHECK(low_stop_wal(1'000'000, 0) == mebibytes{1024, 256, 128});
+  CHECK(low_stop_wal(1'000'000, 200'000) == mebibytes{11'024, 256, 128});
+  CHECK(low_stop_wal(0, 0) == mebibytes{1024, 256, 128});
+  CHECK(low_stop_wal(512, 200) == mebibytes{264, 32, 8});
+  CHECK(low_stop_wal(2048, 0) == mebibytes{512, 128, 32});
+  CHECK(low_stop_wal(512, 0) == mebibytes{128, 32, 8});
+  CHECK(low_stop_wal(512, 0, {"--store-wal=128MiB"}) == mebibytes{288, 32, 128});
+  CHECK(low_stop_wal(1'000'000, 200'000, {"--disk-low=300MiB"}) == mebibytes{300, 256, 128});
+  CHECK(low_stop_wal(1'000'000, 200'000, {"--disk-low=100MiB"}) == mebibytes{100, 25, 128});
+  CHECK(low_stop_wal(1'000'000, 200'000, {"--disk-low-per-cent=5"}) == mebibytes{50'000, 256, 128});
+  CHECK(low_stop_wal(1'000'000, 200'000, {"--disk-low-per-cent=0"}) == mebibytes{1024, 256, 128});
+  CHECK(low_stop_wal(1'000'000, 0, {"--disk-stop=2GiB"}) == mebibytes{2688, 2048, 128});
 }
 
 TEST_CASE("an explicit value overrides auto, and auto overrides an earlier value") {
