@@ -148,7 +148,7 @@ set(timing_suites fairness rates weights)
 set(slow_suites account_limits addresses cluster_damage cluster_operate deep_backlog floods foreign_cluster job_failover
   keys_after_removal layout_repair lost_leader_keys many_threads openstack pinned_leader recover repair
   shards_per_account shipped tasks turning_on zone_bodies)
-set(other_suites horizon keystone package prometheus schedule_cluster sqs_move unsaved_map upgrade upgrade_0_2 zone_leaders)
+set(other_suites horizon keystone package prometheus schedule_cluster sqs_move unsaved_map upgrade upgrade_from zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
@@ -257,9 +257,13 @@ burrow_test(unsaved_map PART scenarios COST 15 COMMAND test/python test/node/uns
 burrow_test(prometheus PART scenarios COST 240 COMMAND test/python test/node/prometheus_test.py)
 burrow_test(cluster_backup PART scenarios COST 200 COMMAND test/python test/node/cluster_backup_test.py --full)
 burrow_test(backup_speed PART timing COST 150 ALONE COMMAND test/python test/node/backup_speed.py)
-foreach(suite upgrade upgrade_0_2)
-  burrow_test(${suite} PART scenarios COST 200 ALONE COMMAND test/python test/node/${suite}_test.py)
+burrow_test(upgrade PART scenarios COST 200 ALONE COMMAND test/python test/node/upgrade_test.py)
+foreach(release 0.2.0 0.3.0)
+  burrow_test(upgrade_from:${release} PART scenarios COST 200 ALONE
+    COMMAND test/python test/node/upgrade_from_test.py ${release})
 endforeach()
+burrow_test(declarations PART scenarios COST 30 COMMAND test/node/declarations_test.py --full)
+burrow_test(disk_reserve PART scenarios COST 200 HEAVY COMMAND test/python test/node/disk_reserve_test.py --full)
 burrow_test(crash_loop PART scenarios COST 300 COMMAND test/python test/node/crash_loop.py --rounds 100 --seconds 1200)
 # Several scenarios need the earlier releases. The first run builds them from git, before any scenario starts.
 get_directory_property(scenarios TESTS)

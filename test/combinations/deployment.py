@@ -108,8 +108,8 @@ class Deployment(contextlib.ExitStack):
             for member in self.cluster.members:
                 member.program = BINARY
                 self.restart(member, signal.SIGTERM)
-        # 0.2.0 has no counts, and they are exact only after an upgrade is finalized.
-        self.counts_discards = self.first_program == BINARY and 'discarded' in self.read('/v1.0/any/any/~stats')
+        # 0.2.0 has no counts.
+        self.counts_discards = 'discarded' in self.read('/v1.0/any/any/~stats')
 
     def _create_operator(self):
         """The key in a data directory is valid only on its node, and only until a restart."""

@@ -113,8 +113,7 @@ def subscribe_queue(scenario):
 def subscribe_url(scenario):
     """The receiver first asks for a pause, and never accepts one message. Each message has two attempts."""
     ledger, receiver = scenario.ledger, scenario.deployment.receiver
-    # Until an upgrade is finalized, the death of a leader uses up an attempt.
-    attempts, unwanted = (30, None) if scenario.has('unfinalized_upgrade') else (2, len(ledger.messages) + 20)
+    attempts, unwanted = 2, len(ledger.messages) + 20
     dead_letter = 'jobs-failed' if scenario.has('dead_letters') else None
     route = Route('the webhook', [], [dead_letter] if dead_letter else [], later_originals(scenario),
                   lambda message: {'given_up'} if message.number == unwanted and not dead_letter else set())
@@ -272,27 +271,13 @@ FEATURES = [
 BY_NAME = {feature.name: feature for feature in FEATURES}
 
 # In the tables below, a combination has one feature of each word. `a|b` means either.
-PARTITIONED, RESTARTS = 'partitions|partition_growth', 'rolling_restart|leader_death'
+PARTITIONED = 'partitions|partition_growth'
 
-# Values of one setting, and features that get 503 until an upgrade is finalized.
-ALTERNATIVES = ['fifo_groups fair_groups', 'reject drop_oldest', 'roles worker_role',
-                'unfinalized_upgrade back_off|take_rate|outcomes|due_times|if_claimed|worker_role|schedules|topic']
+# Values of one setting.
+ALTERNATIVES = ['fifo_groups fair_groups', 'reject drop_oldest', 'roles worker_role']
 
 # Burrow refuses whichever of the two is enabled second. The test checks that.
 REFUSED = [f'{PARTITIONED} priorities|queue_subscription|webhook', 'fifo_groups|fair_groups priorities']
 
 # Known to be broken. Delete a row when its fault is fixed.
-LEFT_OUT = {
-    f'unfinalized_upgrade {RESTARTS} purge_by_age':
-        'Until the upgrade is finalized, a purge by age runs in the memory of one node, and ends with it.',
-    f'unfinalized_upgrade {RESTARTS} redrive queue_patterns':
-        'Until the upgrade is finalized, a redrive without a destination by such a key ends with its node.',
-    f'unfinalized_upgrade {PARTITIONED} reject|drop_oldest':
-        'Until the upgrade is finalized, each partition has an equal share of the limit.',
-    f'unfinalized_upgrade {PARTITIONED} fifo_groups redrive|redrive_to|subscription_target':
-        'Until the upgrade is finalized, moved messages do not go to the partition of their group.',
-    'unfinalized_upgrade subscription_target drop_oldest|recreate':
-        'Until the upgrade is finalized, copies ignore drop_oldest, and create a deleted SQS queue again.',
-    'unfinalized_upgrade sequences reject|quota batches|pipelining':
-        'Until the upgrade is finalized, a sequence can overtake a refused one within one log entry.',
-}
+LEFT_OUT: dict[str, str] = {}

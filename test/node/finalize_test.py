@@ -11,6 +11,7 @@ import sys
 from support.burrow_cluster import Cluster
 from support.burrow_node import ROOT, Checks, Client, Node
 from support.cli_run import cli
+from support.releases import NEWEST_MACHINE_VERSION as NEWEST
 from support.waiting import wait
 
 SOURCES = itertools.count()
@@ -68,7 +69,7 @@ def check_pending(name, node):
 def check_finalized(name, node):
     outcomes = use_version_5(node)
     checks.check(f'{name} serves new features', outcomes == {'accepted'}, outcomes)
-    checks.check('and reports version 6', state(node)['finalized'] and gauges(node) == (6, 0), state(node))
+    checks.check('and reports the newest version', state(node)['finalized'] and gauges(node) == (NEWEST, 0), state(node))
 
 
 def new_node():
@@ -76,7 +77,8 @@ def new_node():
         node.start()
         check_finalized('a new node', node)
         checks.check('it has nothing left to do', state(node)['complete'], state(node))
-        statuses = [Client(node.admin).call('POST', '/admin/v1/upgrade', {'version': n}).status for n in (5, 6, 7)]
+        statuses = [Client(node.admin).call('POST', '/admin/v1/upgrade', {'version': n}).status
+                    for n in (NEWEST - 1, NEWEST, NEWEST + 1)]
         checks.check('an earlier finalization can be repeated', statuses == [200, 200, 400], statuses)
 
 
@@ -147,14 +149,14 @@ def upgraded_cluster():
         c[2].kill(signal.SIGTERM)
         c.wait(lambda: 'down' in (state(c[1])['obstacle'] or ''), 60, 'n3 to be seen as down')
         refused = cli(c[1], 'upgrade', 'finalize', '--yes')
-        direct = Client(c[0].admin).call('POST', '/admin/v1/upgrade', {'version': 6})
+        direct = Client(c[0].admin).call('POST', '/admin/v1/upgrade', {'version': NEWEST})
         checks.check('finalize is refused while a node is down',
                      (refused.returncode, direct.status) == (5, 409) and 'n3 is down' in refused.stderr, (refused, direct.body))
         c[2].start(*MANUAL)
         c.wait(lambda: c[2].ready() and not state(c[2])['obstacle'] and not state(c[1])['obstacle'], 60, 'n3')
         done = cli(c[1], 'upgrade', 'finalize', '--yes')
         checks.check('finalize waits for every node and shard', done.returncode == 0 and
-                     all(gauges(m) == (6, 0) and 4 not in machines(m) for m in c.members[:3]), done)
+                     all(gauges(m) == (NEWEST, 0) and 4 not in machines(m) for m in c.members[:3]), done)
         c[3].start('--join', c[0].address)
         c.wait(c[3].ready, 60, 'n4 to be ready')
         check_finalized('a node that joins later', c[3])

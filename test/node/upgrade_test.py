@@ -19,7 +19,7 @@ from conformance.sqs import large_values
 from conformance.sqs.sqs_client import Refused, Sqs
 
 ACCOUNTS, QUEUES = 160, 4  # an account has four shards of 64: enough for each to be written to
-OLD_VERSION, NEW_VERSION = 4, 6  # of the queue machine, in 0.1.0 and now
+OLD_VERSION, NEW_VERSION = releases.MACHINE_VERSIONS['0.1.0'], releases.NEWEST_MACHINE_VERSION
 SQS_QUEUES = [f'sqs{n}' for n in range(12)]  # on all four shards of their account
 SMALL_POLICY, SMALL_TAGS = '{"Id": "' + 'é' * 1000 + '"}', {f'k{n}': 'v' * 255 for n in range(20)}
 checks = Checks()

@@ -13,10 +13,12 @@
 namespace burrow::sim {
 namespace {
 
-bool is_new_command(const queue::action& action) {
-  if (const auto* const set = std::get_if<queue::set_version>(&action)) return set->version > queue::version_automatic;
-  if (const auto* const left = std::get_if<queue::left>(&action)) return !left->refused.empty();
-  return queue::version_needed(action) > queue::version_automatic || has_optional_fields(action);
+bool is_newer_than(std::uint16_t version, const queue::action& action) {
+  if (const auto* const set = std::get_if<queue::set_version>(&action)) return set->version > version;
+  if (queue::version_needed(action) > version) return true;
+  if (version >= version_optional_fields) return false;
+  const auto* const left = std::get_if<queue::left>(&action);
+  return has_optional_fields(action) || (left != nullptr && !left->refused.empty());
 }
 
 bool is_new_message(const queue::message& m) {
@@ -57,6 +59,7 @@ bool is_new_record(std::string_view key, std::string_view value) {
 
 /// A node keeps a finalized version on disk. Without one, it knows nothing until it has heard from all other nodes.
 void replica_world::forget_version(replica_node& n) {
+  n.version_known = std::max(n.version_known, plan_.upgrade_from);
   if (n.version_known > queue::version_automatic) return;
   n.version_known = n.life > 1 && chance_.chance(300) ? queue::version_first : queue::version_automatic;
 }
@@ -64,7 +67,7 @@ void replica_world::forget_version(replica_node& n) {
 void replica_world::advance_upgrade() {
   const bool all_up = std::ranges::all_of(nodes_, &replica_node::up);
   finalized_ = finalized_ || calm_ || (steps_ >= plan_.finalize_at && all_up);
-  const auto version = finalized_ ? queue::version_supported : queue::version_automatic;
+  const auto version = finalized_ ? queue::version_supported : plan_.upgrade_from;
   for (auto& n : nodes_) {
     if (!n.up || n.version_known == version || !(calm_ || chance_.chance(150))) continue;
     n.version_known = version;
@@ -83,8 +86,10 @@ void replica_world::check_version(const queue::entry_command& entry, const queue
   }
   ++met_.entries_before_finalize;
   for (const auto& command : entry.commands)
-    if (is_new_command(command.what))
+    if (is_newer_than(plan_.upgrade_from, command.what))
       found_.add("versions", "a command that needs the new version is logged too early");
+  if (out.version > plan_.upgrade_from) found_.add("versions", "a shard has switched too early");
+  if (plan_.upgrade_from >= version_optional_fields) return;
   for (const auto& c : out.changes.changes)
     if (c.value && is_new_record(c.key, *c.value))
       found_.add("versions", "a record of family " + std::to_string(c.key.front()) + " has new fields too early");

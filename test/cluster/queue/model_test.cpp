@@ -10,6 +10,7 @@
 #include "test/support/queue/queue_generator_jobs.hpp"
 #include "test/support/queue/queue_model.hpp"
 #include "test/support/queue/queue_text.hpp"
+#include "test/support/queue/state_hashes.hpp"
 #include "test/support/seeds.hpp"
 
 #include <doctest/doctest.h>
@@ -24,17 +25,30 @@ namespace {
 
 constexpr shard_id shard = test::queue_generator::own_shard;
 
+/// The machine version of a log's first entries, and the one from entry 60 on.
+struct version_plan {
+  std::uint16_t first, later;
+};
+
+/// A third of the seeds run the newest version. The others go through the released ones from `oldest` on, and either
+/// stay there or upgrade.
+version_plan draw_versions(std::uint64_t seed, std::uint16_t oldest) {
+  if (seed % 3 == 0) return {version_supported, version_supported};
+  std::vector<std::uint16_t> versions;
+  for (const auto& released : released_versions)
+    if (released.version >= oldest) versions.push_back(released.version);
+  const auto first = versions[seed / 3 % versions.size()];
+  return {first, seed % 3 == 1 ? version_supported : first};
+}
+
 /// One random life of a shard. Stops at the first thing that is wrong and says what.
 class life {
 public:
- explicit life(std::uint64_t seed, bool cold, bool groups = false)
+ life(std::uint64_t seed, version_plan versions, bool cold, bool groups)
      : chance_(seed)
      , draw_(chance_, model_)
-     , switch_at_(seed % 3 == 0 || groups ? 1
-                  : seed % 3 == 1         ? 60
-                                          : 0) {
+     , versions_(versions) {
    if (groups) draw_.with_groups(seed + 1);
-   if (groups && seed % 2 == 0) switch_to_ = version_groups; // and to the latest one later
    now_ = {1'700'000'000'000};
    model_.own_shard = shard;
    model_.learn = [this](const queue_ref& to, const body_ref& body) { return placed(to, body); };
@@ -57,27 +71,31 @@ public:
    return {};
  }
 
-  /// What a repair would make of this state, of which nothing is lost, is whole.
-  std::string rebuilt() {
-    test::map_view anew;
-    rebuilder from({shard, {index_ + 1000}, now_}, anew, [&](const body_ref& b) {
-      return bodies_.contains({b.index.value, b.n});
-    });
-    const auto take = [&] {
-      for (const auto& c : from.take()) {
-        if (c.value) anew.pairs.insert_or_assign(c.key, *c.value);
-        else anew.pairs.erase(c.key);
-      }
-    };
-    bool sweeping = false;
-    for (const auto& [k, v] : view_.pairs) {
-      sweeping |= k.front() == key::sweep_family;
-      from.pair(k, v);
-      if (chance_.chance(100)) take();
-    }
-    take(), take();
-    if (from.report().lost_messages > 0) return "a message is lost";
-    return sweeping ? std::string() : test::check_state(anew, bodies_); // who waits to be swept has its body still
+ [[nodiscard]] const test::state_history& history() const { return history_; }
+
+ /// What a repair would make of this state, of which nothing is lost, is whole.
+ std::string rebuilt() {
+   test::map_view anew;
+   rebuilder from({shard, {index_ + 1000}, now_}, anew, [&](const body_ref& b) {
+     return bodies_.contains({b.index.value, b.n});
+   });
+   const auto take = [&] {
+     for (const auto& c : from.take()) {
+       if (c.value)
+         anew.pairs.insert_or_assign(c.key, *c.value);
+       else
+         anew.pairs.erase(c.key);
+     }
+   };
+   bool sweeping = false;
+   for (const auto& [k, v] : view_.pairs) {
+     sweeping |= k.front() == key::sweep_family;
+     from.pair(k, v);
+     if (chance_.chance(100)) take();
+   }
+   take(), take();
+   if (from.report().lost_messages > 0) return "a message is lost";
+   return sweeping ? std::string() : test::check_state(anew, bodies_); // who waits to be swept has its body still
   }
 
 private:
@@ -89,14 +107,12 @@ private:
     if (!model_.tasks.empty()) now_ = now_ + duration{1};
     const apply_meta meta{shard, {++index_}, now_};
     // Earlier machines could tell from a page what was cached.
-    if (model_.version == version_supported) view_.vary_pages.emplace(index_ + static_cast<std::uint64_t>(now_.ms));
+    if (model_.version >= 5) view_.vary_pages.emplace(index_ + static_cast<std::uint64_t>(now_.ms));
     entry_command entry;
     draw_.begin_entry();
-    // Some lives begin with the latest machine, some go over to it, and some never do.
-    const bool again = index_ == 60 && model_.version == version_groups;
     version_before_ = model_.version;
-    if (index_ == switch_at_ || again) {
-      model_.version = again ? version_supported : switch_to_;
+    model_.version = index_ < 60 ? versions_.first : versions_.later;
+    if (model_.version != version_before_) {
       entry.commands.push_back({{}, {}, set_version{model_.version}});
     }
     for (auto n = chance_.between(1, 3); n > 0; --n) entry.commands.push_back(draw_.next());
@@ -108,6 +124,7 @@ private:
     before_ = view_.pairs;
     if (const auto wrong = apply_cold(meta, entry, out); !wrong.empty()) return wrong;
     if (const auto wrong = view_.accept(out.changes); !wrong.empty()) return wrong;
+    history_.add(out.changes);
     if (const auto wrong = bodies_of(entry, out, meta); !wrong.empty()) return wrong;
     if (const auto wrong = compare(meta, entry, out); !wrong.empty()) return wrong;
     if (const auto wrong = test::check_state(view_, bodies_); !wrong.empty()) return wrong;
@@ -306,8 +323,9 @@ private:
   test::queue_model model_;
   test::queue_generator draw_;
   std::set<body_name> bodies_;
-  std::uint64_t switch_at_ = 0; ///< index of the entry from which on a later machine is in force; 0 = none
-  std::uint16_t switch_to_ = version_supported, version_before_ = version_first;
+  version_plan versions_;
+  std::uint16_t version_before_ = version_first;
+  test::state_history history_;
   std::uint64_t index_ = 0;
   bool has_named_claims_ = false;
   instant now_;
@@ -317,22 +335,53 @@ private:
   std::optional<test::map_view> stage_;
 };
 
+struct life_features {
+  bool cold = false, groups = false, sqs = false, named_claims = false, jobs = false, due_times = false;
+};
+
+test::state_history run_life(std::uint64_t seed, version_plan versions, life_features with) {
+  life one(seed, versions, with.cold, with.groups);
+  if (with.sqs) one.with_sqs(seed);
+  if (with.named_claims) one.with_named_claims(seed);
+  if (with.jobs) one.with_jobs(seed);
+  if (with.due_times) one.with_due_times(seed);
+  auto wrong = one.run(150);
+  if (wrong.empty()) wrong = one.rebuilt();
+  REQUIRE_MESSAGE(wrong.empty(), "BURROW_SEED=" << seed << " burrow_unit -tc='*reference model*', versions "
+                                                << versions.first << " and " << versions.later << ": " << wrong);
+  return one.history();
+}
+
 void run_lives(std::uint64_t first, std::uint64_t count, bool cold, bool groups = false, bool sqs = false,
                bool named_claims = false, bool jobs = false, bool due_times = false) {
   for (const auto seed : burrow::test::seeds(count, first)) {
-    life one(seed, cold, groups);
-    if (sqs) one.with_sqs(seed);
-    if (named_claims) one.with_named_claims(seed);
-    if (jobs) one.with_jobs(seed);
-    if (due_times) one.with_due_times(seed);
-    auto wrong = one.run(150);
-    if (wrong.empty()) wrong = one.rebuilt();
-    CHECK_MESSAGE(wrong.empty(), "BURROW_SEED=" << seed << " burrow_unit -tc='*reference model*': " << wrong);
-    if (!wrong.empty()) return;
+    auto versions = draw_versions(seed, groups ? version_groups : version_first);
+    // A log that never reaches the version of its features would not use them.
+    versions.later = std::max(versions.later, jobs           ? version_jobs
+                                              : named_claims ? version_named_claims
+                                                             : version_first);
+    run_life(seed, versions, {cold, groups, sqs, named_claims, jobs, due_times});
   }
 }
 
 } // namespace
+
+TEST_CASE("released machine versions reach their recorded states") {
+  auto previous = version_first;
+  for (const auto& released : released_versions) {
+    for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+      const version_plan versions{seed % 3 == 0 ? previous : released.version, released.version};
+      const life_features with{.groups = seed % 2 == 0 && versions.first >= version_groups,
+                               .sqs = seed % 4 >= 2,
+                               .named_claims = seed > 2,
+                               .jobs = seed > 4,
+                               .due_times = seed > 8};
+      const auto line = run_life(seed, versions, with).line("queues", released.version, seed);
+      CHECK_MESSAGE(test::is_recorded_state(line), "not in state-hashes.txt: " << line);
+    }
+    previous = released.version;
+  }
+}
 
 TEST_CASE("the machine does what the reference model does") { run_lives(1, 60, false); }
 
@@ -368,9 +417,14 @@ TEST_CASE("due times work as the reference model says") {
 }
 
 TEST_CASE("lives that once went wrong go right") {
-  for (const std::uint64_t seed : {755, 2385})
-    for (const bool cold : {false, true}) run_lives(seed, 1, cold);
-  run_lives(10'030, 1, false, true, false, true, true); // the rate ends a take from fair groups
-  run_lives(11'017, 1, true, true, true, false, true);  // the deadline of an id outlives its queue's memory
-  run_lives(11'127, 1, true, true, true, false, true);  // two queues dead-letter the same name in one sweep
+  constexpr version_plan newest{version_supported, version_supported};
+  for (const bool cold : {false, true}) {
+    run_life(755, {version_first, version_first}, {.cold = cold});
+    run_life(2385, newest, {.cold = cold});
+  }
+  // The rate ends a take from fair groups.
+  run_life(10'030, {version_groups, version_supported}, {.groups = true, .named_claims = true, .jobs = true});
+  constexpr life_features sqs_jobs{.cold = true, .groups = true, .sqs = true, .jobs = true};
+  run_life(11'017, newest, sqs_jobs); // the deadline of an id outlives its queue's memory
+  run_life(11'127, newest, sqs_jobs); // two queues dead-letter the same name in one sweep
 }

@@ -3,6 +3,7 @@
 //   BURROW_SEED=4711 burrow_unit -tc='*model of subscriptions*'
 #include "cluster/base/random.hpp"
 #include "test/cluster/queue/subscriptions/subscriptions_fixture.hpp"
+#include "test/support/queue/state_hashes.hpp"
 #include "test/support/seeds.hpp"
 
 #include <map>
@@ -87,12 +88,14 @@ struct fanout_model {
 
 class fanout_run : subscriptions_fixture {
  public:
-  explicit fanout_run(std::uint64_t seed)
-      : chance_(seed) {
+  fanout_run(std::uint64_t seed, std::uint16_t version)
+      : chance_(seed)
+      , version_(version) {
+    enable_version();
     state.vary_pages.emplace(seed);
   }
 
-  void play() {
+  state_history play() {
     for (int n = 0; n < 120; ++n) {
       CAPTURE(n);
       pass(duration{static_cast<std::int64_t>(chance_.below(1000))});
@@ -100,14 +103,20 @@ class fanout_run : subscriptions_fixture {
       step();
       for (int ticks = 0; ticks < 10 && queue::pending(state).sweeping; ++ticks) tick();
       REQUIRE(!queue::pending(state).sweeping);
-      if (chance_.chance(30)) rebuild();
+      if (chance_.chance(30)) {
+        rebuild();
+        enable_version();
+      }
       model_.forward();
       REQUIRE(check() == "");
       compare();
     }
+    return history_;
   }
 
  private:
+  void enable_version() { run({{{}, {}, queue::set_version{version_}}}); }
+
   void step() {
     if (chance_.chance(100)) {
       have_left(256);
@@ -119,6 +128,7 @@ class fanout_run : subscriptions_fixture {
     for (auto n = chance_.between(1, 4); n > 0; --n) commands.push_back(draw());
     const auto cold = apply_with_misses(commands);
     run(commands);
+    history_.add(last.changes);
     REQUIRE(same_changes(cold, last.changes));
     for (std::size_t n = 0; n < commands.size(); ++n) follow(commands[n], last.replies[n]);
   }
@@ -208,6 +218,8 @@ class fanout_run : subscriptions_fixture {
 
   const std::vector<std::string> sources_{"one", "two"};
   burrow::random chance_;
+  const std::uint16_t version_;
+  state_history history_;
   fanout_model model_;
   std::uint64_t last_body_ = 0;
   std::uint32_t bodies_in_entry_ = 0;
@@ -216,9 +228,22 @@ class fanout_run : subscriptions_fixture {
 } // namespace
 
 TEST_CASE("the machine does what the reference model of subscriptions does") {
+  std::vector<std::uint16_t> versions{queue::version_supported};
+  for (const auto& released : queue::released_versions)
+    if (released.version >= queue::version_subscriptions) versions.push_back(released.version);
   for (const auto seed : seeds(100, 1)) {
     CAPTURE(seed);
-    fanout_run(seed).play();
+    fanout_run(seed, versions[seed % versions.size()]).play();
+  }
+}
+
+TEST_CASE("released machine versions reach their recorded states with subscriptions") {
+  for (const auto& released : queue::released_versions) {
+    if (released.version < queue::version_subscriptions) continue;
+    for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+      const auto line = fanout_run(seed, released.version).play().line("subscriptions", released.version, seed);
+      CHECK_MESSAGE(is_recorded_state(line), "not in state-hashes.txt: " << line);
+    }
   }
 }
 

@@ -1,20 +1,22 @@
 #!/usr/bin/env test/python
-"""The upgrade drill of upgrade_test.py from 0.2.0, with what that release added: partitions, subscriptions and backups.
+"""The upgrade drill of upgrade_test.py from 0.2.0 or a later release. All that the release offers must work at every stage.
 
-usage: upgrade_0_2_test.py [OLD_PROGRAM]     without it, the release is built from git"""
+usage: upgrade_from_test.py RELEASE [OLD_PROGRAM]     without the program, the release is built from git"""
+import concurrent.futures
 import json
 import os
 import sys
+import threading
 
 from support import releases
-from support.burrow_cluster import Cluster
+from support.burrow_cluster import Cluster, Member
 from support.burrow_node import BINARY
 from support.cli_run import cli
 from support.cluster_load import stored
 from upgrade_test import (NEW_VERSION, SpreadWriters, check_undamaged, checks, comes_back, lost, machines, replace,
                           succeeds, use_features, whole)
 
-OLD_VERSION, DAY = 5, 86400
+DAY = 86400
 
 
 def use_version_5(c, name):
@@ -34,6 +36,33 @@ def use_version_5(c, name):
     for queue in ('wide', 'copies'):
         c.wait(lambda: len(stored(c[1].http, name, queue, 'body')) == 3, 60, f'three messages in {name}/{queue}')
     use_features(c[0], name)
+
+
+def use_version_6(c: Cluster, name: str) -> None:
+    for member in c.members:
+        client, account = member.client(), f'{name}-{member.name}'
+        responses = [client.call(method, f'/v1.0/{account}/{path}', body) for method, path, body in (
+            ('PATCH', 'jobs/~settings', {'rate': 1000, 'retry_delay': 600}),
+            ('PUT', 'jobs/due?at=2020-01-01T00:00:00Z&if_claimed=wait', b'x'),
+            ('PUT', f'jobs/late?hide={15 * DAY}', b'x'),
+            ('PUT', 'reports/~schedules/often', {'every': 10, 'message': {'body': 'x'}}),
+            ('PUT', 'reports/~schedules/daily', {'cron': '0 9 * * *', 'time_zone': 'Europe/Paris', 'message': {}}),
+            ('PATCH', 'events/~settings', {'topic': True}),
+            ('POST', 'events/~subscriptions', {'queue': 'red', 'filter': {'colour': ['red']}}),
+            ('POST', 'events/~messages', {'messages': [{'body': one, 'meta': {'colour': one}} for one in ('blue', 'red')]}),
+            ('POST', 'jobs?hide=600&detail=full', None))]
+        retries = [{'id': m['id'], 'receipt': m['receipt'], 'outcome': 'retry'} for m in responses[-1].json()]
+        responses += [client.call('POST', f'/v1.0/{account}/jobs/~settle', {'messages': retries}), sns_call(member, 'CreateTopic')]
+        failed = [(r.status, r.body) for r in responses if r.status >= 300]
+        checks.check(f'{account}: the features of 0.3.0 work', not failed, failed)
+        checks.equal('a failed job waits for its retry', client.call('GET', f'/v1.0/{account}/jobs/~stats').json()['delayed'], 2)
+        c.wait(lambda: stored(member.http, account, 'red', 'body') == ['red'], 60, f'the copy in {account}/red')
+
+
+def use_version(c: Cluster, version: int, name: str) -> None:
+    use_version_5(c, name)
+    if version >= 6:
+        use_version_6(c, name)
 
 
 def backs_up(c, name, verifier):
@@ -95,11 +124,7 @@ def sns_call(member, action):
     return member.client().call('GET', f'/?Action={action}&Name=events')
 
 
-def upgrade(c, name):
-    replace(c, c[0], BINARY)
-    refused = cli(c[0], 'upgrade', 'finalize', '--yes')
-    checks.check('finalize names a node of 0.2.0', refused.returncode == 5 and 'n2 runs 0.2.0' in refused.stderr, refused)
-    use_version_5(c, name + '-mixed')
+def version_6_is_refused(c: Cluster, name: str) -> None:
     imports_without_version_6(c[0], name + '-imported')
     jobs_without_version_6(c, name + '-jobs')
     schedules_without_version_6(c, name + '-schedules')
@@ -107,38 +132,80 @@ def upgrade(c, name):
     refusal = sns_call(c[0], 'CreateTopic')
     checks.check('SNS waits for the upgrade', refusal.status == 503 and b'upgrade finalize' in refusal.body, refusal.body)
     checks.check('STS does not', sns_call(c[0], 'GetCallerIdentity').status == 200)
+
+
+def run_jobs(member: Member, finished: list[int], stop: threading.Event) -> None:
+    """Each job must be claimed exactly once, also when its shard switches between two of its requests."""
+    client = member.client()
+    for n in range(1_000_000):
+        if stop.is_set():
+            return
+        queue = f'/v1.0/load{n % 16}/{member.name}'
+        assert client.call('PUT', f'{queue}/{n}', 'x').status == 201
+        claimed = client.call('POST', f'{queue}?hide=600&limit=10&detail=full').json()
+        assert [m['id'] for m in claimed] == [str(n)], claimed
+        assert client.call('DELETE', f'{queue}/{n}?receipt={claimed[0]["receipt"]}').status == 204
+        finished.append(n)
+
+
+def finalize_under_load(c: Cluster) -> None:
+    finished: list[int] = []
+    stop = threading.Event()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        workers = [pool.submit(run_jobs, member, finished, stop) for member in c.members]
+        try:
+            c.wait(lambda: len(finished) > 100, 60, 'jobs before the finalization')
+            succeeds('the upgrade is finalized', cli(c[1], 'upgrade', 'finalize', '--yes'))
+            before = len(finished)
+            c.wait(lambda: len(finished) > before + 100, 60, 'jobs after the finalization')
+        finally:
+            stop.set()
+            checks.equal('no job failed meanwhile', [worker.exception() for worker in workers], [None] * 3)
+
+
+def upgrade(c: Cluster, release: str, name: str) -> None:
+    old_version = releases.MACHINE_VERSIONS[release]
+    replace(c, c[0], BINARY)
+    refused = cli(c[0], 'upgrade', 'finalize', '--yes')
+    checks.check('finalize names an old node', refused.returncode == 5 and f'n2 runs {release}' in refused.stderr, refused)
+    use_version(c, old_version, name + '-mixed')
+    if old_version < 6:
+        version_6_is_refused(c, name)
     replace(c, c[1], BINARY)
     replace(c, c[2], BINARY)
-    use_version_5(c, name + '-pending')
-    repeated = c[0].admin_client().call('POST', '/admin/v1/upgrade', {'version': OLD_VERSION})
+    use_version(c, old_version, name + '-pending')
+    repeated = c[0].admin_client().call('POST', '/admin/v1/upgrade', {'version': old_version})
     checks.check('repeating the last finalization succeeds', repeated.status == 200, repeated.body)
     state = c[0].ask('/admin/v1/upgrade')
-    checks.check('the cluster can still go back', (state['version'], state['can_go_back_to']) == (OLD_VERSION, '0.2.0'), state)
-    checks.check('no shard has switched', all(max(machines(m)) == OLD_VERSION for m in c.members))
+    checks.check('the cluster can still go back', (state['version'], state['can_go_back_to']) == (old_version, release), state)
+    checks.check('no shard has switched', all(max(machines(m)) == old_version for m in c.members))
 
 
-def main(old_program):
+def main(release: str, old_program: str) -> int:
+    old_version = releases.MACHINE_VERSIONS[release]
     with Cluster(3, arguments=['--sqs', '127.0.0.1:0', '--shards', '8']) as c:
         for member in c.members:
             member.program = old_program
         c.form()
         c.wait(lambda: c.settled(3), 60, 'three voters in every shard')
-        use_version_5(c, 'old')
-        backs_up(c, 'backup-of-0.2.0', BINARY)
+        use_version(c, old_version, 'old')
+        backs_up(c, f'backup-of-{release}', BINARY)
         writers = SpreadWriters([m.http for m in c.members], threads=3, pause=0.05, timeout=60)
-        upgrade(c, 'first')
+        upgrade(c, release, 'first')
         backs_up(c, 'backup-before-finalizing', old_program)
         for member in c.members:
             replace(c, member, old_program)
         c.wait(lambda: whole(c[0]), 120, 'all replicas under the old program')
-        use_version_5(c, 'back')
+        use_version(c, old_version, 'back')
         check_undamaged(c, 'after going back')
-        upgrade(c, 'second')
-        succeeds('the upgrade is finalized', cli(c[1], 'upgrade', 'finalize', '--yes'))
-        checks.check('every shard has switched', all(OLD_VERSION not in machines(m) and NEW_VERSION in machines(m)
+        upgrade(c, release, 'second')
+        finalize_under_load(c)
+        checks.check('every shard has switched', all(old_version not in machines(m) and NEW_VERSION in machines(m)
                                                      for m in c.members))
-        use_version_5(c, 'new')
-        c.wait(lambda: sns_call(c[0], 'CreateTopic').status == 200, 60, 'a topic')
+        use_version(c, NEW_VERSION, 'new')
+        if old_version >= 6:
+            runs = len(stored(c[0].http, 'old-n1', 'reports', 'body'))
+            c.wait(lambda: len(stored(c[0].http, 'old-n1', 'reports', 'body')) > runs, 60, 'a run of an old schedule')
         for name in ('old', 'first-mixed', 'first-pending', 'back'):
             for queue in ('wide', 'source', 'copies'):
                 # One take gets the messages of only one partition.
@@ -155,4 +222,6 @@ def main(old_program):
 
 
 if __name__ == '__main__':
-    sys.exit(main(releases.program('0.2.0', sys.argv[1:])))
+    if len(sys.argv) < 2 or releases.MACHINE_VERSIONS.get(sys.argv[1], 0) < 5:
+        sys.exit(__doc__)
+    sys.exit(main(sys.argv[1], releases.program(sys.argv[1], sys.argv[2:])))
