@@ -62,7 +62,8 @@ bool is_layout_revision(std::uint64_t revision) { return revision != 0 && revisi
 
 /// A node that is too old for the version does not know the field, and refuses the operation.
 proto::command& command_field(proto::forward_operation& out, std::uint16_t version) {
-  if (version >= 6) return *out.mutable_command_v6();
+  if (version >= 7) return *out.mutable_command_v7();
+  if (version == 6) return *out.mutable_command_v6();
   return version == 5 ? *out.mutable_command_v5() : *out.mutable_command();
 }
 
@@ -110,8 +111,11 @@ std::shared_ptr<operation> read_operation(proto::forward_operation& in) {
   codec::reader r{none};
   out->bodies = codec::read(r, *in.mutable_bodies());
   bool fine = r.ok;
-  if (in.has_command() || in.has_command_v5() || in.has_command_v6()) {
-    const auto& encoded = in.has_command() ? in.command() : in.has_command_v5() ? in.command_v5() : in.command_v6();
+  if (in.has_command() || in.has_command_v5() || in.has_command_v6() || in.has_command_v7()) {
+    const auto& encoded = in.has_command()      ? in.command()
+                          : in.has_command_v5() ? in.command_v5()
+                          : in.has_command_v6() ? in.command_v6()
+                                                : in.command_v7();
     auto command = read_command(encoded, out->bodies);
     if (!command) return nullptr;
     out->queue = std::move(command->queue);

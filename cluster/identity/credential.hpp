@@ -65,6 +65,9 @@ using secret_hash = std::array<unsigned char, 32>;
 
 /// The machine version from which all nodes keep a tenant's origin and honour the revocation of its URLs.
 inline constexpr std::uint16_t version_tenant_origins = 6;
+/// Likewise for tenant::aliases and credential::original_expiry.
+inline constexpr std::uint16_t version_aliases = 7, version_original_expiry = 7;
+inline constexpr std::size_t tenant_aliases_max = 16;
 
 struct tenant {
   std::string name;
@@ -83,6 +86,8 @@ struct tenant {
   std::string project_name{}; ///< the last known name of its Keystone project; empty if it is not known to have one
   bool is_local = false;      ///< an operator created it, and not a Keystone token
   instant urls_revoked{};     ///< part of the signature of its pre-signed URLs; no_instant: never revoked
+  /// Its numbers in other clusters. They name it in the ARNs and URLs of its own clients, and grant nothing.
+  std::vector<std::uint64_t> aliases{};
   bool operator==(const tenant&) const = default;
 };
 
@@ -141,6 +146,7 @@ struct credential {
   secret_hash secret{};
   std::string sealed; ///< the secret once more, for signatures: actors/identity/secret_keys opens it; empty: it is not
   shared_text certificate; ///< subject of the client certificate that stands in for a secret; empty: it has a secret
+  std::optional<instant> original_expiry{}; ///< `expires` before a rotation shortened it
   bool operator==(const credential&) const = default;
 
   [[nodiscard]] bool has_expired(instant now) const { return expires != no_instant && expires <= now; }

@@ -25,9 +25,11 @@ namespace burrow {
 
 /// Decimal digits only; nothing else, no overflow.
 [[nodiscard]] std::optional<std::uint64_t> parse_number(std::string_view text);
-/// A number, or one with KiB, MiB, GiB or TiB after it.
+/// A whole number as people write it: `100000`, `100_000`, `1e5`.
+[[nodiscard]] std::optional<std::uint64_t> parse_count(std::string_view text);
+/// Bytes, or a number with a binary or decimal unit: `64 MiB`, `1.5Gi`, `5GB`.
 [[nodiscard]] std::optional<std::uint64_t> parse_size(std::string_view text);
-/// Seconds as a plain number, or with s, m, h, d: `90`, `90s`, `2m`.
+/// Whole seconds, as a plain number or with units: `90`, `1h30m`, `2 days`, `PT5M`.
 [[nodiscard]] std::optional<std::uint64_t> parse_seconds(std::string_view text);
 
 /// Columns, left-aligned but for those that hold only numbers; one row a line, no trailing space.

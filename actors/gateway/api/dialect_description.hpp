@@ -38,6 +38,8 @@ struct dialect_environment {
   /// The machine version that is in force on this node. Null: the latest.
   std::function<std::uint16_t()> machine_version{};
   std::uint64_t schedules_max = queue::schedules_per_account_default; ///< of an account; 0 = no limit
+  /// Whether an account had this number in another cluster. Null: there are no tenants.
+  std::function<bool(std::string_view account, std::uint64_t number)> has_alias{};
 };
 
 /// Maps the name of a queue to the name that a client may see.

@@ -51,6 +51,7 @@ struct schedule {
   std::uint64_t missed = 0;
   std::optional<schedule_attempt> last{};
   std::optional<schedule_message> message{}; ///< only if the query asked for it
+  bool is_held = false;                      ///< an operator has paused it, so a put does not resume it by default
   bool operator==(const schedule&) const = default;
 };
 
@@ -90,6 +91,8 @@ struct change_schedule {
   defaults fallback{};
   /// In the log: of this shard, 0 = no limit. Before that: of the account, as for `fallback`.
   std::uint64_t schedules_max = 0;
+  /// From version 7: with `paused` it sets schedule::is_held, and a put without `paused` ends such a pause.
+  bool sets_hold = false;
   bool operator==(const change_schedule&) const = default;
 };
 
