@@ -58,7 +58,7 @@ result<void> tenant_copy::load_one(target& from, const manifest& backup, shard_i
     case key::settings_family: return is_own(key);
     case key::wide_family: wide_ = wide_ || key == key::wide(selection_.tenant); return false;
     case key::subscription_family:
-      if (auto one = is_whole_tenant && is_own(key) ? decode_subscription(key, value) : std::nullopt)
+      if (auto one = is_own(key) ? decode_subscription(key, value) : std::nullopt; one && is_selected(one->source))
         subscriptions_.push_back(std::move(*one));
       return false;
     case key::schedule_family:
@@ -114,6 +114,22 @@ result<void> tenant_copy::for_each_settings(const settings_visitor& each) const 
   });
 }
 
+result<void> tenant_copy::for_each_delivery_settings(const settings_visitor& each) const {
+  for (const auto& subscription : subscriptions_) {
+    const auto name = subscription.delivery_queue();
+    for (const auto shard : shards_) {
+      const auto stored = get(shard, queue::key::queue(name));
+      if (!stored) return stored.error();
+      const auto& bytes = *stored;
+      if (!bytes) continue;
+      const auto record = queue::decode_queue(*bytes);
+      if (!record) return undecodable(shard);
+      if (auto done = visit_settings(shard, name, *record, each); !done) return done;
+    }
+  }
+  return {};
+}
+
 result<void> tenant_copy::for_each_message(const message_visitor& each) const {
   const auto messages = [&](shard_id shard, const queue_ref& name, const queue::queue_record& record) {
     return visit_queue(shard, name, record, each);
@@ -151,7 +167,7 @@ result<void> tenant_copy::visit_settings(shard_id shard, const queue_ref& name, 
   const bool is_partitioned = latest != layouts_.end() && latest->second.is_live();
   const bool has_original = is_partitioned ? latest->second.shard == shard : record.partition.index == 0;
   if (!has_original || !record.has_settings()) return {};
-  if (record.fanout.is_delivery && !selection_.queue.empty()) return {}; // they belong to its subscription
+  if (record.fanout.is_delivery && name.queue == selection_.queue) return {}; // they belong to its subscription
   queue::settings settings;
   settings.rules = record.rules;
   const auto more = get(shard, queue::key::more_settings(name));

@@ -21,7 +21,7 @@ struct staged_message {
 
 class tenant_copy {
  public:
-  /// `scratch` must be empty. If `selection` names a queue, only that queue is staged, without subscriptions.
+  /// `scratch` must be empty. If `selection` names a queue, the backlogs of its subscriptions are not staged.
   tenant_copy(store& scratch, queue_ref selection, damage_report& damage)
       : scratch_(scratch)
       , damage_(damage)
@@ -41,6 +41,8 @@ class tenant_copy {
   using message_visitor = std::function<result<void>(staged_message)>;
   /// Visits each queue that has settings. A source comes before its delivery queues.
   [[nodiscard]] result<void> for_each_settings(const settings_visitor& each) const;
+  /// Visits the delivery queues of subscriptions(), which the function above leaves out for one queue.
+  [[nodiscard]] result<void> for_each_delivery_settings(const settings_visitor& each) const;
   /// Visits every message once, in the order of its partition, and always in the same sequence. A message that was
   /// between two queues comes last, for the queue that would have received it.
   [[nodiscard]] result<void> for_each_message(const message_visitor& each) const;

@@ -111,7 +111,9 @@ class running_restore {
       if (auto sent = queues_.send_copies(name, current->value, current->layout); !sent) return sent;
     std::set<std::string> dead_letter_queues;
     if (const auto& rule = current->value.rules.dead_letter) dead_letter_queues.insert(rule->queue);
+    bool is_missing_topic = false;
     auto done = copy_.for_each_settings([&](const queue_ref&, queue::settings values) {
+      is_missing_topic = values.rules.is_topic() && !has_settings && name == options_.queue;
       if (const auto& rule = values.rules.dead_letter) {
         dead_letter_queues.insert(rule->queue);
         counts_.drops_dead_letter_rule = !has_settings && rule->queue == name;
@@ -119,9 +121,39 @@ class running_restore {
       return has_settings || options_.is_dry_run ? result<void>{}
                                                  : queues_.configure(name, std::move(values), original);
     });
+    if (done) done = is_missing_topic ? restore_subscriptions() : find_missing_subscriptions();
     for (const auto& one : dead_letter_queues)
       if (done) done = present_.read_dead_letters(one);
     return done ? present_.read_queue() : done;
+  }
+
+  /// Without them, the topic would accept messages and deliver none.
+  result<void> restore_subscriptions() {
+    counts_.paused_subscriptions = copy_.subscriptions().size();
+    if (options_.is_dry_run) return {};
+    for (const auto& one : copy_.subscriptions()) queues_.plan_subscription(one);
+    return copy_.for_each_delivery_settings([&](const queue_ref& name, queue::settings values) {
+      return queues_.configure(name.queue, std::move(values), {});
+    });
+  }
+
+  result<void> find_missing_subscriptions() {
+    if (copy_.subscriptions().empty()) return {};
+    const queue_ref source{options_.as, options_.as_queue};
+    const auto current = read_from<queue::subscriptions_answer>(cluster_, placement::shard_of(source, options_.routing),
+                                                                {source, queue::list_subscriptions{}});
+    if (!current) return current.error();
+    for (const auto& one : copy_.subscriptions()) {
+      const auto& wanted = one.record.options;
+      const auto has_same_target = [&](const queue::subscription_view& view) {
+        return view.record.options.url == wanted.url && view.record.options.queue == wanted.queue;
+      };
+      // A URL can contain a token.
+      if (std::ranges::none_of(current->items, has_same_target))
+        counts_.missing_subscriptions.push_back(wanted.url.empty() ? "queue " + wanted.queue
+                                                                   : "webhook " + one.record.id);
+    }
+    return {};
   }
 
   /// Every message has a number, even one that is left out, so that each run numbers all others the same.

@@ -51,6 +51,9 @@ struct tenant_restore_counts {
   std::uint64_t expired = 0, present = 0; ///< left out, and not counted in `messages`
   damage_report damage{};
   bool drops_dead_letter_rule = false; ///< the queue is restored under the name of its dead-letter queue
+  // Of one queue.
+  std::uint64_t paused_subscriptions = 0;           ///< restored with their topic
+  std::vector<std::string> missing_subscriptions{}; ///< the targets that it has only in the backup
 };
 
 /// `scratch` is an empty store with room for the messages. Nothing is sent before all of them have been read and

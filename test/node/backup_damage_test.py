@@ -9,6 +9,7 @@ import json
 import os
 import shutil
 import sys
+import tempfile
 
 from support.backup_drills import as_json, backup_ids, call, contents, fails, fill, metric, offline, run_drills
 from support.burrow_cluster import Cluster
@@ -183,8 +184,25 @@ def missing_mount(size=3):
         c.wait(lambda: remote(c[0], 'backup', 'create').returncode == 0, 60, 'a manual backup between two attempts')
 
 
-def missing_mount_of_single_node():
-    missing_mount(1)
+def missing_mount_of_single_node() -> None:
+    """A link to another file system stands for the mount, because that needs no root."""
+    with Cluster(1) as c, tempfile.TemporaryDirectory(dir='/dev/shm') as volume:
+        node, target = c[0], c.directory + '/backups'
+        node.arguments += ['--shards', '2', '--backup-to', target, '--backup-every', '2s', '--disk-low', '8MiB']
+        os.symlink(volume, target)
+        c.grow()
+        c.wait(lambda: len(backup_ids(target)) > 1, 90, 'two backups')
+        node.kill()
+        for name in os.listdir(volume):
+            shutil.move(f'{volume}/{name}', c.directory)
+        c.grow()
+        c.wait(lambda: backup_ids(target), 120, 'a backup after the others were moved away')
+        node.kill()
+        checks.equal('that backup is complete', offline('backup', 'verify', target).returncode, 0)
+        os.remove(target)
+        c.grow()
+        c.wait(lambda: 'mount it' in (node.ask('/admin/v1/backup') or {}).get('problem', ''), 120, 'the schedule to fail')
+        checks.check('a single node does not write to an empty mount point', not backup_ids(target))
 
 
 if __name__ == '__main__':

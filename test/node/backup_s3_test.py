@@ -60,6 +60,12 @@ def rules_and_retries():
         as_json(node, 'restore', '--queue', 'shop/orders', '--as', 'copy')
         checks.check('a queue is restored', contents(node, 'shop', 'copy') == contents(node, 'shop', 'orders'))
 
+        checks.equal('S3:// is a bucket too', as_json(node, 'backup', 'create', 'S' + TARGET[1:])['directory'], TARGET)
+        for url in 'gs://b/p', 's3:/b/p':
+            for words in ('backup', 'create'), ('backup', 'list'), ('backup', 'verify'), ('restore', '--tenant', 'shop', '--from'):
+                done = remote(node, *words, url, cwd=c.directory)
+                checks.check(f'{words}: {url} is no path', done.returncode != 0 and 's3://BUCKET' in done.stderr, done)
+
         store.fault = lambda method, key: failure(503, 'ServiceUnavailable')
         as_json(node, 'backup', 'create', '--no-wait')
         remote(node, 'backup', 'cancel')
@@ -132,7 +138,9 @@ def files_and_credentials():
         works('a web identity', listing(**role))
         checks.check('whose expired credentials are renewed', store.roles_assumed == 2, store.roles_assumed)
         write(token, 'revoked')
-        fails(checks, 'a refused token', listing(**role), 1, 'InvalidIdentityToken')
+        refused = listing(**role)
+        fails(checks, 'a refused token', refused, 1, 'InvalidIdentityToken')
+        checks.check('is retried first', 'retrying' in refused.stderr, refused.stderr)
 
         os.mkdir(home + '/.aws')
         write(home + '/.aws/credentials', f'[default]\n{KEY.replace("example", "wrong")}[ops]\n{KEY}')
@@ -140,6 +148,12 @@ def files_and_credentials():
         works('a profile in the files of the AWS CLI', listing(AWS_PROFILE='ops'))
         works('a profile that the file names', listing('profile = ops\n'))
         fails(checks, 'an unknown profile', listing(address, AWS_PROFILE='typo'), 3, 'no profile typo')
+        write(home + '/.aws/config', '[default]\nrole_arn = arn:aws:iam::1:role/admin\nsource_profile = ops\n'
+              f'[profile broken]\nregion = "x\n[profile ops]\ncredential_process = "/opt/my tools/login" --json\n{address}')
+        works('an unused profile with a role', listing(**in_environment))
+        works('a command with quotes, and a mistake in another profile', listing(AWS_PROFILE='ops'))
+        fails(checks, 'that role when it is needed', listing(address), 3, 'has a role_arn')
+        fails(checks, 'that mistake when it is needed', listing(address, AWS_PROFILE='broken'), 3, 'line 5')
 
 
 if __name__ == '__main__':

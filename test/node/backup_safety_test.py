@@ -99,6 +99,19 @@ def copied_directories(size=1, first_program=None):
                      all(run(first_program or program, 'backup', 'verify', target, '--id', one).returncode == 0 for one in backup_ids(target)))
 
 
+def renamed_directory() -> None:
+    with Cluster(1, SMALL) as c:
+        node, target = c[0], c.directory + '/backups'
+        node.arguments += ['--backup-to', target, '--backup-keep', '1']
+        for _ in range(3):
+            start(c, node)
+            latest = as_json(node, 'backup', 'create')['id']
+            node.kill()
+            node.data = shutil.move(node.data, node.data + '-renamed')
+        checks.equal('a renamed directory continues its series', backup_ids(target), {latest})
+        checks.equal('and needs no --id', offline('backup', 'verify', target).returncode, 0)
+
+
 def copied_cluster():
     copied_directories(3)
 
@@ -140,5 +153,5 @@ def unfinalized_upgrade():
 
 
 if __name__ == '__main__':
-    sys.exit(run_drills(checks, [deleted_tenant, failing_stat, copied_directories],
+    sys.exit(run_drills(checks, [deleted_tenant, failing_stat, copied_directories, renamed_directory],
                         [copied_cluster, copy_of_previous_release, unfinalized_upgrade]))

@@ -43,6 +43,7 @@ void curl_request::connect_directly() {
 
 void curl_request::trust(const std::string& ca_file) {
   set(CURLOPT_CAINFO, ca_file.c_str());
+  set(CURLOPT_CAPATH, static_cast<const char*>(nullptr)); // or else the system's CAs stay trusted
   // libcurl caches a bundle only if it reads the file itself, which it cannot do in UTF-16 or UTF-32.
   std::array<char, 4> start{' ', ' ', ' ', ' '};
   std::ifstream(ca_file, std::ios::binary).read(start.data(), start.size());

@@ -84,12 +84,10 @@ class outbound_transfer {
       curl_.set(CURLOPT_OPENSOCKETDATA, this);
     }
     // With a CA directory, libcurl parses the whole bundle again for each connection, which stalls the pool.
+    if (!options.ca_file.empty()) return curl_.trust(options.ca_file);
     const char* const bundle = ca_bundle_of(options);
     if (bundle == nullptr) return;
-    if (options.ca_file.empty())
-      curl_.set(CURLOPT_CAINFO, bundle);
-    else
-      curl_.trust(options.ca_file);
+    curl_.set(CURLOPT_CAINFO, bundle);
     curl_.set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   }
 

@@ -57,7 +57,7 @@ bool is_backup_order(const nlohmann::ordered_json& body) {
 /// A single node that is given a new directory copies its store there, in the format that 0.1.0 reads.
 bool is_single_node_backup(const admin_context& admin, const std::string& directory) {
   if (!admin.facts.with.values.backup_key_file.empty()) return false; // that format is never encrypted
-  if (is_s3(directory) || admin.backups->is_configured_target(directory) || is_directory_target(directory))
+  if (looks_like_url(directory) || admin.backups->is_configured_target(directory) || is_directory_target(directory))
     return false;
   if (!admin.facts.placement) return true;
   const auto seen = admin.cluster();

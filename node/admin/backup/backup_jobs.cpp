@@ -25,6 +25,8 @@ constexpr int registry_tries_max = 20;
 constexpr duration registry_pause{500};
 /// The value of `backup.to` when the last backup to it succeeded.
 constexpr const char* scheduled_target_key = "backup/scheduled-target";
+/// The mount point of that target, if it is a directory.
+constexpr const char* scheduled_mount_key = "backup/scheduled-mount";
 
 /// Repeats a write to the registry while shard 0 elects a leader.
 result<void> write_patiently(leased_job& work, const backup_registry& registry, const char* key,
@@ -93,6 +95,13 @@ std::string restore_warning(const backup::tenant_restore_options& options,
                           "that workers have acknowledged since may have been restored");
   if (counts.drops_dead_letter_rule)
     warnings.push_back("the setting dead_letter is left out, because it names " + options.as_queue + " itself");
+  if (counts.paused_subscriptions > 0)
+    warnings.push_back(fmt::format("the topic's subscriptions are restored paused, and without their backlogs; resume "
+                                   "them with burrow subscription resume {}/{} --all",
+                                   options.as, options.as_queue));
+  if (const auto& missing = counts.missing_subscriptions; !missing.empty())
+    warnings.push_back(fmt::format("the queue lacks {} of the backup: {}", human_count(missing.size(), "subscription"),
+                                   one_line(fmt::format("{}", fmt::join(missing, ", ")), 500)));
   return fmt::format("{}", fmt::join(warnings, "; "));
 }
 
@@ -121,9 +130,17 @@ result<hash128> cluster_backups::begin_series(leased_job& work, backup::target& 
   if (!objects) return objects.error();
   const hash128 unused_id{random_number(), random_number()};
   const auto record = backup::choose_series(evidence, *objects, unused_id);
-  // Without its mount, the backup would go to another disk than the earlier ones.
+  // Without its mount, the backup would go to another disk than the earlier ones. In a cluster another node may
+  // have written those. A single node knows its mount, so a script may move its backups away.
+  const auto may_lack_mount = [&] {
+    const auto& mount = values[scheduled_mount_key];
+    if (evidence.directories.size() > 1) return true;
+    // 0.3.0 recorded its target, but not the mount.
+    if (mount.empty()) return !values[scheduled_target_key].empty() && mount_point_of(request.target) == "/";
+    return mount.size() > 1 && !(mount_point_of(request.target) + '/').starts_with(mount + '/');
+  };
   if (request.is_scheduled && !is_s3(request.target) && objects->empty() &&
-      is_configured_target(last_scheduled_target(values)))
+      is_configured_target(last_scheduled_target(values)) && may_lack_mount())
     return error{errc::config_invalid,
                  fmt::format("{} lacks the previous backup on node {}; mount it on every node, or run burrow backup "
                              "create if it was emptied on purpose",
@@ -193,6 +210,8 @@ void cluster_backups::record_success(leased_job& work, const json& last, bool is
   history_.remember(last);
   auto written =
       write_patiently(work, registry_, backup::last_key, last.dump(-1, ' ', false, json::error_handler_t::replace));
+  if (written && is_scheduled_target && !is_s3(o_.values.backup_to))
+    written = write_patiently(work, registry_, scheduled_mount_key, mount_point_of(o_.values.backup_to));
   if (written && is_scheduled_target)
     written = write_patiently(work, registry_, backup::scheduled_key, std::to_string(work.began().ms));
   if (written && is_scheduled_target)

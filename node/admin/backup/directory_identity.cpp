@@ -12,6 +12,45 @@
 #include <filesystem>
 
 namespace burrow {
+namespace {
+
+constexpr const char* location_file = "LOCATION";
+
+/// The path that `file` had before its data directory was renamed. A snapshot that is mounted elsewhere has the same
+/// inode too, but is on another device. Device numbers can change with a reboot, so they count only if the path
+/// changed.
+std::string path_before_renames(const std::string& data, const std::string& path, const struct stat& file) {
+  const auto stored = read_file(data + '/' + location_file);
+  const std::string before = stored ? stored->value_or("") : "";
+  byte_reader in(before);
+  const auto device = in.u64();
+  const std::string last{in.sized()};
+  std::string first{in.sized()};
+  struct stat other {};
+  const bool has_twin = ::stat(last.c_str(), &other) == 0 && other.st_ino == file.st_ino && other.st_dev != file.st_dev;
+  if (!in.ok() || (last != path && (device != file.st_dev || has_twin))) first = path;
+  std::string after;
+  byte_writer out(after);
+  out.u64(file.st_dev);
+  out.sized(path);
+  out.sized(first);
+  if (const auto saved = after == before ? result<void>{} : replace_file(data, location_file, after); !saved)
+    spdlog::warn("renaming {} would start a new series of backups: {}", data, saved.error().context);
+  return first;
+}
+
+} // namespace
+
+std::string mount_point_of(const std::string& directory) {
+  std::error_code cause;
+  auto path = std::filesystem::canonical(directory, cause);
+  struct stat own {
+  }, parent{};
+  if (cause || ::stat(path.c_str(), &own) != 0) return "/";
+  while (path.has_relative_path() && ::stat(path.parent_path().c_str(), &parent) == 0 && parent.st_dev == own.st_dev)
+    path = path.parent_path();
+  return path;
+}
 
 std::string describe_directory(const std::string& data) {
   // RocksDB writes this file once. No tool that copies files can preserve its inode and its time of birth.
@@ -29,6 +68,7 @@ std::string describe_directory(const std::string& data) {
   const instant born =
       has_birth ? instant{file.stx_btime.tv_sec * 1000 + file.stx_btime.tv_nsec / 1'000'000} : no_instant;
   // A snapshot of the disk preserves both, but is mounted at another path or on another machine.
+  if (struct stat about{}; ::stat(name.c_str(), &about) == 0) path = path_before_renames(data, path, about);
   const auto machine = read_file("/etc/machine-id");
   const auto location = fmt::format("{} {} {}", std::uint64_t{file.stx_ino}, born.ms, path);
   std::string reply;

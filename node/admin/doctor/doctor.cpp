@@ -259,7 +259,7 @@ private:
   void backup() {
     const auto every = static_cast<std::int64_t>(f.with.backup_every);
     const char* advice = every > 0 ? "see burrow backup status, and the log of the node that leads shard 0"
-                                   : "burrow backup create DIRECTORY, or set backup.to and backup.every";
+                                   : "burrow backup create DIRECTORY --incremental, or set backup.to and backup.every";
     if (f.member && f.format != 0 && f.format < queue::version_backups)
       advice = "a cluster can be backed up only after burrow upgrade finalize";
     if (!f.backup_unix) return say(severity::warn, "backup", f.with.data, "no backup has been created", advice);

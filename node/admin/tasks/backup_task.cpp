@@ -117,6 +117,10 @@ result<void> backup_task::prepare(const order& what, backup_manifest& manifest) 
     return error{errc::config_invalid, "the directory must be an absolute path on the node's host"};
   if (lies_in(what.directory, o_.data))
     return error{errc::config_invalid, "the directory must be outside the node's data directory"};
+  if (read_manifest(what.directory))
+    return error{errc::config_invalid,
+                 what.directory + " is not an empty directory: it has a copy of the store, which is never overwritten. "
+                                  "To back up to one place repeatedly, use a new directory with --incremental"};
   if (auto made = make_empty_directory(what.directory); !made) return made;
   if (auto noted = o_.audit->write({"backup-create", what.who, "begins", what.request_id,
                                     {{"directory", what.directory}}}); !noted) return noted;

@@ -29,10 +29,13 @@ std::string shards_text(const cli_json& list) {
 /// A directory as a node needs it.
 std::string absolute_target(const std::string& location) {
   std::error_code wrong;
-  return is_s3(location) ? location : std::filesystem::absolute(location, wrong).lexically_normal().string();
+  if (is_s3(location)) return 's' + location.substr(1);
+  return looks_like_url(location) ? location : std::filesystem::absolute(location, wrong).lexically_normal().string();
 }
 
-bool is_cluster_backup(const std::string& location) { return is_s3(location) || is_directory_target(location); }
+bool is_cluster_backup(const std::string& location) {
+  return looks_like_url(location) || is_directory_target(location);
+}
 
 bool is_folder_of_backup(const std::string& location) {
   std::error_code wrong;
@@ -225,6 +228,20 @@ cli_json facts(const backup_manifest& m) {
           {"bytes", m.bytes()}};
 }
 
+/// A copy of a single node's store has no id, and does not record how many messages it has.
+int list_backups(const cli_context& context) {
+  const auto& location = context.words[0];
+  std::error_code cause;
+  if (is_cluster_backup(location) || !std::filesystem::exists(location + '/' + backup_manifest::file_name, cause))
+    return list_cluster_backups(context);
+  const auto copy = read_manifest(location);
+  if (!copy) return cli_error(backup_exit_code(copy.error()), copy.error().context);
+  const std::vector<std::string> row{"-", copy->created, "-", human_size(copy->bytes()), "copy of a store"};
+  if (!print_json_list(context, cli_json::array({facts(*copy)})))
+    fmt::print("{}", table_text({"ID", "CREATED", "MESSAGES", "SIZE", "STATE"}, {row}, context.heads));
+  return exit_done;
+}
+
 int verify(const cli_context& context) {
   if (is_cluster_backup(context.words[0])) return verify_cluster_backup(context);
   if (is_folder_of_backup(context.words[0])) return refuse_folder_of_backup();
@@ -266,6 +283,7 @@ int restore_directory(const cli_context& context) {
   if (from.empty() || data.empty())
     return cli_error(exit_usage,
                      "--from DIRECTORY and --data DIRECTORY are required\nusage: burrow restore --from DIR --data DIR");
+  if (looks_like_url(data)) return cli_error(exit_usage, "--data must be a directory, not a URL");
   const auto keys = context.option("keys", "off");
   if (keys != "off" && keys != "keep")
     return cli_error(exit_usage, fmt::format("--keys must be off or keep, not \"{}\"", one_line(keys, 40)));
@@ -375,9 +393,9 @@ std::vector<cli_command> backup_commands() {
        "  burrow backup create /var/backups/burrow/monday\n  burrow backup create s3://backups/burrow --no-wait\n",
        backup_create_flags, 0, 1, create},
       {"backup list", "burrow backup list TARGET [--s3-config FILE]",
-       "List the cluster backups in a directory or bucket. This needs no running node.",
+       "List the backups in a directory or bucket. This needs no running node.",
        "  burrow backup list /mnt/backups\n  burrow backup list s3://backups/burrow --s3-config s3.conf\n",
-       backup_list_flags, 1, 1, list_cluster_backups},
+       backup_list_flags, 1, 1, list_backups},
       {"backup delete", "burrow backup delete TARGET --id ID [--s3-config FILE]",
        "Delete one cluster backup. Objects that other backups share stay. This needs no running node.",
        "  burrow backup delete /mnt/backups --id 20261226T031500Z-5f0c19aa\n"

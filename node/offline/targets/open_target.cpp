@@ -121,6 +121,8 @@ class directory_target final : public backup::target {
 };
 
 result<std::unique_ptr<backup::target>> open_directory_target(target_options options) {
+  if (looks_like_url(options.location))
+    return error{errc::config_invalid, "the only kind of URL that is supported is s3://BUCKET/PREFIX"};
   std::error_code cause;
   if (!fs::is_directory(options.location, cause))
     return error{errc::config_invalid,
@@ -129,6 +131,12 @@ result<std::unique_ptr<backup::target>> open_directory_target(target_options opt
 }
 
 } // namespace
+
+bool looks_like_url(std::string_view location) {
+  const auto scheme = lower_case(location.substr(0, location.find(":/")));
+  return !scheme.empty() && scheme.size() < location.size() &&
+         scheme.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789+-.") == std::string::npos;
+}
 
 bool is_directory_target(const std::string& directory) {
   std::error_code cause;

@@ -21,7 +21,11 @@ struct target_options {
   std::function<bool()> keep_retrying = [] { return true; };
 };
 
-[[nodiscard]] inline bool is_s3(std::string_view location) { return location.starts_with("s3://"); }
+[[nodiscard]] inline bool is_s3(std::string_view location) {
+  return location.starts_with("s3://") || location.starts_with("S3://");
+}
+/// Whether it starts like `gs://`. Such a location is never a path.
+[[nodiscard]] bool looks_like_url(std::string_view location);
 /// Whether prepare_directory_target() has been called for this directory, or cluster backups were copied there.
 [[nodiscard]] bool is_directory_target(const std::string& directory);
 /// Creates the directory, unless it is a target already. Error: config_invalid, also if it holds other files.

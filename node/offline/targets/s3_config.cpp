@@ -49,6 +49,7 @@ constexpr std::string_view ignored_aws_options[] = {"output",     "cli_",       
 struct s3_values {
   std::map<std::string_view, std::string> known;
   std::size_t unknown_line = 0; ///< the first one with another name
+  std::string mistake;          ///< the first one; it matters only if these values are used
 
   [[nodiscard]] std::string operator[](std::string_view name) const {
     const auto found = known.find(name);
@@ -59,7 +60,10 @@ struct s3_values {
            known.contains("web_identity_token_file");
   }
   /// Existing values win.
-  void fill_from(const s3_values& other) { known.insert(other.known.begin(), other.known.end()); }
+  void fill_from(const s3_values& other) {
+    known.insert(other.known.begin(), other.known.end());
+    if (mistake.empty()) mistake = other.mistake;
+  }
 };
 
 /// By profile. Lines before the first section have the empty name.
@@ -122,9 +126,13 @@ result<s3_profiles> read_profiles(const std::string& path) {
     if (line.starts_with("export ")) line.erase(0, 7);
     const auto equals = line.find_first_of("=:");
     const auto value = equals == std::string::npos ? std::nullopt : unquoted(boost::trim_copy(line.substr(equals + 1)));
-    if (!value)
-      return invalid_s3_config(fmt::format("{}: line {} must be NAME = VALUE, with matching quotes", path, number));
     const auto name = lower_case(boost::trim_copy(line.substr(0, equals)));
+    if (!value) {
+      // That option is a command line, whose words can have quotes of their own.
+      if (auto& mistake = profiles[section].mistake; mistake.empty() && name != "credential_process")
+        mistake = fmt::format("{}: line {} must be NAME = VALUE, with matching quotes", path, number);
+      continue;
+    }
     if (value->empty() && name != "s3" && name.find('_') == std::string::npos) foreign_indent = indent;
     add_option(profiles[section], name, *value, number);
   }
@@ -151,6 +159,7 @@ result<s3_values> read_own_s3_file(const std::string& path, const std::string& d
     values = std::move(section);
     values.known.erase("profile");
   }
+  if (!values.mistake.empty()) return invalid_s3_config(values.mistake);
   if (values.unknown_line == 0) return values;
   std::string names;
   for (const auto& option : s3_options) names.append(names.empty() ? "" : ", ").append(option.name);
@@ -174,8 +183,8 @@ result<s3_values> read_aws_profile(const std::string& profile) {
   }
   if (!exists && profile != "default")
     return invalid_s3_config("the AWS credentials and config files have no profile " + one_line(profile, 80));
-  if (values.known.contains("role_arn") && !values.known.contains("web_identity_token_file"))
-    return invalid_s3_config("profile " + one_line(profile, 80) + " has a role_arn but no web_identity_token_file");
+  if (!values.known.contains("web_identity_token_file") && values.known.erase("role_arn") > 0)
+    values.mistake = "profile " + one_line(profile, 80) + " has a role_arn but no web_identity_token_file";
   return values;
 }
 
@@ -195,6 +204,7 @@ result<s3_values> combine_s3_sources(const std::string& path) {
   if (!profile) return profile;
   if (names_profile) std::swap(environment, *profile);
   for (auto* const source : {&environment, &*profile}) {
+    if (!values->has_credentials() && !source->mistake.empty()) return invalid_s3_config(source->mistake);
     if (values->has_credentials() || !source->has_credentials())
       for (const char* name :
            {"aws_access_key_id", "aws_secret_access_key", "aws_session_token", "web_identity_token_file"})

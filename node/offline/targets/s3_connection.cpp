@@ -25,13 +25,16 @@ bool is_temporary_failure(CURLcode code) {
   return std::ranges::count(permanent, code) == 0;
 }
 
-bool is_temporary_response(const s3_response& response) {
+bool is_temporary_response(const s3_response& response, int failures) {
   constexpr std::string_view codes[] = {
       "RequestTimeout", "RequestTimeoutException", "PriorRequestNotComplete",    "SlowDown",
       "Throttling",     "ThrottlingException",     "KMS.ThrottlingException",    "RequestLimitExceeded",
       "BadDigest",      "IncompleteBody",          "XAmzContentSHA256Mismatch",  "OperationAborted",
       "InternalError",  "IDPCommunicationError",   "ConditionalRequestConflict", "RequestThrottled"};
   if (response.status < 400 || response.status == 501) return false;
+  // STS may not know the key of a new token yet. More often the token is wrong, so this is not tried for long.
+  constexpr int token_retries_max = 4;
+  if (response.error_code() == "InvalidIdentityToken") return failures < token_retries_max;
   return response.status >= 500 || response.status == 408 || response.status == 429 ||
          std::ranges::count(codes, std::string_view(response.error_code())) > 0;
 }
@@ -77,7 +80,7 @@ result<s3_response> s3_connection::exchange(const std::function<result<s3_reques
     s3_response response;
     const auto code = send(*request, response);
     has_responded_ = has_responded_ || code == CURLE_OK;
-    if (code == CURLE_OK && !is_temporary_response(response)) return response;
+    if (code == CURLE_OK && !is_temporary_response(response, failures)) return response;
     const auto now = std::chrono::steady_clock::now();
     if (failures == 0) first_failure = now;
     const auto patience = has_responded_ ? config_.retry_for : std::min(config_.retry_for, s3_first_contact_patience);

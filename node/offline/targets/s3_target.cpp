@@ -65,8 +65,9 @@ class s3_target final : public backup::target {
     backup::listing objects;
     std::string continuation;
     for (std::size_t pages = 0; pages < s3_list_pages_max; ++pages) {
-      const auto response = request({"GET", {}}, config_.is_virtual_hosted ? "/" : "",
-                                    fmt::format("{}list-type=2&prefix={}", continuation, url_segment(prefix_)));
+      const auto response =
+          request({"GET", {}}, config_.is_virtual_hosted ? "/" : "",
+                  fmt::format("{}list-type=2&max-keys=1000&prefix={}", continuation, url_segment(prefix_)));
       if (!response) return response.error();
       const auto tree = response->xml();
       const auto page = tree.get_child_optional("ListBucketResult");
