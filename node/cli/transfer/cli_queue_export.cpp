@@ -66,6 +66,7 @@ std::string message_line(cli_json message) {
   // A delay is kept. A claim is not, because its worker cannot finish the copy.
   out["hide"] = message.at("claims") == 0 || message.contains("due") ? message.at("hide") : cli_json(0);
   if (message.contains("replacement_hide")) out["hide"] = message.at("replacement_hide");
+  if (message.contains("due")) out["due"] = message.at("due");
   if (message.at("priority") != 0) out["priority"] = message.at("priority");
   if (message.contains("trace") && !message.at("trace").is_null()) out.update(message.at("trace"));
   // An import ignores created, claims, sender and cursor.

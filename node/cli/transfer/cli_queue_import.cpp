@@ -163,9 +163,10 @@ int print_import(const cli_context& context, const import_totals& totals, const 
   if (skips_missing)
     fmt::print(stderr, "warning: nothing was imported, and the queue no longer has all messages of the earlier run; "
                        "to import them again, pass a new --id\n");
-  const int code = has_merged || skips_missing ? exit_warnings : exit_done;
+  const int code = totals.dropped > 0 ? exit_limited : has_merged || skips_missing ? exit_warnings : exit_done;
   cli_json summary{{"imported", stored}, {"skipped", totals.skipped}, {"replaced", totals.replaced}, {"id", id}};
   if (totals.lost_origins > 0) summary["lost_origins"] = totals.lost_origins;
+  if (totals.dropped > 0) summary["dropped"] = totals.dropped;
   const bool is_json = print_json_list(context, summary);
   if (is_json || context.quiet) return code;
   fmt::print("imported {}\n", human_count(stored, "message"));
@@ -223,7 +224,7 @@ void advise_after_failed_import(const import_totals& totals, const import_target
   if (request_code == exit_usage && !target.is_known)
     fmt::print(stderr, "if the queue has partitions, use a key that may also read its ~stats, such as an owner's\n");
   const bool is_partitioned = target.layout.is_partitioned();
-  if (const auto done = totals.imported + totals.skipped; done > 0 && !totals.has_dropped)
+  if (const auto done = totals.imported + totals.skipped; done > 0 && totals.dropped == 0)
     fmt::print(stderr, "the queue has {}{}; fix the cause and repeat the command with --id {}{}\n",
                is_partitioned ? "" : "the first ", human_count(done, "message"), id,
                is_partitioned ? ", but do not change the id or group of any line" : "");
@@ -260,6 +261,12 @@ int import_messages(const cli_context& context) {
   if (totals.lost_topics > 0)
     fmt::print(stderr, "warning: the topic of {} was not kept, because {}; SQS clients get no SNS envelope\n",
                human_count(totals.lost_topics, "message"), totals.origin_obstacle);
+  if (totals.dropped > 0)
+    fmt::print(stderr,
+               "warning: the queue is full and dropped {} of its oldest messages, which may include imported ones "
+               "(overflow=drop_oldest); to keep all, raise max_messages or max_bytes, and import the file again with a "
+               "new --id\n",
+               totals.dropped);
   if (code == exit_done) return print_import(context, totals, id, target->messages);
   advise_after_failed_import(totals, *target, id, client->code());
   return code;

@@ -5,6 +5,7 @@
 #include "actors/text/json_members.hpp"
 #include "actors/text/json_write.hpp"
 #include "actors/text/timestamp.hpp"
+#include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
 #include "node/server/dialects.hpp"
 
@@ -36,8 +37,8 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 6> entry_fie
      {"MessageId", "id"},
      {"MessageBody", "body"},
      {"Body", "body"}}};
-/// An export has these for its reader and for --resume.
-constexpr std::array export_only_fields = {"created"sv, "claims"sv, "sender"sv, "cursor"sv};
+/// An export has these for its reader, for --resume, and for keep_due_time().
+constexpr std::array export_only_fields = {"created"sv, "claims"sv, "sender"sv, "cursor"sv, "due"sv};
 /// Almost any shorter name is within two letters of `id`, `ttl` or `meta`.
 constexpr std::size_t misspelt_bytes_min = 5;
 
@@ -195,12 +196,23 @@ class entry_converter {
     for (const auto& [name, most] : ranges) {
       const auto field = entry_.fields.find(name);
       if (field == entry_.fields.end()) continue;
-      const auto number = name == "priority" ? parse_number(entry_.text(name)) : parse_seconds(entry_.text(name));
+      const auto number = name == "priority" ? parse_count(entry_.text(name)) : parse_seconds(entry_.text(name));
       if (!number || *number > most)
         return fail(
             fmt::format("{} must be a whole number from 0 to {}", name == "hide" ? "hide or delay" : name, most));
       field->second = std::to_string(*number);
     }
+    keep_due_time();
+  }
+
+  /// Shortens the delay by the time that has passed since the export. Unlike `at`, a delay works with every release.
+  void keep_due_time() {
+    const auto field = source_.find("due");
+    const auto due = field == source_.end() ? std::nullopt : parse_timestamp(string_or_json(field->second));
+    if (!due || !entry_.has("hide")) return;
+    const std::int64_t left = std::chrono::ceil<std::chrono::seconds>(*due - read_clocks().wall).count();
+    const std::int64_t delay = json_natural(entry_.text("hide")).value_or(0);
+    entry_.fields["hide"] = std::to_string(std::clamp<std::int64_t>(left, 0, delay));
   }
 
   /// Earlier releases ignored the field, whatever it held.

@@ -2,6 +2,7 @@
 
 #include "actors/text/json_document.hpp"
 #include "cluster/queue/types/layout.hpp"
+#include "node/base/text.hpp"
 
 #include <fmt/format.h>
 
@@ -88,7 +89,8 @@ int message_importer::count_results(const http_reply& reply, std::span<const pen
       return cli_error(exit_failed, fmt::format("the queue refused line {}: {}", entries[i].line, one.dump()));
     count(status == 208, status == 204, entries[i].past);
   }
-  return stop_if_dropped(reply);
+  count_dropped(reply);
+  return exit_done;
 }
 
 int message_importer::batch_error(std::span<const pending_entry> entries) const {
@@ -110,7 +112,8 @@ int message_importer::send_raw(const import_entry& entry, std::int64_t line) {
   const auto reply = send(*request, history::of(entry).any(), false);
   if (!reply) return cli_error(client_.code(), fmt::format("cannot import line {}", line));
   count(reply->field("burrow-duplicate") == "true", reply->status == 204, history::of(entry));
-  return stop_if_dropped(*reply);
+  count_dropped(*reply);
+  return exit_done;
 }
 
 std::optional<http_reply> message_importer::send(const raw_insert& request, bool has_history, bool may_shrink) {
@@ -146,15 +149,8 @@ void message_importer::count(bool is_duplicate, bool has_replaced, history past)
   if (past.has_topic) ++totals_.lost_topics;
 }
 
-int message_importer::stop_if_dropped(const http_reply& reply) {
-  const auto dropped = reply.field("burrow-dropped");
-  if (dropped.empty()) return exit_done;
-  totals_.has_dropped = true;
-  return cli_error(exit_limited,
-                   fmt::format("the queue is full and dropped {} of its oldest messages, which may include imported "
-                               "ones (overflow=drop_oldest); raise max_messages or max_bytes, and import the file "
-                               "again with a new --id",
-                               dropped));
+void message_importer::count_dropped(const http_reply& reply) {
+  totals_.dropped += parse_number(reply.field("burrow-dropped")).value_or(0);
 }
 
 } // namespace burrow

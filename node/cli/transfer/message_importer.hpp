@@ -26,8 +26,8 @@ struct import_totals {
   std::uint64_t lost_errors = 0;  ///< messages that were imported without their last error
   std::uint64_t lost_topics = 0;  ///< copies that were imported without the record of their publish
   std::string origin_obstacle;    ///< why; empty while origins and errors are kept
-  /// If so, the same id cannot resume the import: the queue would skip the messages that it has dropped.
-  bool has_dropped = false;
+  /// By `drop_oldest`. An import with the same id would skip these messages.
+  std::uint64_t dropped = 0;
 };
 
 /// A function that returns an exit code other than exit_done has printed the error.
@@ -67,7 +67,7 @@ class message_importer {
   /// With `may_shrink`, a response of 413 is returned instead of being an error.
   [[nodiscard]] std::optional<http_reply> send(const raw_insert& request, bool has_history, bool may_shrink);
   void count(bool is_duplicate, bool has_replaced, history past);
-  [[nodiscard]] int stop_if_dropped(const http_reply& reply);
+  void count_dropped(const http_reply& reply);
 
   cli_client& client_;
   const std::string path_, producer_;
