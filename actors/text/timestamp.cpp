@@ -22,11 +22,12 @@ class time_reader {
     failed_ = failed_ || !value || *value > high;
     return static_cast<int>(value.value_or(0));
   }
-  bool skip(char c) {
-    const bool found = rest_.starts_with(c);
-    if (found) rest_.remove_prefix(1);
+  bool skip(std::string_view word) {
+    const bool found = rest_.starts_with(word);
+    if (found) rest_.remove_prefix(word.size());
     return found;
   }
+  bool skip(char c) { return skip(std::string_view{&c, 1}); }
   void expect(char c) { failed_ = !skip(c) || failed_; }
   /// Reads the digits of a fraction of a second.
   int milliseconds() {
@@ -52,9 +53,11 @@ int read_time_of_day(time_reader& in) {
   seconds += in.number(2, 59) * 60;
   if (in.skip(':')) seconds += in.number(2, 59);
   const int milliseconds = seconds * 1000 + (in.skip('.') ? in.milliseconds() : 0);
+  const bool has_space = in.skip(' ');
   const int sign = in.skip('+') ? 1 : in.skip('-') ? -1 : 0;
   if (sign == 0) {
-    in.skip('Z');
+    const bool is_utc = in.skip('z') || in.skip("UTC") || in.skip("GMT") || in.skip('Z');
+    if (has_space && !is_utc) in.expect('Z');
     return milliseconds;
   }
   int offset = in.number(2, 23) * 3600;
@@ -92,7 +95,7 @@ std::optional<instant> parse_timestamp(std::string_view text) {
   constexpr std::int64_t year_10000_ms = 253'402'300'800'000;
   time_reader in{text};
   const auto day = read_date(in);
-  const int time_of_day = in.skip('T') || in.skip(' ') ? read_time_of_day(in) : 0;
+  const int time_of_day = in.skip('T') || in.skip('t') || in.skip(' ') ? read_time_of_day(in) : 0;
   if (!day || in.failed() || !in.at_end()) return std::nullopt;
   const auto ms = *day + time_of_day;
   if (ms < 1000 || ms >= year_10000_ms) return std::nullopt;

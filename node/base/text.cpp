@@ -77,37 +77,6 @@ std::optional<std::uint64_t> parse_number(std::string_view text) {
   return n;
 }
 
-std::optional<std::uint64_t> parse_size(std::string_view text) {
-  int shift = 0;
-  for (const auto& [name, bits] : size_units) {
-    if (text.size() > name.size() && text.ends_with(name)) {
-      text.remove_suffix(name.size());
-      shift = bits;
-      break;
-    }
-  }
-  while (text.ends_with(' ')) text.remove_suffix(1);
-  const auto n = parse_number(text);
-  if (!n || (*n << shift) >> shift != *n) return std::nullopt;
-  return *n << shift;
-}
-
-std::optional<std::uint64_t> parse_seconds(std::string_view text) {
-  std::uint64_t factor = 1;
-  if (!text.empty()) {
-    constexpr std::array<std::pair<char, std::uint64_t>, 4> units{{{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86'400}}};
-    for (const auto& [letter, seconds] : units) {
-      if (text.back() != letter) continue;
-      factor = seconds;
-      text.remove_suffix(1);
-      break;
-    }
-  }
-  const auto n = parse_number(text);
-  if (!n || *n > std::numeric_limits<std::uint64_t>::max() / factor) return std::nullopt;
-  return *n * factor;
-}
-
 std::string table_text(const std::vector<std::string>& heads, const std::vector<std::vector<std::string>>& rows,
                        bool with_heads) {
   std::vector<std::size_t> widths(heads.size(), 0);

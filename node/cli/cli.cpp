@@ -261,7 +261,7 @@ std::uint64_t cli_context::number(std::string_view name, std::uint64_t otherwise
                                   std::uint64_t high) const {
   if (!has(name)) return otherwise;
   const auto text = option(name);
-  const auto value = parse_number(text);
+  const auto value = parse_count(text);
   if (value && *value >= low && *value <= high) return *value;
   std::exit(
       cli_error(exit_usage, fmt::format("--{} must be {} to {}, not \"{}\"", name, low, high, one_line(text, 40))));

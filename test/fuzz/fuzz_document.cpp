@@ -3,6 +3,7 @@
 #include "actors/common/text_file.hpp"
 #include "cluster/base/assert.hpp"
 #include "node/base/files/document.hpp"
+#include "node/base/text.hpp"
 #include "node/cli/transfer/apply_check.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -17,7 +18,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!text) return 0;
   BURROW_ASSERT(pieces == *text);
 
-  if (const auto parsed = parse_document(*text)) BURROW_ASSERT(parse_json_document(parsed->root.dump()).ok());
+  if (const auto size_bytes = parse_size(*text)) BURROW_ASSERT(parse_size(exact_size(*size_bytes)) == size_bytes);
+  if (const auto seconds = parse_seconds(*text); parse_count(*text)) BURROW_ASSERT(seconds == parse_count(*text));
+  if (const auto parsed = parse_documents(*text, [](std::string_view, std::string_view key) { return key == "body"; }))
+    for (const auto& one : *parsed) BURROW_ASSERT(parse_json_document(one.root.dump()).ok());
   const auto wanted = parse_definitions(*text);
   if (!wanted) return 0;
   const auto empty =

@@ -49,7 +49,7 @@ def formats(node):
                            (YAML + 'queues: []\n', 'line 12, column 1: "queues" occurs twice; the first is in line 4'),
                            ('{"burrow_definitions": 1, "queues": [], "queues": []}', '"queues" occurs twice'),
                            (YAML.replace('max_body', 'default_ttl'), 'line 8, column 7: "default_ttl" occurs twice'),
-                           (YAML.replace('50GiB', '50GB'), 'line 3: item 1 of tenants: stored_bytes must be'),
+                           (YAML.replace('50GiB', '50GX'), 'line 3: item 1 of tenants: stored_bytes must be'),
                            (HEAD + 'queues:\n', 'write [] for an empty one'), ('# nothing\n', 'the file is empty')):
         done = apply(node, content, '--yes', '--prune')
         checks.check(f'refused: {error}', done.returncode == 2 and error in done.stderr and exported(node) == now, done)

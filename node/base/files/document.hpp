@@ -10,6 +10,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace burrow {
 
@@ -22,8 +23,13 @@ struct document {
 /// JSON that may have comments (`//`, `/* */` and `#`) and trailing commas. Error: invalid_parameter, with a position.
 [[nodiscard]] result<document> parse_json_document(std::string_view text);
 
-/// JSON as above if the text starts like a JSON object, and otherwise YAML. Every YAML scalar except null becomes a
-/// string, so that `1.10` and `no` stay as they were written; the caller knows the types, and converts.
-[[nodiscard]] result<document> parse_document(std::string_view text);
+/// Whether a field holds JSON of any shape. `parent` is the key of its object, or of the list that has the object.
+using json_field_test = bool (*)(std::string_view parent, std::string_view key);
+
+/// JSON as above if the text starts like a JSON object, and otherwise the YAML documents that are not empty. Every YAML
+/// scalar except null becomes a string, so that `1.10` and `no` stay as they were written; the caller knows the types,
+/// and converts. Only within a mapping or list in a field that `holds_json` do numbers and booleans keep their types.
+/// Such a field without a value is an empty string.
+[[nodiscard]] result<std::vector<document>> parse_documents(std::string_view text, json_field_test holds_json);
 
 } // namespace burrow

@@ -24,7 +24,7 @@ std::string set_value(const setting_row& row, settings& into, const std::string&
   }
   const auto number = row.measure == unit::bytes     ? parse_size(text)
                       : row.measure == unit::seconds ? parse_seconds(text)
-                                                     : parse_number(text);
+                                                     : parse_count(text);
   if (!number || *number < row.low || *number > row.high)
     return fmt::format("{} must be {}, not \"{}\"", row.key, range_of(row), text);
   into.*std::get<std::uint64_t settings::*>(row.target) = *number;

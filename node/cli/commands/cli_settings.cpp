@@ -27,6 +27,7 @@ cli_json setting_value_of(std::string_view name, const std::string& text) {
     if (row.name != name) continue;
     const auto number = row.type == queue::setting_type::seconds ? parse_seconds(text)
                         : row.type == queue::setting_type::bytes ? parse_size(text)
+                        : row.type == queue::setting_type::count ? parse_count(text)
                                                                  : std::nullopt;
     if (number) return *number;
   }

@@ -3,7 +3,6 @@
 #include "actors/gateway/api/names.hpp"
 #include "actors/filters/policy_text.hpp"
 #include "actors/text/json_document.hpp"
-#include "actors/text/json_scan.hpp"
 #include "actors/text/timestamp.hpp"
 #include "cluster/identity/credential.hpp"
 #include "cluster/queue/types/settings_table.hpp"
@@ -68,6 +67,7 @@ std::string unknown_name(std::string_view kind, const std::string& name, const s
 /// Replaces text by the number or boolean that it stands for. YAML has only text, and both formats can have units.
 std::string convert_text(definition& value, queue::setting_type type) {
   using enum queue::setting_type;
+  if (value.is_number_float() && (type == count || type == seconds || type == bytes)) value = value.dump();
   if (!value.is_string()) return {};
   const auto text = value.get<std::string>();
   const auto wrong = [&](const char* expected) {
@@ -79,10 +79,10 @@ std::string convert_text(definition& value, queue::setting_type type) {
     if (!is_true && word != "false" && word != "no" && word != "off") return wrong("true or false");
     value = is_true;
   } else if (type == count || type == seconds || type == bytes) {
-    const auto number = type == seconds ? parse_seconds(text) : type == bytes ? parse_size(text) : parse_number(text);
+    const auto number = type == seconds ? parse_seconds(text) : type == bytes ? parse_size(text) : parse_count(text);
     if (!number)
-      return wrong(type == seconds ? "a whole number of seconds, or one with s, m, h or d, such as 4d"
-                   : type == bytes ? "a whole number of bytes, or one with KiB, MiB, GiB or TiB, such as 50GiB"
+      return wrong(type == seconds ? "a duration of whole seconds, such as 90, 1h30m or 4d"
+                   : type == bytes ? "a number of bytes, or a size such as 50GiB"
                                    : "a non-negative integer");
     value = *number;
   }
@@ -106,6 +106,7 @@ std::string field_mistake(definition& item, const definition& defaults) {
   if (!item.is_object()) return "expected an object";
   for (const auto& field : item.items()) {
     const auto& name = field.key();
+    if (name.starts_with("x-")) continue; // a place for anchors and notes
     if (!defaults.contains(name)) {
       std::vector<std::string> known;
       for (const auto& other : defaults.items()) known.push_back(other.key());
@@ -240,19 +241,6 @@ std::string add_schedule(definitions& to, definition item) {
   return to.schedules->emplace(name, std::move(item)).second ? "" : name + " is listed twice";
 }
 
-/// YAML has only text, so the numbers within a structured body would silently become strings.
-std::string add_yaml_schedule(definitions& to, definition item) {
-  if (item.at("message").value("body", definition()).is_structured())
-    return "in YAML, write the body as a quoted string, and add content_type: application/json";
-  return add_schedule(to, std::move(item));
-}
-
-/// Likewise for the numbers within a filter.
-std::string add_yaml_subscription(definitions& to, definition item) {
-  if (item.at("filter").is_structured()) return "in YAML, write the filter as JSON within a quoted string";
-  return add_subscription(to, std::move(item));
-}
-
 /// Headers often carry credentials, so the file has only their names.
 definition exported_subscription(definition item) {
   for (auto& value : item.at("headers")) value = nullptr;
@@ -272,7 +260,6 @@ definition exported_subscription(definition item) {
 
 std::string section_mistake(document& file, const char* section, const definition& defaults,
                             std::string (*add)(definitions&, definition), definitions& to) {
-  if (!file.root.contains(section)) return {};
   std::size_t index = 0;
   for (auto& item : file.root.at(section)) {
     auto why = field_mistake(item, defaults);
@@ -284,6 +271,49 @@ std::string section_mistake(document& file, const char* section, const definitio
     return fmt::format("{}item {} of {}: {}", place, index, section, why);
   }
   return {};
+}
+
+bool holds_json(std::string_view parent, std::string_view key) {
+  return (parent == "message" && key == "body") || (parent == "subscriptions" && key == "filter") ||
+         ((parent == "sqs" || parent == "sns") && key.ends_with("Policy"));
+}
+
+/// It is enough that one document names the format.
+bool has_known_format(std::vector<document>& documents) {
+  bool is_named = false;
+  for (auto& file : documents) {
+    if (!file.root.contains("burrow_definitions")) continue;
+    auto& format = file.root.at("burrow_definitions");
+    if (!convert_text(format, queue::setting_type::count).empty() || format != definitions_format) return false;
+    is_named = true;
+  }
+  return is_named;
+}
+
+/// Adds the items of one document to those of the earlier ones.
+std::string document_mistake(document& file, definitions& to) {
+  const auto list = definition::array();
+  const definition sections{{"burrow_definitions", 1U}, {"tenants", list},       {"keys", list},
+                            {"queues", list},           {"subscriptions", list}, {"schedules", list}};
+  if (!file.root.is_object()) return fmt::format("line {}: expected an object", file.lines[""]);
+  for (const auto& field : file.root.items()) {
+    auto alone = definition::object();
+    alone[field.key()] = field.value().is_array() ? list : field.value();
+    const auto line = file.lines.emplace('/' + field.key(), file.lines[""]).first->second;
+    if (const auto why = field_mistake(alone, sections); !why.empty()) return fmt::format("line {}: {}", line, why);
+  }
+  std::string why;
+  const auto read = [&](const char* name, auto& section, const definition& defaults, auto add) {
+    if (!why.empty() || !file.root.contains(name)) return;
+    if (!section) section.emplace();
+    why = section_mistake(file, name, defaults, add, to);
+  };
+  read("tenants", to.tenants, tenant_defaults(), add_tenant);
+  read("keys", to.keys, key_defaults(), add_key);
+  read("queues", to.queues, queue_defaults(), add_queue);
+  read("subscriptions", to.subscriptions, subscription_defaults(), add_subscription);
+  read("schedules", to.schedules, schedule_defaults(), add_schedule);
+  return why;
 }
 
 } // namespace
@@ -355,39 +385,15 @@ std::string definitions_text(const definitions& all) {
 }
 
 result<definitions> parse_definitions(std::string_view text) {
-  auto parsed = parse_document(text);
+  auto parsed = parse_documents(text, holds_json);
   if (!parsed) return parsed.error();
-  auto& file = parsed->root;
-  if (file.is_null()) return error{errc::invalid_parameter, "the file is empty"};
-  const bool has_format = file.contains("burrow_definitions") &&
-                          convert_at(file, "burrow_definitions", queue::setting_type::count).empty() &&
-                          file.at("burrow_definitions") == definitions_format;
-  if (!has_format)
+  if (parsed->empty()) return error{errc::invalid_parameter, "the file is empty"};
+  if (!has_known_format(*parsed))
     return error{errc::invalid_parameter,
                  "expected an object with \"burrow_definitions\": 1, as burrow export writes it"};
   definitions out;
-  if (file.contains("tenants")) out.tenants.emplace();
-  if (file.contains("keys")) out.keys.emplace();
-  if (file.contains("queues")) out.queues.emplace();
-  if (file.contains("subscriptions")) out.subscriptions.emplace();
-  if (file.contains("schedules")) out.schedules.emplace();
-  const auto list = definition::array();
-  auto why = field_mistake(file, {{"burrow_definitions", 1U},
-                                  {"tenants", list},
-                                  {"keys", list},
-                                  {"queues", list},
-                                  {"subscriptions", list},
-                                  {"schedules", list}});
-  if (why.empty()) why = section_mistake(*parsed, "tenants", tenant_defaults(), add_tenant, out);
-  if (why.empty()) why = section_mistake(*parsed, "keys", key_defaults(), add_key, out);
-  if (why.empty()) why = section_mistake(*parsed, "queues", queue_defaults(), add_queue, out);
-  const bool is_json = text.find('{') < text.find("burrow_definitions") && json_is_valid(text.substr(text.find('{')));
-  if (why.empty())
-    why = section_mistake(*parsed, "subscriptions", subscription_defaults(),
-                          is_json ? add_subscription : add_yaml_subscription, out);
-  if (why.empty())
-    why = section_mistake(*parsed, "schedules", schedule_defaults(), is_json ? add_schedule : add_yaml_schedule, out);
-  if (!why.empty()) return error{errc::invalid_parameter, std::move(why)};
+  for (auto& file : *parsed)
+    if (auto why = document_mistake(file, out); !why.empty()) return error{errc::invalid_parameter, std::move(why)};
   return out;
 }
 

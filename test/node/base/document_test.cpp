@@ -27,8 +27,11 @@ std::string decoded_bytewise(std::string_view bytes) {
 }
 
 std::string document_outcome(std::string_view text) {
-  const auto parsed = parse_document(text);
-  return parsed ? parsed->root.dump() : parsed.error().context;
+  const auto parsed = parse_documents(text, [](std::string_view, std::string_view key) { return key == "json"; });
+  if (!parsed) return parsed.error().context;
+  std::string all;
+  for (const auto& one : *parsed) all += one.root.dump();
+  return all;
 }
 
 } // namespace
@@ -57,6 +60,11 @@ TEST_CASE("a document can be JSON with comments, or YAML") {
       {"// a\n{\"a\": \"//#\\\"\", /* \"b\" */ \"c\": [1, true,], # d\n}", R"({"a":"//#\"","c":[1,true]})"},
       {R"({"a": "\ud83d\ude00"})", "{\"a\":\"\U0001F600\"}"},
       {"---\n# a\na: 1.10\nb: [no, ~, '007']\n---\n", R"({"a":"1.10","b":["no",null,"007"]})"},
+      {"a: 1\n---\n---\nb: 2", R"({"a":"1"}{"b":"2"})"},
+      {"a: &x [1.50, True]\njson: [*x, '1', no, 007, {b: }]",
+       R"({"a":["1.50","True"],"json":[[1.5,true],"1","no","007",{"b":null}]})"},
+      {"- json: 1.10\n- json:\n  \u00e9:\n- json: null",
+       "[{\"json\":\"1.10\"},{\"json\":\"\",\"\u00e9\":null},{\"json\":null}]"},
       {"{a: b}", R"({"a":"b"})"},
       {"a: |\n  text\n", R"({"a":"text\n"})"},
       {"a: &x {b: 1, c: 2}\nd: {c: 3, <<: *x}", R"({"a":{"b":"1","c":"2"},"d":{"c":"3","b":"1"}})"}};
@@ -76,8 +84,13 @@ TEST_CASE("a document with a mistake is refused with its position") {
       {"{\"a\": 1\n \"b\": 2}", "line 2, column 2"},
       {"a: 1\nb: Z\xFCrich", "line 2, column 5: the text is not UTF-8"},
       {"a:\n\tb: 1\n\tc: 2", "not with tabs"},
-      {"a: \"open\nb: 1\n", "invalid YAML"},
-      {"a: 1\n---\nb: 2", "several YAML documents"},
+      {"a: \"open\nb: 1\n", "line 1, column 4: invalid YAML: this quote is not closed"},
+      {"a: 1\nb: [1, 2\nc: 1\n", "line 2, column 4: invalid YAML: this bracket is not closed"},
+      {"cron: */5 * * * *", "starts with * in quotes"},
+      {"cron: * * * * *", "starts with * in quotes"},
+      {"cron: @daily", "line 1, column 7: invalid YAML: put text that starts with @ in quotes"},
+      {"a: b: c", "text with a colon"},
+      {"a:\n    b: 1\n  c: 2", "indentation"},
       {"a: !vault x", "the tag !vault"},
       {"a: &x [*x]", "a value that contains it"},
       {"a: {<<: 1}", "must be a mapping"},

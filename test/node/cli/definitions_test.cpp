@@ -56,7 +56,7 @@ TEST_CASE("a definitions file with a mistake is refused with its place") {
       {R"("queues": [{"queue": "a/../b"}])", "ACCOUNT/QUEUE"},
       {R"("queues": [{"queue": "a/b", "settings": {"priorities": 11}}])", "priorities must be an integer from 1 to 10"},
       {R"("queues": [{"queue": "a/b", "settings": {"order": 1}}])", "one of fifo, lifo"},
-      {R"("queues": [{"queue": "a/b", "settings": {"max_bytes": "5GB"}}])", "such as 50GiB, not \"5GB\""},
+      {R"("queues": [{"queue": "a/b", "settings": {"max_bytes": "5GX"}}])", "such as 50GiB, not \"5GX\""},
       {R"("queues": [{"queue": "a/b", "settings": {"dead_letter": "c"}}])", "dead_letter must be null or an object"},
       {R"("queues": [{"queue": "a/b", "settings": {"groups": "fifo", "order": "lifo"}}])", "groups require"},
       {"\"keys\": [{},\n{\"expires\": \"soon\"}]", "line 2: item 2 of keys: expires must be a time"}};
