@@ -81,6 +81,35 @@ std::string folded_zone_name(std::string name) {
   return name;
 }
 
+/// For `gmt+2`, `utc-05:00` or `+0200`. IANA has such zones only for whole hours, and with the opposite sign.
+std::string zone_at_offset(std::string_view offset) {
+  if (offset.starts_with("gmt") || offset.starts_with("utc")) offset.remove_prefix(3);
+  if (!offset.starts_with('+') && !offset.starts_with('-')) return {};
+  auto hours = offset.substr(1);
+  if (hours.size() > 2 && hours.ends_with("00")) hours.remove_suffix(hours.ends_with(":00") ? 3 : 2);
+  if (hours.size() > 1 && hours.starts_with('0')) hours.remove_prefix(1);
+  return std::string(offset.front() == '+' ? "Etc/GMT-" : "Etc/GMT+").append(hours);
+}
+
+/// Abbreviations with several common meanings, such as CST and IST, get no advice.
+std::string zone_of_abbreviation(const std::string& folded) {
+  static const std::map<std::string, std::string> zones = {{"pst", "America/Los_Angeles"},
+                                                           {"pdt", "America/Los_Angeles"},
+                                                           {"pt", "America/Los_Angeles"},
+                                                           {"mdt", "America/Denver"},
+                                                           {"cdt", "America/Chicago"},
+                                                           {"edt", "America/New_York"},
+                                                           {"et", "America/New_York"},
+                                                           {"cest", "Europe/Berlin"},
+                                                           {"eest", "Europe/Athens"},
+                                                           {"jst", "Asia/Tokyo"},
+                                                           {"kst", "Asia/Seoul"},
+                                                           {"aedt", "Australia/Sydney"},
+                                                           {"z", "UTC"}};
+  const auto found = zones.find(folded);
+  return found == zones.end() ? std::string{} : found->second;
+}
+
 } // namespace
 
 std::optional<cctz::time_zone> find_time_zone(const std::string& name) {
@@ -98,8 +127,13 @@ std::optional<std::string> similar_time_zone(const std::string& name) {
   const std::string folded = folded_zone_name(name), suffix = '/' + folded;
   for (const auto& candidate : zones->names)
     if (candidate != name && folded_zone_name(candidate) == folded) return candidate;
+  for (const auto& candidate : {zone_at_offset(folded), zone_of_abbreviation(folded)})
+    if (std::ranges::binary_search(zones->names, candidate)) return candidate;
+  // Offsets and abbreviations that are spelled alike are hours apart.
+  if (name.find_first_of("0123456789") != std::string::npos) return std::nullopt;
   for (const auto& candidate : zones->names)
     if (folded_zone_name(candidate).ends_with(suffix)) return candidate;
+  if (name.size() <= 5) return std::nullopt;
   return nearest(name, zones->names);
 }
 

@@ -59,18 +59,21 @@ std::vector<cron_word> split_cron(std::string_view text) {
 }
 
 /// field = item {"," item};  item = ("*" | value ["-" value]) ["/" number]
+/// Both day fields can have "?" for "*". A day of the month can be "L" ["-" number], and a day of the week can be
+/// value ("L" | "#" number).
 class cron_field_parser {
  public:
-  cron_field_parser(const cron_field& field, const cron_word& word)
+  cron_field_parser(const cron_field& field, const cron_word& word, cron_expression& into)
       : field_(field)
-      , word_(word) {}
+      , word_(word)
+      , cron_(into) {}
 
-  result<std::uint64_t> parse() {
+  result<void> parse() {
     do {
       if (auto read = read_item(); !read) return read.error();
     } while (accept(','));
     if (at_ < word_.text.size()) return failure(at_, "expected a comma or the end of the field");
-    return bits_;
+    return {};
   }
 
  private:
@@ -94,18 +97,11 @@ class cron_field_parser {
     return digits.empty() ? -1 : number;
   }
 
-  /// Whether the field has `?`, `#`, or an `L` or `W` that is not part of a name.
-  [[nodiscard]] bool has_quartz_syntax() const {
-    if (field_.bits != &cron_expression::days && field_.bits != &cron_expression::weekdays) return false;
-    const std::string& text = word_.text;
-    return text.find_first_of("?#") != std::string::npos ||
-           (text.find_first_of("lw") != std::string::npos &&
-            text.find_first_not_of("0123456789,-lw") == std::string::npos);
-  }
+  [[nodiscard]] bool is_date() const { return field_.bits == &cron_expression::days; }
+  [[nodiscard]] bool is_weekday() const { return field_.bits == &cron_expression::weekdays; }
 
   [[nodiscard]] error failure(std::size_t at, std::string reason) const {
-    if (has_quartz_syntax())
-      reason += ". Quartz's ?, L, W and # are not supported; write * for ?, and note that Sunday is 0 or 7";
+    if (is_date() && word_.text.ends_with('w')) reason += ". Quartz's W is not supported";
     return {errc::invalid_parameter, "The cron expression is invalid at position " +
                                          std::to_string(word_.offset + at + 1) + ", in the " +
                                          std::string(field_.title) + ": " + reason + "."};
@@ -113,7 +109,12 @@ class cron_field_parser {
 
   result<int> read_value() {
     const std::size_t from = at_;
-    if (const auto name = read_while(is_cron_letter); name.empty()) {
+    auto name = read_while(is_cron_letter);
+    if (is_weekday() && name.size() > 3 && name.ends_with('l')) { // friL
+      name.remove_suffix(1);
+      --at_;
+    }
+    if (name.empty()) {
       if (const int number = read_number(); number >= field_.low && number <= field_.high) return number;
     } else if (name.size() >= 3) {
       const auto found = std::ranges::find_if(field_.names, [&](auto full) { return full.starts_with(name); });
@@ -124,20 +125,42 @@ class cron_field_parser {
                              names);
   }
 
+  /// After an L.
+  result<void> read_last_day() {
+    const std::size_t from = at_ + 1;
+    const int days = accept('-') ? read_number() : 0;
+    if (days < 0 || days > 30) return failure(from, "expected a number from 0 to 30");
+    cron_.days_before_last |= cron_bit(days);
+    return {};
+  }
+
+  /// After an L or #.
+  result<void> read_nth_weekday(int weekday) {
+    const std::size_t from = at_;
+    const bool is_last = word_.text[at_ - 1] == 'l';
+    const int week = is_last ? 0 : read_number();
+    if (!is_last && (week < 1 || week > 5)) return failure(from, "expected a number from 1 to 5");
+    cron_.nth_weekdays |= cron_bit(7 * week + weekday % 7);
+    return {};
+  }
+
   result<void> read_item() {
+    if (is_date() && accept('l')) return read_last_day();
     const std::size_t from = at_;
     int first = field_.low, last = field_.high;
     bool is_single = false;
-    if (!accept('*')) {
+    const bool is_any = accept('*') || ((is_date() || is_weekday()) && accept('?'));
+    if (!is_any) {
       const auto start = read_value();
       if (!start) return start.error();
+      if (is_weekday() && (accept('l') || accept('#'))) return read_nth_weekday(*start);
       is_single = !accept('-');
       const auto end = is_single ? start : read_value();
       if (!end) return end.error();
       first = *start;
       last = *end;
     }
-    if (field_.bits == &cron_expression::weekdays && last == 0 && first > 0) last = 7; // fri-sun
+    if (is_weekday() && last == 0 && first > 0) last = 7; // fri-sun
     if (first > last) return failure(from, "the range ends before it starts; write it as two ranges");
     int step = 1;
     if (accept('/')) {
@@ -149,14 +172,14 @@ class cron_field_parser {
                                     "; for other intervals use `every` instead of `cron`");
       if (is_single) last = field_.high;
     }
-    for (int value = first; value <= last; value += step) bits_ |= cron_bit(value);
+    for (int value = first; value <= last; value += step) cron_.*field_.bits |= cron_bit(value);
     return {};
   }
 
   const cron_field& field_;
   const cron_word& word_;
+  cron_expression& cron_;
   std::size_t at_ = 0;
-  std::uint64_t bits_ = 0;
 };
 
 error wrong_field_count(std::size_t count) {
@@ -181,13 +204,17 @@ bool has_possible_date(const cron_expression& cron) {
   constexpr std::array days_max = {31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
   int month = 0;
   return cron.needs_either_day || std::ranges::any_of(days_max, [&](int days) {
-           return has_cron_bit(cron.months, ++month) && (cron.days & (cron_bit(days + 1) - 1)) != 0;
+           return has_cron_bit(cron.months, ++month) &&
+                  ((cron.days | cron.days_before_last << 1U) & (cron_bit(days + 1) - 1)) != 0;
          });
 }
 
 bool matches_cron_day(const cron_expression& cron, cctz::civil_day day) {
-  const bool by_date = has_cron_bit(cron.days, day.day());
-  const bool by_weekday = has_cron_bit(cron.weekdays, (static_cast<int>(cctz::get_weekday(day)) + 1) % 7);
+  const auto days_left = static_cast<int>(cctz::civil_day(cctz::civil_month(day) + 1) - day) - 1;
+  const int weekday = (static_cast<int>(cctz::get_weekday(day)) + 1) % 7, week = (day.day() + 6) / 7;
+  const bool by_date = has_cron_bit(cron.days, day.day()) || has_cron_bit(cron.days_before_last, days_left);
+  const bool by_weekday = has_cron_bit(cron.weekdays, weekday) || has_cron_bit(cron.nth_weekdays, 7 * week + weekday) ||
+                          (days_left < 7 && has_cron_bit(cron.nth_weekdays, weekday));
   return cron.needs_either_day ? by_date || by_weekday : by_date && by_weekday;
 }
 
@@ -227,6 +254,22 @@ std::optional<instant> next_repeated_time(const cron_expression& cron, const cct
 
 } // namespace
 
+zoned_cron split_time_zone(std::string_view text) {
+  const auto words = split_cron(text);
+  if (words.size() < 2) return {text, {}};
+  const auto as_written = [&](const cron_word& word) { return text.substr(word.offset, word.text.size()); };
+  const auto& first = words.front();
+  if (first.text.starts_with("cron_tz=") || first.text.starts_with("tz="))
+    return {text.substr(words[1].offset), as_written(first).substr(first.text.find('=') + 1)};
+  const std::size_t fields = first.text.starts_with('@') && first.text != "@every" ? 1 : cron_fields.size();
+  // An expression that starts with seconds has six words too, but ends with a day of the week.
+  cron_expression unused;
+  if (words.size() != fields + 1 || !is_cron_letter(words.back().text.front()) ||
+      cron_field_parser(cron_fields.back(), words.back(), unused).parse())
+    return {text, {}};
+  return {text.substr(0, words[fields - 1].offset + words[fields - 1].text.size()), as_written(words.back())};
+}
+
 result<cron_expression> parse_cron(std::string_view text) {
   const auto non_ascii = std::ranges::find_if(text, [](char c) { return static_cast<unsigned char>(c) >= 0x80U; });
   if (non_ascii != text.end())
@@ -235,18 +278,16 @@ result<cron_expression> parse_cron(std::string_view text) {
                                               ": the character is not ASCII. Text from a web page can have no-break "
                                               "spaces or long dashes; type it again."};
   const auto words = split_cron(text);
-  if (!words.empty() && (words.front().text.starts_with("cron_tz=") || words.front().text.starts_with("tz=")))
-    return error{errc::invalid_parameter, "A cron expression cannot name a time zone. Give it as `time_zone`."};
   if (!words.empty() && words.front().text.starts_with('@')) return expand_cron_macro(words);
   if (words.size() != cron_fields.size()) return wrong_field_count(words.size());
   cron_expression cron;
   for (std::size_t n = 0; n < words.size(); ++n) {
-    const auto bits = cron_field_parser(cron_fields.at(n), words[n]).parse();
-    if (!bits) return bits.error();
-    cron.*cron_fields.at(n).bits = *bits;
+    if (auto read = cron_field_parser(cron_fields.at(n), words[n], cron).parse(); !read) return read.error();
   }
   if (has_cron_bit(cron.weekdays, 7)) cron.weekdays = (cron.weekdays & ~cron_bit(7)) | cron_bit(0);
-  const auto is_restricted = [](const cron_word& word) { return word.text != "*" && word.text != "*/1"; };
+  const auto is_restricted = [](const cron_word& word) {
+    return word.text != "*" && word.text != "*/1" && word.text != "?";
+  };
   cron.needs_either_day = is_restricted(words[2]) && is_restricted(words[4]);
   if (has_possible_date(cron)) return cron;
   return error{errc::invalid_parameter,
@@ -258,10 +299,11 @@ std::optional<instant> next_cron_time(const cron_expression& cron, const cctz::t
   const cctz::civil_second local = zone.lookup(cctz::time_point<cctz::seconds>(cctz::seconds(after.ms / 1000))).cs;
   const bool matches_every_hour = cron.hours == cron_bit(24) - 1;
   const auto repeated = matches_every_hour ? next_repeated_time(cron, zone, local, after) : std::nullopt;
-  // This loop continues only during the second pass of a repeated period.
+  // This loop continues only within a gap, or during the second pass of a repeated period.
   for (auto match = first_cron_match(cron, cctz::civil_minute(local) + 1); match;
        match = first_cron_match(cron, *match + 1)) {
     const auto found = zone.lookup(cctz::civil_second(*match));
+    if (matches_every_hour && found.kind == cctz::time_zone::civil_lookup::SKIPPED) continue;
     const instant due = instant_of(found.kind == cctz::time_zone::civil_lookup::SKIPPED ? found.trans : found.pre);
     if (due > after) return std::min(due, repeated.value_or(due));
   }

@@ -87,8 +87,10 @@ std::optional<problem> read_scheduled_message(std::string_view json, queue::chan
 
 problem unknown_time_zone(const std::string& name) {
   const auto similar = similar_time_zone(name);
+  const bool is_offset = similar && similar->starts_with("Etc/GMT");
+  const auto* const remark = is_offset ? " Such names have the opposite sign, and no summer time." : "";
   return invalid_schedule("time_zone", "The time zone `" + name + "` is unknown. " +
-                                           (similar ? "Did you mean `" + *similar + "`?"
+                                           (similar ? "Did you mean `" + *similar + "`?" + remark
                                                     : "Use an IANA name such as Europe/Berlin. The nodes need the "
                                                       "package tzdata for every zone but UTC."));
 }
@@ -99,9 +101,15 @@ std::optional<problem> read_cron_timing(const schedule_fields& fields, instant n
   if (cron_json.starts_with('"')) timing.cron = json_unquoted(cron_json);
   if (timing.cron.empty() || timing.cron.size() > queue::cron_bytes_max)
     return invalid_schedule("cron", "`cron` must be a string of 1 to 512 bytes, such as \"30 2 * * *\".");
+  const auto written = timing.cron;
+  const auto parts = schedules::split_time_zone(written);
+  timing.cron = parts.expression;
   const auto cron = schedules::parse_cron(timing.cron);
   if (!cron) return invalid_schedule("cron", cron.error().context);
   if (zone_json.starts_with('"')) timing.time_zone = json_unquoted(zone_json);
+  if (!parts.zone.empty() && fields.contains("time_zone") && parts.zone != timing.time_zone)
+    return invalid_schedule("time_zone", "`cron` and `time_zone` name different time zones. Remove one of them.");
+  if (!parts.zone.empty()) timing.time_zone = parts.zone;
   if (timing.time_zone.empty() || timing.time_zone.size() > queue::schedule_word_bytes_max)
     return invalid_schedule("time_zone", "`time_zone` must be an IANA name, such as \"Europe/Berlin\".");
   const auto zone = find_time_zone(timing.time_zone);

@@ -31,6 +31,18 @@ bool uses_properties(const settings_change& change) {
          std::ranges::any_of(erased, [](const auto& name) { return name.size() > limits::label_name_bytes_max; });
 }
 
+/// Whether a day field has `?`, `L` or `#`. A leader of 0.3.0 could store such an expression, but not run it.
+bool has_relative_days(std::string_view cron) {
+  constexpr std::string_view blanks = " \t\r\n";
+  for (int field = 0; field < 5; ++field) {
+    cron.remove_prefix(std::min(cron.find_first_not_of(blanks), cron.size()));
+    const auto word = cron.substr(0, cron.find_first_of(blanks));
+    if ((field == 2 || field == 4) && word.find_first_of("?Ll#") != std::string_view::npos) return true;
+    cron.remove_prefix(word.size());
+  }
+  return false;
+}
+
 } // namespace
 
 std::uint16_t version_needed(const settings_change& change) {
@@ -94,7 +106,9 @@ std::uint16_t version_of(const redrive_step& command) {
   return version_if(command.report.has_value(), version_task_parts);
 }
 std::uint16_t version_of(const list_subscriptions&) { return version_subscriptions; }
-std::uint16_t version_of(const change_schedule&) { return version_schedules; }
+std::uint16_t version_of(const change_schedule& command) {
+  return command.sets_hold || has_relative_days(command.timing.cron) ? version_0_4 : version_schedules;
+}
 std::uint16_t version_of(const list_schedules&) { return version_schedules; }
 std::uint16_t version_of(const get_claim&) { return version_named_claims; }
 std::uint16_t version_of(const list_messages& read) {

@@ -37,6 +37,8 @@ TEST_CASE("cron accepts expressions as they are copied from a crontab") {
                                     {"0 0 * * fri-sun", "0 0 * * 0,5,6"},
                                     {"0 0 * * 5-7", "0 0 * * 0,5,6"},
                                     {"*/20 5/6 01-10/4 * *", "0,20,40 5,11,17,23 1,5,9 * *"},
+                                    {"0 0 ? * mon", "0 0 * * 1"},
+                                    {"0 0 * * friL,7#1", "0 0 * * 5l,sun#1"},
                                     {"@Hourly", "0 * * * *"},
                                     {"@daily", "0 0 * * *"},
                                     {"@weekly", "0 0 * * sun"},
@@ -58,8 +60,8 @@ TEST_CASE("a cron error gives the position or the reason") {
                                        {"5-1 * * * *", "ends before it starts"},
                                        {"*/0 * * * *", "position 3"},
                                        {"*/90 * * * *", "use `every`"},
-                                       {"0 0 L * *", "position 5"},
-                                       {"0 0 * * 1#2", "position 10"},
+                                       {"0 0 L-31 * *", "position 7"},
+                                       {"0 0 * * 1#6", "position 11"},
                                        {"99999999999999999999 * * * *", "position 1"},
                                        {"0 0 0 * * *", "no field for seconds"},
                                        {"* * *", "3 fields"},
@@ -68,10 +70,10 @@ TEST_CASE("a cron error gives the position or the reason") {
                                        {"@every 5m", "use `every`"},
                                        {"0\u00a00 * * *", "position 2: the character is not ASCII"},
                                        {"0 9\u201317 * * *", "position 4: the character is not ASCII"},
-                                       {"CRON_TZ=UTC 0 0 * * *", "`time_zone`"},
-                                       {"0 0 ? * mon", "Quartz"},
+                                       {"0 0 L-29 2 *", "never matches"},
+                                       {"? 0 * * mon", "position 1"},
                                        {"0 0 15W * *", "Quartz"},
-                                       {"0 0 * * fri#2", "Quartz"},
+                                       {"0 0 * * L", "position 9"},
                                        {"0 0 * * wedn-x", "such as mon."},
                                        {"0 0 30 2 *", "never matches"},
                                        {"0 0 31 4,6 *", "never matches"}}) {
@@ -88,6 +90,29 @@ TEST_CASE("cron matches either day field if both are restricted, and finds leap 
   CHECK(times_after("0 0 */10 * fri", "UTC", "2027-01-07 00:00+00:00", 2) ==
         local_times{"2027-01-08 00:00+00:00", "2027-01-11 00:00+00:00"});
   CHECK(times_after("0 0 29 2 *", "UTC", "2096-02-29 00:00+00:00", 1) == local_times{"2104-02-29 00:00+00:00"});
+}
+
+TEST_CASE("cron counts days from the end of the month, and weekdays within it") {
+  CHECK(times_after("0 0 L,L-2 * ?", "UTC", "2028-01-30 00:00+00:00", 3) ==
+        local_times{"2028-01-31 00:00+00:00", "2028-02-27 00:00+00:00", "2028-02-29 00:00+00:00"});
+  CHECK(times_after("0 0 ? * thu#1,sunL", "UTC", "2027-01-01 00:00+00:00", 3) ==
+        local_times{"2027-01-07 00:00+00:00", "2027-01-31 00:00+00:00", "2027-02-04 00:00+00:00"});
+  CHECK(times_after("0 0 * 2 mon#5", "UTC", "2027-01-01 00:00+00:00", 1) == local_times{"2044-02-29 00:00+00:00"});
+}
+
+TEST_CASE("a cron expression can name its time zone") {
+  for (const auto* const text : {"0 9 * * mon  Europe/Berlin\n", "CRON_TZ=Europe/Berlin 0 9 * * mon"}) {
+    CHECK(std::string(split_time_zone(text).expression) == "0 9 * * mon");
+    CHECK(std::string(split_time_zone(text).zone) == "Europe/Berlin");
+  }
+  CHECK(std::string(split_time_zone("@daily UTC").zone) == "UTC");
+  for (const auto* const text : {"", "0 9 * * mon", "0 0 9 ? * MON-FRI", "0 9 * * * 2030"})
+    CHECK(split_time_zone(text).zone.empty());
+}
+
+TEST_CASE("an hourly cron expression gets no extra run when the clocks go forward") {
+  CHECK(times_after("17 * * * *", "Europe/Berlin", "2027-03-28 01:00+01:00", 2) ==
+        local_times{"2027-03-28 01:17+01:00", "2027-03-28 03:17+02:00"});
 }
 
 TEST_CASE("a cron time that the clocks skip runs once, at the end of the gap") {
