@@ -29,6 +29,7 @@ void write_record(proto::identity_tenant& out, const identity::tenant& in) {
   out.set_project_name(in.project_name);
   out.set_is_local(in.is_local);
   out.set_urls_revoked_ms(in.urls_revoked.ms);
+  for (const auto alias : in.aliases) out.add_aliases(alias);
 }
 
 void write_record(proto::identity_credential& out, const identity::credential& in) {
@@ -40,6 +41,7 @@ void write_record(proto::identity_credential& out, const identity::credential& i
   out.set_made_by(std::string(in.made_by.text()));
   out.set_created_ms(in.created.ms);
   out.set_expires_ms(in.expires.ms);
+  if (in.original_expiry) out.set_original_expiry_ms(in.original_expiry->ms);
   out.set_disabled(in.disabled);
   out.set_secret_sha256(in.secret.data(), in.secret.size());
   out.set_secret_sealed(in.sealed);
@@ -62,7 +64,8 @@ identity::tenant read_record(const proto::identity_tenant& in) {
           .weight = std::max(1U, in.weight()),
           .project_name = in.project_name(),
           .is_local = in.is_local(),
-          .urls_revoked = {in.urls_revoked_ms()}};
+          .urls_revoked = {in.urls_revoked_ms()},
+          .aliases = {in.aliases().begin(), in.aliases().end()}};
 }
 
 /// Takes the texts out of `in`: a start reads all keys. `maker` is that of the record before, mostly the same.
@@ -77,6 +80,7 @@ identity::credential read_record(proto::identity_credential& in, identity::share
   out.made_by = maker;
   out.created = {in.created_ms()};
   out.expires = {in.expires_ms()};
+  if (in.has_original_expiry_ms()) out.original_expiry = instant{in.original_expiry_ms()};
   out.disabled = in.disabled();
   out.certificate = in.certificate();
   const auto& hash = in.secret_sha256();

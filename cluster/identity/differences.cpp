@@ -16,6 +16,7 @@ std::string change_of(const tenant& before, const tenant& after) {
   if (before.deleted != after.deleted) return who + " is being deleted";
   if (before.suspended != after.suspended) return who + (after.suspended ? " was suspended" : " was resumed");
   if (before.urls_revoked != after.urls_revoked) return who + " has revoked its pre-signed URLs";
+  if (before.aliases != after.aliases) return who + " has new aliases";
   auto renamed = before;
   renamed.label = after.label;
   renamed.project_name = after.project_name;

@@ -129,6 +129,14 @@ std::function<instant(std::string_view)> url_revocations(const gate_options& opt
   };
 }
 
+std::function<bool(std::string_view, std::uint64_t)> account_aliases(const gate_options& options) {
+  if (!options.identities) return nullptr;
+  return [known = options.identities](std::string_view account, std::uint64_t number) {
+    const auto owner = known->read([&](const auto& all) { return all.named(account); });
+    return owner && std::ranges::count(owner->aliases, number) > 0;
+  };
+}
+
 std::string id_of_certificate(std::string_view subject) {
   const auto hash = hash_of_secret(subject);
   return identity::make_id({reinterpret_cast<const char*>(hash.data()), hash.size()});

@@ -51,6 +51,8 @@ struct gate_options {
 [[nodiscard]] std::function<std::uint64_t(std::string_view)> account_lives(const gate_options& options);
 /// For pre-signed URLs: when an account last revoked them.
 [[nodiscard]] std::function<instant(std::string_view)> url_revocations(const gate_options& options);
+/// For ARNs: whether an account had a number in another cluster.
+[[nodiscard]] std::function<bool(std::string_view, std::uint64_t)> account_aliases(const gate_options& options);
 [[nodiscard]] identity::secret_hash hash_of_secret(std::string_view secret);
 /// Of the key that a certificate with this subject belongs to. It follows from the subject, so there is one at most.
 [[nodiscard]] std::string id_of_certificate(std::string_view subject);

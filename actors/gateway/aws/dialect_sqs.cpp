@@ -143,7 +143,8 @@ dialect_sqs::dialect_sqs(options with, const dialect_environment& node)
              options_.max_delay_s,
              {node.webhooks, defaults_of(node.defaults), node.subscriptions_max},
              node.machine_version,
-             node.keys} {}
+             node.keys,
+             node.has_alias} {}
 
 bool dialect_sqs::recognizes(const http_request& head) const {
   const bool asks = head.query.starts_with("Action=") || head.query.find("&Action=") != head.query.npos;
@@ -179,6 +180,7 @@ body_rule dialect_sqs::body_limit(const http_request& head) const {
 caller dialect_sqs::caller_of(const http_request& request) const {
   caller out;
   out.names = {request.tenant, request.account, options_.region, tools_.defaults.body_bytes_max};
+  if (tools_.has_alias) out.names.has_alias = &tools_.has_alias;
   if (request.tenant.empty()) { // nobody was asked
     out.names.tenant = options_.account;
     out.names.account = nobodys_number;

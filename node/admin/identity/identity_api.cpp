@@ -51,12 +51,15 @@ json key_json(const identity::table& all, const identity::credential& key) {
 }
 
 json tenant_json(const identity::tenant& one) {
+  auto aliases = json::array();
+  for (const auto alias : one.aliases) aliases.push_back(fmt::format("{:012}", alias));
   return {{"tenant", one.name},         {"number", one.number},
           {"suspended", one.suspended}, {"stored_bytes", one.stored_bytes},
           {"queues", one.queues},       {"requests", one.requests},
           {"bytes", one.bytes},         {"weight", one.weight},
           {"label", one.label},         {"created", time_json(one.created)},
-          {"deleted", one.deleted},     {"urls_revoked", time_json(one.urls_revoked)}};
+          {"deleted", one.deleted},     {"urls_revoked", time_json(one.urls_revoked)},
+          {"aliases", aliases}};
 }
 
 problem unwritten(const error& why) { return {problem_type::not_written, why.context, {}}; }
@@ -100,7 +103,8 @@ identity_api::answer identity_api::order_keys(const order& what) const {
   order_reader reader(what.body);
   if (reader.text("action") == "reseal" || reader.flag("restored")) return order_all_keys(reader, what);
   const auto now = read_clocks().wall;
-  const auto wanted = read_key_order(reader, *known_, now, what.who);
+  auto wanted = read_key_order(reader, *known_, now, what.who);
+  wanted.keeps_original_expiry = version_->in_force() >= identity::version_original_expiry;
   if (reader.mistake()) return *reader.mistake();
   const bool is_worker = wanted.made && wanted.made->role == identity::role::worker;
   if (is_worker && version_->in_force() < identity::version_worker_role)
@@ -199,6 +203,8 @@ result<void> identity_api::rename_project_tenant(const std::string& id, const st
 }
 
 identity_api::answer identity_api::change_tenant(tenant_order wanted, const order& what) const {
+  if (wanted.aliases && version_->in_force() < identity::version_aliases)
+    return problem_from(queue::upgrade_required(identity::version_aliases));
   wanted.records_origin = records_origin();
   if (wanted.action == "create") {
     const auto held = await_usage_of(system_, shards_, wanted.tenant);

@@ -43,10 +43,12 @@ std::optional<duration> requested_lifetime(order_reader& order) {
 /// The key that replaces `old`: the same rights, and the requested lifetime or that of `old`, counted from now.
 identity::credential successor_of(const identity::credential& old, order_reader& order, instant now) {
   auto out = old;
+  out.expires = old.original_expiry.value_or(old.expires);
+  out.original_expiry.reset();
   if (const auto life = requested_lifetime(order))
     out.expires = now + *life;
-  else if (old.expires != no_instant)
-    out.expires = now + std::max<duration>(old.expires - old.created, std::chrono::seconds(1));
+  else if (out.expires != no_instant)
+    out.expires = now + std::max<duration>(out.expires - old.created, std::chrono::seconds(1));
   return out;
 }
 
@@ -100,6 +102,18 @@ void check_key_fields(order_reader& order, const identity::credential& key) {
                 "or orders*, and a label of up to 128 bytes.");
 }
 
+std::vector<std::uint64_t> read_aliases(order_reader& order) {
+  std::vector<std::uint64_t> aliases;
+  for (const auto& text : order.texts("aliases")) {
+    const auto number = parse_number(text);
+    if (!number || text.size() != 12 || aliases.size() == identity::tenant_aliases_max)
+      order.wrong(
+          fmt::format("\"aliases\" must be up to {} account numbers of 12 digits.", identity::tenant_aliases_max));
+    aliases.push_back(number.value_or(0));
+  }
+  return aliases;
+}
+
 tenant_order read_tenant_fields(order_reader& order) {
   tenant_order out;
   out.action = order.text("action");
@@ -110,6 +124,7 @@ tenant_order read_tenant_fields(order_reader& order) {
   out.bytes = order.number("bytes", rate_max);
   out.weight = order.number("weight", identity::tenant_weight_max);
   if (order.has("label")) out.label = order.text("label");
+  if (order.has("aliases")) out.aliases = read_aliases(order);
   if (!is_one_of(out.action, {"create", "set", "suspend", "resume", "delete"}))
     order.wrong("\"action\" must be create, set, suspend, resume or delete.");
   identity::tenant like;
@@ -281,6 +296,8 @@ result<std::vector<std::string>> carry_out(identity_changes table, const key_cha
     }
     return edit_key(page, what.id, [&](identity::credential& key) {
       const auto end = now + what.overlap;
+      if (what.action == "rotate" && what.keeps_original_expiry && !key.original_expiry)
+        key.original_expiry = key.expires;
       if (what.action != "rotate")
         key.disabled = what.action == "disable", key.restored = key.restored && key.disabled;
       else if (key.expires == no_instant || key.expires > end)
@@ -317,6 +334,8 @@ result<std::vector<std::string>> carry_out(identity_changes table, const tenant_
     found->requests = what.requests.value_or(found->requests);
     found->bytes = what.bytes.value_or(found->bytes);
     found->weight = std::max(1U, static_cast<std::uint32_t>(what.weight.value_or(found->weight)));
+    found->aliases = what.aliases.value_or(found->aliases);
+    std::erase(found->aliases, found->number);
     found->label = what.label.value_or(found->label);
     return {};
   };

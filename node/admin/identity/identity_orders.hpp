@@ -38,6 +38,7 @@ struct key_change {
   std::string secret;    ///< of `made`; empty: it has a certificate
   bool replaces = false; ///< the certificate was that of a tenant's key which is gone with its tenant
   duration overlap{0};
+  bool keeps_original_expiry = false; ///< version_original_expiry is in force
 };
 [[nodiscard]] key_change read_key_order(order_reader& order, const identity_store& known, instant now,
                                         const std::string& who);
@@ -51,6 +52,7 @@ struct tenant_order {
   std::string action, tenant;
   std::optional<std::uint64_t> stored_bytes, queues, requests, bytes, weight;
   std::optional<std::string> label;
+  std::optional<std::vector<std::uint64_t>> aliases;
   std::uint64_t number = 0;    ///< of a new one
   bool begins_anew = false;    ///< likewise
   bool records_origin = false; ///< version_tenant_origins is in force

@@ -58,7 +58,24 @@ std::string differences(const apply_json& before, const apply_json& after) {
   return out;
 }
 
-void plan_tenant(const apply_json* current, const apply_json& wanted, apply_plan& plan) {
+/// Replaces `numbers` in both by the aliases to set, if any are new. None is removed, because clients may still use it.
+void plan_aliases(apply_json& before, apply_json& after, const apply_options& options, apply_plan& plan) {
+  auto all = before.at("numbers");
+  for (const auto& number : after.at("numbers"))
+    if (std::find(all.begin(), all.end(), number) == all.end()) all.push_back(number);
+  if (all != before.at("numbers") && options.has_aliases) {
+    before["aliases"] = apply_json(before.at("numbers"));
+    after["aliases"] = all;
+  } else if (all != before.at("numbers")) {
+    plan.warnings.push_back(fmt::format("ARNs with the other numbers of tenant {} fail until you run burrow upgrade "
+                                        "finalize and apply the file again",
+                                        after.at("tenant").get<std::string>()));
+  }
+  before.erase("numbers");
+  after.erase("numbers");
+}
+
+void plan_tenant(const apply_json* current, const apply_json& wanted, const apply_options& options, apply_plan& plan) {
   const std::string name = wanted.at("tenant");
   const auto add = [&](const char* action, std::string detail, apply_json body) {
     plan.steps.push_back({action, "tenant", name, std::move(detail), "POST", "/admin/v1/tenants", std::move(body)});
@@ -68,6 +85,7 @@ void plan_tenant(const apply_json* current, const apply_json& wanted, apply_plan
   const bool was_suspended = before.at("suspended"), is_suspended = after.at("suspended");
   before.erase("suspended");
   after.erase("suspended");
+  plan_aliases(before, after, options, plan);
   auto detail = differences(before, after);
   after["action"] = current != nullptr ? "set" : "create";
   if (current == nullptr || !detail.empty())
@@ -82,7 +100,7 @@ void plan_tenants(const definitions& current, const definitions& wanted, const a
   if (!wanted.tenants || !current.tenants) return;
   for (const auto& [name, tenant] : *wanted.tenants) {
     const auto found = current.tenants->find(name);
-    plan_tenant(found == current.tenants->end() ? nullptr : &found->second, tenant, plan);
+    plan_tenant(found == current.tenants->end() ? nullptr : &found->second, tenant, options, plan);
   }
   for (const auto& entry : *current.tenants)
     if (options.prune && !wanted.tenants->contains(entry.first))

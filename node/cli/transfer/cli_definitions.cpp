@@ -1,5 +1,6 @@
 // `burrow export` and `burrow apply`: tenants, keys, queue settings and subscriptions as a file.
 #include "actors/common/text_file.hpp"
+#include "cluster/identity/credential.hpp"
 #include "node/base/files/operator_key.hpp"
 #include "node/base/files/private_file.hpp"
 #include "node/base/output.hpp"
@@ -42,6 +43,18 @@ class definitions_reader {
 
   /// After read(): the version of the queue machine.
   [[nodiscard]] std::uint64_t version() const { return facts_.version; }
+
+  /// Whether clients must authenticate. Sets `code` on failure.
+  std::optional<bool> read_authentication(int& code) {
+    const auto settings = cluster_.get("/admin/v1/config");
+    if (!settings) {
+      code = cluster_.code();
+      return std::nullopt;
+    }
+    return std::any_of(settings->begin(), settings->end(), [](const cli_json& setting) {
+      return text_of(setting, "key") == "auth" && text_of(setting, "value") != "none";
+    });
+  }
 
   /// After read(). Sets `code` on failure.
   std::optional<apply_facts> read_facts(int& code) {
@@ -153,6 +166,15 @@ void note_subscriptions_of_other_apis(const definitions& all) {
                  reason);
 }
 
+/// Without authentication every account number is valid. Until the upgrade is finalized, 0.3.0 can still read the file.
+void omit_unusable_numbers(definitions& all, bool has_authentication, std::uint64_t version, bool is_quiet) {
+  if (has_authentication && version >= identity::version_aliases) return;
+  for (auto& entry : all.tenants.value()) entry.second.at("numbers").clear();
+  if (has_authentication && !is_quiet && !all.tenants.value().empty())
+    fmt::print(stderr, "note: account numbers are exported only after an upgrade to 0.4.0 is finalized; without them, "
+                       "stored ARNs and queue URLs fail in another cluster\n");
+}
+
 int export_definitions(const cli_context& context) {
   int code = exit_done;
   auto client = cli_client::make(context, code);
@@ -162,6 +184,9 @@ int export_definitions(const cli_context& context) {
   if (!all) return code;
   // Until the upgrade is finalized, 0.2.0 can still read the file.
   if (reader.version() < queue::version_schedules && all->schedules.value().empty()) all->schedules.reset();
+  const auto has_authentication = reader.read_authentication(code);
+  if (!has_authentication) return code;
+  omit_unusable_numbers(*all, *has_authentication, reader.version(), context.quiet);
   if (!context.quiet) note_subscriptions_of_other_apis(*all);
   const auto text = definitions_text(*all);
   if (!context.has("out")) {
@@ -281,7 +306,9 @@ int apply_definitions(const cli_context& context) {
   const auto facts = current ? reader.read_facts(code) : std::nullopt;
   if (!current || !facts) return code;
   const std::int64_t planned_unix = std::time(nullptr);
-  auto plan = plan_apply(*current, *wanted, {context.has("prune"), context.has("keys-to"), planned_unix});
+  auto plan = plan_apply(
+      *current, *wanted,
+      {context.has("prune"), context.has("keys-to"), planned_unix, facts->version >= identity::version_aliases});
   change_own_key_last(context, plan);
   print_apply_plan(context, plan);
   if (const auto refused = find_refused_step(*current, *facts, plan))

@@ -27,7 +27,8 @@ constexpr int definitions_format = 1;
 // These give each field's default, and its type: that of the default, or a string where the default is null.
 definition tenant_defaults() {
   return {{"tenant", ""}, {"stored_bytes", 0U}, {"queues", 0U}, {"requests", 0U},
-          {"bytes", 0U},  {"weight", 1U},       {"label", ""},  {"suspended", false}};
+          {"bytes", 0U},  {"weight", 1U},       {"label", ""},  {"suspended", false},
+          {"numbers", definition::array()}};
 }
 definition key_defaults() {
   return {{"id", nullptr}, {"tenant", nullptr},      {"role", "owner"},    {"queues", definition::array()},
@@ -165,6 +166,11 @@ std::string add_tenant(definitions& to, definition item) {
   if (!is_definition_name(name)) return "tenant must be a valid account name";
   if (item.at("weight") < 1U || item.at("weight") > identity::tenant_weight_max)
     return fmt::format("weight must be 1 to {}", identity::tenant_weight_max);
+  for (auto& number : item.at("numbers")) {
+    const auto text = number.is_string() ? number.get<std::string>() : number.dump();
+    if (text.size() != 12 || !parse_number(text)) return "numbers must be account numbers of 12 digits";
+    number = text;
+  }
   return to.tenants->emplace(name, std::move(item)).second ? "" : name + " is listed twice";
 }
 
@@ -318,7 +324,13 @@ std::string document_mistake(document& file, definitions& to) {
 
 } // namespace
 
-definition tenant_definition(const definition& tenant) { return with_defaults(tenant, tenant_defaults()); }
+definition tenant_definition(const definition& tenant) {
+  auto out = with_defaults(tenant, tenant_defaults());
+  out["numbers"] = tenant.value("aliases", definition::array());
+  if (tenant.contains("number")) out["numbers"].push_back(tenant.at("number").dump());
+  return out;
+}
+
 definition key_definition(const definition& key) { return with_defaults(key, key_defaults()); }
 
 definition subscription_control_defaults() {
@@ -366,7 +378,10 @@ std::string definitions_text(const definitions& all) {
   definition out{{"burrow_definitions", definitions_format}};
   if (all.tenants) {
     auto& list = out["tenants"] = definition::array();
-    for (const auto& entry : *all.tenants) list.push_back(entry.second);
+    for (const auto& entry : *all.tenants) {
+      list.push_back(entry.second);
+      if (entry.second.at("numbers").empty()) list.back().erase("numbers");
+    }
   }
   if (all.keys) out["keys"] = *all.keys;
   if (all.queues) {

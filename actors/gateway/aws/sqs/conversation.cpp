@@ -34,6 +34,8 @@ bool is_account_number(std::string_view text) {
 
 bool naming::is_own(std::string_view owner) const {
   if (owner == account || owner == tenant) return true;
+  if (has_alias != nullptr && is_account_number(owner) && (*has_alias)(tenant, std::stoull(std::string{owner})))
+    return true;
   // ElasticMQ writes `queue` in place of the account. Any other word may be meant as the name of a native account.
   return is_anonymous && (owner == "queue" || is_account_number(owner));
 }

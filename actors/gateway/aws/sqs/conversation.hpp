@@ -25,6 +25,7 @@ struct tools {
   subscription_rules subscriptions{};
   std::function<std::uint16_t()> machine_version{}; ///< as in dialect_environment
   bool authenticates = false;
+  naming::alias_test has_alias{};
 };
 
 /// What is known of a request beside its parameters.

@@ -20,6 +20,8 @@ struct naming {
   std::string region;
   std::uint32_t body_bytes_max = 0; ///< where nobody has set MaximumMessageSize
   bool is_anonymous = false;        ///< auth = none: all clients share one account
+  using alias_test = std::function<bool(std::string_view account, std::uint64_t number)>;
+  const alias_test* has_alias = nullptr; ///< as in dialect_environment
 
   [[nodiscard]] std::string arn_of(std::string_view queue) const;
   /// Whether the account part of a URL or ARN refers to this account.
