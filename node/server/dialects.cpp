@@ -8,9 +8,13 @@
 #include "actors/gateway/native/schedule_json.hpp"
 #include "actors/gateway/native/settings_json.hpp"
 #include "actors/gateway/aws/dialect_sqs.hpp"
+#include "actors/gateway/aws/sns/topic_attributes.hpp"
+#include "actors/gateway/aws/sqs/fifo.hpp"
 #include "actors/gateway/aws/sqs/message_attributes.hpp"
+#include "actors/gateway/aws/sqs/queue_attributes.hpp"
 #include "actors/text/json_document.hpp"
 #include "actors/gateway/zaqar/dialect_zaqar.hpp"
+#include "cluster/queue/types/version_needed.hpp"
 
 #include <fmt/format.h>
 
@@ -28,6 +32,31 @@ error first_settings_error(const problem& refusal) {
   std::ranges::replace(name, '/', '.');
   const auto detail = first.at("detail").get<std::string>();
   return {errc::invalid_settings, name + (detail.starts_with("Must ") ? " m" + detail.substr(1) : ": " + detail)};
+}
+
+/// Returns why the attributes are refused, or an empty string.
+std::string add_aws_attributes(const std::string& name, bool is_topic, const aws_attribute_list& attributes,
+                               queue::settings_change& change) {
+  const bool is_fifo = sqs::is_fifo(name);
+  change.named |= bit_of(queue::setting::groups);
+  if (is_fifo || !is_topic) change.values.rules.groups = is_fifo ? queue::group_mode::fifo : queue::group_mode::fair;
+  if (!is_topic) {
+    if (!sqs::is_queue_name(name)) return "the name must be 1 to 80 letters, digits, hyphens or underscores";
+    sqs::naming any_account;
+    any_account.is_anonymous = true;
+    if (const auto why = sqs::change_attributes(attributes, name, {}, any_account, change)) return why->text;
+    const auto& rule = change.values.rules.dead_letter;
+    return rule && sqs::is_fifo(rule->queue) != is_fifo ? "a queue and its dead-letter queue must be of one type" : "";
+  }
+  change.values.rules.topic = true;
+  for (const auto& [attribute, value] : attributes) {
+    if (attribute == "FifoTopic") {
+      if (equal_ignoring_case(value, "true") != is_fifo) return "FifoTopic must agree with the suffix .fifo";
+    } else if (const auto why = sns::set_topic_attribute(name, {}, attribute, value, change)) {
+      return attribute + ": " + why->message;
+    }
+  }
+  return {};
 }
 
 } // namespace
@@ -70,11 +99,36 @@ result<queue::settings_change> parse_queue_settings(std::string_view json) {
   return std::move(fields.change);
 }
 
+result<std::string> settings_of_aws_attributes(const std::string& name, bool is_topic,
+                                               const aws_attribute_list& attributes) {
+  queue::settings_change change;
+  if (auto why = add_aws_attributes(name, is_topic, attributes, change); !why.empty())
+    return error{errc::invalid_settings, std::move(why)};
+  const auto erased = change.labels_erased;
+  sqs::fit_into_labels({}, change);
+  std::string text;
+  settings_json(text, change.values, {}, true);
+  const auto all = parse_json(text);
+  auto own = nlohmann::ordered_json::object();
+  for (const auto& setting : all.items())
+    if (setting.value().at("from") == "queue") own[setting.key()] = setting.value().at("value");
+  for (const auto& label : erased)
+    if (!change.values.properties.contains(label)) own["labels"].emplace(label, nullptr);
+  if ((change.named & bit_of(queue::setting::dead_letter)) != 0) own.emplace("dead_letter", nullptr);
+  if (const auto data = dialect_data_json(change.values, 0); !data.empty()) own["dialect_data"] = parse_json(data);
+  return own.dump();
+}
+
 result<queue::change_schedule> parse_schedule(const std::string& name, std::string_view json) {
   auto parsed = read_schedule_change(json, name, false, no_instant);
   if (auto* const refusal = std::get_if<problem>(&parsed))
     return error{errc::invalid_parameter, std::move(refusal->detail)};
   return std::get<queue::change_schedule>(std::move(parsed));
+}
+
+std::uint16_t version_for_schedule(queue::change_schedule command) {
+  command.sets_hold = false; // a node sets it only if the cluster supports it
+  return queue::version_of(command);
 }
 
 std::string partition_conflict_of(std::string_view queue_name, const queue::settings& values) {

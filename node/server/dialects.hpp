@@ -33,8 +33,16 @@ attributes_for_webhook(const queue::message_attributes& attributes, std::string_
 /// What the native API makes of the body of PUT ~settings. Error: invalid_settings, which names the first wrong field.
 [[nodiscard]] result<queue::settings_change> parse_queue_settings(std::string_view json);
 
+using aws_attribute_list = std::vector<std::pair<std::string, std::string>>;
+/// The body of PUT ~settings that has the effect of CreateQueue or CreateTopic. An attribute with an empty value
+/// becomes null. The name decides whether it is FIFO. Error: invalid_settings.
+[[nodiscard]] result<std::string> settings_of_aws_attributes(const std::string& name, bool is_topic,
+                                                             const aws_attribute_list& attributes);
+
 /// What the native API makes of the body of PUT ~schedules/NAME. Error: invalid_parameter.
 [[nodiscard]] result<queue::change_schedule> parse_schedule(const std::string& name, std::string_view json);
+/// The machine version without which a node refuses it.
+[[nodiscard]] std::uint16_t version_for_schedule(queue::change_schedule command);
 
 /// Why the native API refuses several partitions for a queue with these settings; empty if it does not.
 [[nodiscard]] std::string partition_conflict_of(std::string_view queue_name, const queue::settings& values);

@@ -37,7 +37,8 @@ def apply(node, definitions, *flags):
 
 def without_ids(definitions):
     keys = [{**key, 'id': None, 'expires': bool(key['expires'])} for key in definitions['keys']]
-    return {**definitions, 'keys': sorted(keys, key=lambda key: key['label'])}
+    tenants = [{**tenant, 'numbers': tenant['numbers'][:1]} for tenant in definitions['tenants']]  # a copy adds its own
+    return {**definitions, 'tenants': tenants, 'keys': sorted(keys, key=lambda key: key['label'])}
 
 
 def definitions_of_a_cluster():
@@ -130,8 +131,11 @@ def sqs_queues():
         data = exported(target)['queues'][1]['settings']['dialect_data']
         checks.check('its dead-letter rule is still that of SQS', data['dead_letter']['resets_ttl'] is False)
         del wanted['queues'][1]['settings']['dialect_data']
+        checks.equal('data that the file omits is kept', apply(target, wanted, '--yes').stdout, 'no changes\n')
+        wanted['queues'][1]['settings']['dialect_data'] = {}
         apply(target, wanted, '--yes')
-        checks.check('data that the file no longer has is removed', exported(target) == wanted)
+        del wanted['queues'][1]['settings']['dialect_data']
+        checks.check('data that the file empties is removed', exported(target) == wanted)
         wrong = target.client().call('PUT', '/v1.0/a/b/~settings', {'dialect_data': {'properties': {'name': 1}}})
         checks.check('malformed dialect_data is 400', wrong.status == 400 and b'/dialect_data' in wrong.body, wrong.body)
 

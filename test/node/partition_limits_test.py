@@ -119,7 +119,8 @@ def imports(node):
     for partitions in 1, 4:
         Queue([node], f'small{partitions}', partitions=partitions, max_messages=300, overflow='drop_oldest')
         out, errors, code = run(f'small{partitions}', [{**line, 'id': line['body']} for line in lines])
-        check(f'{partitions} partitions: an import that drops messages fails', code == 6 and not out and 'dropped' in errors, (out, errors, code))
+        check(f'{partitions} partitions: an import that drops messages says so',
+              code == 6 and 'imported 500' in out and 'dropped 200' in errors, (out, errors, code))
     out, errors, code = run('merged', [{'id': 'same', 'group': group, 'body': group} for group in 'abc'])
     check('an import whose lines replace each other says so', code == 8 and 'imported 1 message' in out, (out, errors, code))
     node.client().call('DELETE', '/v1.0/shop/import-reject?match_hidden=true')

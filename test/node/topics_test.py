@@ -157,7 +157,8 @@ def transfers(node, scratch):
     run(node, 'apply', '-f', '-', '--yes', '--prune', stdin=json.dumps(plain))
     check('and removes both in the right order', not call(node, 'GET', 'shop/events/~settings')['topic'])
     yaml = 'burrow_definitions: 1\nsubscriptions:\n- source: copy/events\n  queue: q\n  filter: {n: [1]}\n'
-    check('a filter in YAML must be quoted', 'quoted string' in cli(node, 'apply', '-f', '-', '--yes', stdin=yaml).stderr)
+    run(node, 'apply', '-f', '-', '--yes', stdin=yaml)
+    check('a filter in YAML keeps its numbers', {'n': [1]} in [one.get('filter') for one in call(node, 'GET', 'copy/events/~subscriptions')])
 
     node.kill()
     node.start()

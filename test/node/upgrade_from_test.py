@@ -46,7 +46,8 @@ def use_version_6(c: Cluster, name: str) -> None:
             ('PUT', 'jobs/due?at=2020-01-01T00:00:00Z&if_claimed=wait', b'x'),
             ('PUT', f'jobs/late?hide={15 * DAY}', b'x'),
             ('PUT', 'reports/~schedules/often', {'every': 10, 'message': {'body': 'x'}}),
-            ('PUT', 'reports/~schedules/daily', {'cron': '0 9 * * *', 'time_zone': 'Europe/Paris', 'message': {}}),
+            ('PUT', 'reports/~schedules/daily', {'cron': '0 9 * * *', 'time_zone': 'Europe/Paris', 'message': {},
+                                                 'paused': False}),
             ('PATCH', 'events/~settings', {'topic': True}),
             ('POST', 'events/~subscriptions', {'queue': 'red', 'filter': {'colour': ['red']}}),
             ('POST', 'events/~messages', {'messages': [{'body': one, 'meta': {'colour': one}} for one in ('blue', 'red')]}),
@@ -55,6 +56,7 @@ def use_version_6(c: Cluster, name: str) -> None:
         responses += [client.call('POST', f'/v1.0/{account}/jobs/~settle', {'messages': retries}), sns_call(member, 'CreateTopic')]
         failed = [(r.status, r.body) for r in responses if r.status >= 300]
         checks.check(f'{account}: the features of 0.3.0 work', not failed, failed)
+        succeeds('a schedule is paused', cli(member, 'schedule', 'pause', f'{account}/reports', 'daily'))
         checks.equal('a failed job waits for its retry', client.call('GET', f'/v1.0/{account}/jobs/~stats').json()['delayed'], 2)
         c.wait(lambda: stored(member.http, account, 'red', 'body') == ['red'], 60, f'the copy in {account}/red')
 
@@ -134,6 +136,13 @@ def version_6_is_refused(c: Cluster, name: str) -> None:
     checks.check('STS does not', sns_call(c[0], 'GetCallerIdentity').status == 200)
 
 
+def put_monthly_schedules(c: Cluster) -> set[tuple[int, bool]]:
+    """The distinct outcomes of a request that needs version 7. Some of the queues have their leader on each node."""
+    responses = [c[0].client().call('PUT', f'/v1.0/monthly{n}/q/~schedules/s', {'cron': '0 0 L * ?', 'message': {}})
+                 for n in range(16)]
+    return {(response.status, 'upgrade_pending' in response.json()) for response in responses}
+
+
 def run_jobs(member: Member, finished: list[int], stop: threading.Event) -> None:
     """Each job must be claimed exactly once, also when its shard switches between two of its requests."""
     client = member.client()
@@ -169,6 +178,7 @@ def upgrade(c: Cluster, release: str, name: str) -> None:
     refused = cli(c[0], 'upgrade', 'finalize', '--yes')
     checks.check('finalize names an old node', refused.returncode == 5 and f'n2 runs {release}' in refused.stderr, refused)
     use_version(c, old_version, name + '-mixed')
+    checks.equal('version 7 is refused with the reason', put_monthly_schedules(c), {(503, True)})
     if old_version < 6:
         version_6_is_refused(c, name)
     replace(c, c[1], BINARY)
@@ -203,6 +213,7 @@ def main(release: str, old_program: str) -> int:
         checks.check('every shard has switched', all(old_version not in machines(m) and NEW_VERSION in machines(m)
                                                      for m in c.members))
         use_version(c, NEW_VERSION, 'new')
+        checks.equal('version 7 works', put_monthly_schedules(c), {(201, False)})
         if old_version >= 6:
             runs = len(stored(c[0].http, 'old-n1', 'reports', 'body'))
             c.wait(lambda: len(stored(c[0].http, 'old-n1', 'reports', 'body')) > runs, 60, 'a run of an old schedule')

@@ -73,6 +73,8 @@ class ObjectStore:
             return 204, b''
         if key:
             return (200, self.objects[key]) if key in self.objects else failure(404, 'NoSuchKey')
+        if 'max-keys=' not in url.query:  # some servers then send pages of any size
+            return failure(400, 'InvalidArgument')
         return 200, self.page(dict(urllib.parse.parse_qsl(url.query))).encode()
 
     def page(self, query):

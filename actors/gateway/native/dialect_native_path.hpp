@@ -4,6 +4,7 @@
 #include "actors/text/json_scan.hpp"
 #include "actors/text/json_syntax.hpp"
 #include "actors/gateway/native/dialect_native.hpp"
+#include "cluster/queue/types/settings_table.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/native/native_routes.hpp"
 
@@ -52,11 +53,17 @@ struct native_dialect::target_path {
 [[nodiscard]] http_response acknowledged_and_taken(const plan& made, const operation_result& outcome,
                                                    http_response claim);
 
-/// Prefer: handling=strict.
-[[nodiscard]] inline bool is_strict(const http_request& request) {
-  bool strict = false;
-  request.each_line("prefer", [&](std::string_view line) { strict |= line.find("handling=strict") != line.npos; });
-  return strict;
+[[nodiscard]] inline bool has_preference(const http_request& request, std::string_view preference) {
+  bool found = false;
+  request.each_line("prefer", [&](std::string_view line) { found |= line.find(preference) != line.npos; });
+  return found;
+}
+[[nodiscard]] inline bool is_strict(const http_request& request) { return has_preference(request, "handling=strict"); }
+[[nodiscard]] inline bool asks_to_hold_pause(const http_request& request) {
+  return has_preference(request, "hold-pause");
+}
+[[nodiscard]] inline bool can_hold_pauses(const native_options& options) {
+  return !options.machine_version || options.machine_version() >= queue::version_held_pauses;
 }
 inline void add_replayed(http_response& out) { out.fields.emplace_back("Idempotency-Replayed", "true"); }
 [[nodiscard]] inline bool is_json_or_none(const http_request& request) {

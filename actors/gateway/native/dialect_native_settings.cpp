@@ -110,6 +110,21 @@ problem invalid_together(const plan& made, const queue::settings& before) {
   return out;
 }
 
+void hold_pauses(queue::settings& values) {
+  for (const auto& direction : queue::pause_directions)
+    if (direction.is_paused(values)) values.properties[direction.property] = "true";
+}
+
+void warn_of_held_pauses(http_response& out, const plan& made, const queue::settings& stored) {
+  const auto* const change = made.what ? std::get_if<queue::configure>(&made.what->what) : nullptr;
+  if (change == nullptr || change->action != queue::configure_action::replace) return;
+  for (const auto& direction : queue::pause_directions)
+    if (direction.is_held(stored) && !direction.is_named(change->to))
+      out.fields.emplace_back("Burrow-Warning",
+                              std::string("still-paused An operator has paused the queue. To resume it, set paused.") +
+                                  direction.name + " to false.");
+}
+
 } // namespace
 
 queue::condition native_dialect::settings_guard(const http_request& request) const {
@@ -165,6 +180,8 @@ plan native_dialect::settings(const http_request& request, const queue_ref& queu
     if (auto& rule = change.to.values.rules.dead_letter) rule->fallback_ttl_s = default_ttl_s(options_.defaults);
     if (const auto data = std::get<settings_read>(read).dialect_data; !data.empty())
       if (auto p = read_dialect_data(data, change.to)) return at_once(request, *p);
+    if (asks_to_hold_pause(request) && can_hold_pauses(options_) && !queue::looks_like_delivery_queue(queue.queue))
+      hold_pauses(change.to.values);
   }
   out.what->what = std::move(change);
   return out;
@@ -196,6 +213,7 @@ http_response native_dialect::settings_shown(const http_request& request, const 
       return problem_response(request, {problem_of(reply->problem), why(reply->problem), {}});
     value = &reply->value;
     revision = reply->revision;
+    warn_of_held_pauses(out, made, *value);
     if (request.method == http_method::put && reply->created) out.status = 201;
     if (request.method == http_method::delete_) out.status = 204;
   } else {

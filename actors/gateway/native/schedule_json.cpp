@@ -210,6 +210,7 @@ std::variant<queue::change_schedule, problem> read_schedule_change(std::string_v
     command.action = queue::schedule_action::set_paused;
     return command;
   }
+  command.sets_hold = fields.contains("paused") && !command.paused;
   const auto overlap_json = schedule_field(fields, "overlap", "\"allow\"");
   const auto overlap = overlap_json.starts_with('"') ? json_unquoted(overlap_json) : std::string();
   if (overlap != "allow" && overlap != "skip")

@@ -7,7 +7,7 @@ namespace burrow {
 namespace {
 
 struct schedule_context final : native_context {
-  bool is_new = false;
+  bool is_new = false, asked_for_pause = false;
   std::optional<queue::schedule_message> message; ///< of a PUT
 };
 
@@ -88,6 +88,7 @@ plan begin_schedule_request(const native_options& options, const http_request& r
   auto read = read_schedule_change(request.body, name, is_patch, request.received);
   if (auto* const invalid = std::get_if<problem>(&read)) return at_once(request, std::move(*invalid));
   auto& command = std::get<queue::change_schedule>(read);
+  command.sets_hold = can_hold_pauses(options) && (command.paused ? asks_to_hold_pause(request) : command.sets_hold);
   command.fallback = options.defaults;
   command.schedules_max = options.schedules_max;
   return schedule_plan(queue, std::move(command));
@@ -101,6 +102,7 @@ bool continue_schedule_request(plan& made, const operation_result& outcome) {
     return false;
   auto& context = static_cast<schedule_context&>(*made.context);
   context.is_new = reply->changed;
+  context.asked_for_pause = command->paused;
   if (command->action == queue::schedule_action::put) context.message = command->message;
   made.what = schedule_plan(made.what->queue, queue::list_schedules{.name = command->run.name}).what;
   return true;
@@ -134,6 +136,9 @@ http_response schedule_response(const http_request& request, const plan& made, o
   if (context.message) item.message = context.message;
   out = {context.is_new ? 201 : 200, {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}}, {}, false};
   append_schedule(out.body, item, is_full);
+  if (context.message && item.is_held && !context.asked_for_pause)
+    out.fields.emplace_back("Burrow-Warning",
+                            "still-paused An operator has paused the schedule. To resume it, set paused to false.");
   if (context.is_new) out.fields.emplace_back("Location", request.public_path());
   if (is_change) change_fields(out);
   return out;

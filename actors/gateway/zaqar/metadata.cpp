@@ -15,6 +15,8 @@ namespace {
 // Names of properties: part of the disk format. The size has its own, which is short enough for cached settings.
 constexpr const char* rest_property = "burrow:zaqar:metadata";
 constexpr const char* post_size_property = "burrow:zaqar:post_size";
+/// Tells `burrow apply` that this API has set a default, which a file must not reset by omission.
+constexpr const char* defaults_property = "burrow:zaqar:defaults";
 
 constexpr const char* post_size_key = "_max_messages_post_size";
 constexpr const char* ttl_key = "_default_message_ttl";
@@ -215,6 +217,8 @@ checked<queue::settings_change> change_between(const queue::settings& current, m
     change.named |= bit_of(queue::setting::default_hide);
     change.values.rules.default_hide_s = seconds_in(wanted, delay_key);
   }
+  if (change.named != 0)
+    set_property(change, defaults_property, wanted.contains(ttl_key) || wanted.contains(delay_key) ? "true" : "");
   if (rule_differs) {
     change.named |= bit_of(queue::setting::dead_letter);
     if (has_dead_letter_rule(wanted))

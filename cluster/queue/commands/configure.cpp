@@ -12,6 +12,7 @@
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
 #include "cluster/queue/commands/subscriptions/upkeep.hpp"
 #include "cluster/queue/commands/topics/publish.hpp"
+#include "cluster/queue/types/settings_table.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
 #include "cluster/queue/records/deleted_queues.hpp"
 #include "cluster/queue/records/discards.hpp"
@@ -129,6 +130,17 @@ settings requested_settings(const settings& before, const configure& what) {
   return next;
 }
 
+void keep_held_pauses(const settings& before, const settings_change& change, settings& next) {
+  for (const auto& direction : pause_directions) {
+    if (direction.is_held(before)) {
+      if (!direction.is_named(change)) next.rules.*direction.rule = true;
+      next.labels.erase(direction.property);
+      next.properties.insert(*before.properties.find(direction.property));
+    }
+    if (!direction.is_paused(next)) next.properties.erase(direction.property);
+  }
+}
+
 errc check_settings(work& w, const queue_state& q, const configure& what, const settings& next) {
   const queue_record& r = q.record;
   if (const errc problem = guarded(what.guard, r); problem != errc::ok) return problem;
@@ -152,7 +164,9 @@ void change_settings(work& w, queue_state& q, const configure& what, settings_re
   queue_record& r = q.record;
   const settings before = settings_of(w, q);
   if (!w.ok()) return;
-  const settings next = requested_settings(before, what);
+  settings next = requested_settings(before, what);
+  if (w.version() >= version_held_pauses && what.action != configure_action::forget)
+    keep_held_pauses(before, what.to, next);
   out.value = before;
   out.problem = check_settings(w, q, what, next);
   if (!w.ok() || out.problem != errc::ok) return;

@@ -6,7 +6,13 @@ namespace burrow::queue {
 namespace {
 
 // Part of the disk format: never renumber.
-enum schedule_flag : std::uint8_t { flag_paused = 1, flag_skips = 2, flag_grouped = 4, flag_attempted = 8 };
+enum schedule_flag : std::uint8_t {
+  flag_paused = 1,
+  flag_skips = 2,
+  flag_grouped = 4,
+  flag_attempted = 8,
+  flag_held = 16
+};
 
 std::string schedule_key_in(char family, const queue_ref& queue, std::string_view name) {
   std::string key(1, family);
@@ -47,7 +53,8 @@ std::string encode(const stored_schedule& stored) {
   std::string bytes;
   byte_writer out(bytes);
   out.u8(static_cast<std::uint8_t>((item.paused ? flag_paused : 0) | (item.skips_overlap ? flag_skips : 0) |
-                                   (stored.has_group ? flag_grouped : 0) | (item.last ? flag_attempted : 0)));
+                                   (stored.has_group ? flag_grouped : 0) | (item.last ? flag_attempted : 0) |
+                                   (item.is_held ? flag_held : 0)));
   for (const std::uint64_t n : {item.revision, item.missed, stored.message_bytes, stored.last_message.high,
                                 stored.last_message.low, std::uint64_t{item.timing.every_s}})
     out.varint(n);
@@ -69,6 +76,7 @@ std::optional<stored_schedule> decode_schedule(std::string_view key, std::string
   byte_reader in(bytes);
   const auto flags = in.u8();
   item.paused = (flags & flag_paused) != 0;
+  item.is_held = item.paused && (flags & flag_held) != 0;
   item.skips_overlap = (flags & flag_skips) != 0;
   stored.has_group = (flags & flag_grouped) != 0;
   for (auto* n :

@@ -223,4 +223,26 @@ void each_rule(Visit visit) {
   table_detail::visit_rules(visit, std::make_index_sequence<table_detail::numbers>{});
 }
 
+/// Also for schedule::is_held.
+inline constexpr std::uint16_t version_held_pauses = version_0_4;
+
+/// A declaration must not end an operator's pause by omission. A property marks such a pause, and exists only while the
+/// queue is paused in that direction.
+struct pause_direction {
+  const char* name;     ///< within the setting `paused`
+  const char* property; ///< part of the disk format
+  setting which;
+  std::optional<bool> queue_rules::*rule;
+
+  [[nodiscard]] bool is_paused(const settings& values) const { return (values.rules.*rule).value_or(false); }
+  [[nodiscard]] bool is_held(const settings& values) const {
+    return is_paused(values) && values.properties.contains(property);
+  }
+  [[nodiscard]] bool is_named(const settings_change& change) const { return (change.named & bit_of(which)) != 0; }
+};
+
+inline constexpr std::array<pause_direction, 2> pause_directions{
+    {{"insert", "burrow:held:insert", setting::pause_insert, &queue_rules::pause_insert},
+     {"take", "burrow:held:take", setting::pause_take, &queue_rules::pause_take}}};
+
 } // namespace burrow::queue

@@ -54,6 +54,8 @@ cluster_backups::cluster_backups(job_runner& jobs, caf::actor_system& system, co
     , checkpoints_(o_.values.data, o_.store, [this] { return shards_led(ask_status(system_, o_.supervisor)); })
     , failing_(backup_failing_gauge(*o_.registry)) {
   remove_staging();
+  // This records the path, in case the directory is renamed before its next backup.
+  if (history_.last().is_object()) static_cast<void>(describe_directory(o_.values.data));
   // A single node without backup.to has nothing to watch.
   if (o_.shards.router || !o_.values.backup_to.empty())
     watcher_ = jobs_.start_permanent([this](job& thread) { watch(thread); });

@@ -40,6 +40,7 @@ constexpr versioned_feature versioned_features[] = {
     {6, "fixes to long delays, producer sequences, quotas, and the limits of partitioned queues"},
     {6, "counts of discarded messages that survive a restart"},
     {6, "limits, recent attempts, early retries and encrypted headers of webhooks"},
+    {7, "?, L and # in cron, pauses that survive a deployment, account aliases, and repeated key rotations"},
 };
 
 template <class T>

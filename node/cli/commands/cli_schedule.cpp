@@ -88,13 +88,21 @@ int show_schedule(const cli_context& context) {
 }
 
 /// Sends one request, and prints the schedule that it returns. `body` is null if there is none.
+/// A PATCH pauses or resumes, on behalf of an operator.
+http_client::fields schedule_headers(std::string_view method) {
+  http_client::fields headers{{"Content-Type", "application/json"}};
+  if (method == "PATCH") headers.emplace_back("Prefer", "hold-pause");
+  return headers;
+}
+
 int request_schedule(const cli_context& context, std::string_view method, const cli_json& body) {
   const auto path = schedule_path(context.words[0], context.words[1]);
   if (!path) return exit_usage;
   int code = exit_done;
   auto client = cli_client::make(context, code);
   if (!client) return code;
-  const auto reply = body.is_null() ? client->call(method, *path) : client->send_json(method, *path, body);
+  const auto reply =
+      body.is_null() ? client->call(method, *path) : client->send_json(method, *path, body, schedule_headers(method));
   if (!reply) return client->code();
   if (method != "DELETE") return print_schedule(context, *reply);
   if (!print_json_list(context, cli_json{{"name", context.words[1]}, {"deleted", true}}) && !context.quiet)
@@ -213,7 +221,7 @@ int set_schedules_paused(const cli_context& context, bool paused) {
     if (!all.empty() && !cli_confirm(context, question)) return exit_refused;
     for (auto& item : all) {
       const auto path = schedule_path(text_of(item, "account") + '/' + text_of(item, "queue"), text_of(item, "name"));
-      const auto reply = path ? client.send_json("PATCH", *path, patch) : std::nullopt;
+      const auto reply = path ? client.send_json("PATCH", *path, patch, schedule_headers("PATCH")) : std::nullopt;
       const auto changed = reply ? parse_answer(*reply) : std::nullopt;
       if (!changed) return reply ? exit_failed : client.code();
       item.update(*changed);

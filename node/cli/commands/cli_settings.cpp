@@ -133,7 +133,9 @@ int set_pause(const cli_context& context, const cli_json& to) {
   cli_json paused = cli_json::object();
   if (insert || !take) paused["insert"] = to;
   if (take || !insert) paused["take"] = to;
-  const auto done = client->call("PATCH", *path + "/~settings", cli_json{{"paused", paused}}.dump(), patch_fields);
+  auto fields = patch_fields;
+  fields.emplace_back("Prefer", "hold-pause");
+  const auto done = client->call("PATCH", *path + "/~settings", cli_json{{"paused", paused}}.dump(), fields);
   if (!done) return client->code();
   const auto now = parse_answer(*done);
   if (!now || !now->contains("paused")) return exit_failed;

@@ -3,7 +3,6 @@
 #include "actors/gateway/api/subscription_rules.hpp"
 #include "cluster/queue/types/settings.hpp"
 #include "cluster/queue/types/version.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 #include "node/admin/identity/identity_orders.hpp"
 #include "node/server/dialects.hpp"
 
@@ -254,7 +253,7 @@ class cluster_model {
       return refuse_step(exit_usage, "a delivery queue cannot have schedules");
     const auto parsed = parse_schedule(step.name.substr(step.source.size() + 1), step.body.dump());
     if (!parsed) return refuse_step(exit_usage, parsed.error().context);
-    if (auto refusal = check_version(queue::version_of(*parsed))) return refusal;
+    if (auto refusal = check_version(version_for_schedule(*parsed))) return refusal;
     const queue::schedule_message& message = parsed->message;
     queue::settings values;
     const queue::queue_rules& rules = values.rules = rules_[step.source];

@@ -5,6 +5,7 @@
 #include "cluster/queue/types/queue_limits.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/transfer/definitions.hpp"
+#include "node/cli/transfer/kept_settings.hpp"
 #include "node/cli/transfer/schedule_definitions.hpp"
 
 #include <fmt/format.h>
@@ -298,6 +299,9 @@ void plan_queues(const definitions& current, const definitions& wanted, const ap
     if (options.prune && partitions_in(entry.second) > 1)
       plan.warnings.push_back(
           fmt::format("queue {} is not in the file, but its settings stay, because it has partitions", entry.first));
+    else if (options.prune && has_held_pause(entry.second))
+      plan.warnings.push_back(fmt::format(
+          "queue {0} is not in the file, but its settings stay until burrow queue resume {0}", entry.first));
     else if (options.prune && kept_topics.contains(entry.first))
       plan.notes.push_back(fmt::format("topic {} is kept for its subscriptions to URLs", entry.first));
     else if (options.prune)
@@ -318,7 +322,10 @@ void plan_queues(const definitions& current, const definitions& wanted, const ap
     const auto found = current.queues->find(name);
     const bool exists = found != current.queues->end();
     auto body = exists ? keeping_partitions(name, found->second, settings, plan) : settings;
-    auto detail = differences(exists ? found->second : apply_json::object(), body);
+    if (exists) body = with_kept_settings(name, found->second, std::move(body), plan);
+    if (name.ends_with(".fifo") && !body.contains("groups"))
+      plan.notes.push_back(fmt::format("queue {} is not ordered; to make it a FIFO queue of SQS, add sqs: {{}}", name));
+    auto detail = differences(exists ? without_holds(found->second) : apply_json::object(), body);
     if (exists && detail.empty()) continue;
     // Without this field a PUT would keep the old data.
     if (exists && found->second.contains("dialect_data")) body.emplace("dialect_data", apply_json::object());
@@ -466,7 +473,7 @@ void plan_subscriptions(const definitions& current, const definitions& wanted, c
   std::set<std::string> incomplete_sources;
   for (const auto& [name, subscription] : *wanted.subscriptions) {
     if (const auto found = current.subscriptions->find(name); found != current.subscriptions->end())
-      plan_existing_subscription(found->second, subscription, options.now_unix, plan);
+      plan_existing_subscription(found->second, with_kept_fields(found->second, subscription), options.now_unix, plan);
     else if (!plan_new_subscription(subscription, options, plan))
       incomplete_sources.insert(subscription.at("source").get<std::string>());
   }

@@ -9,6 +9,8 @@
 #include "cluster/queue/types/subscription.hpp"
 #include "node/base/files/document.hpp"
 #include "node/base/text.hpp"
+#include "node/cli/transfer/aws_definitions.hpp"
+#include "node/cli/transfer/kept_settings.hpp"
 #include "node/cli/transfer/schedule_definitions.hpp"
 #include "node/server/dialects.hpp"
 
@@ -26,15 +28,18 @@ constexpr int definitions_format = 1;
 
 // These give each field's default, and its type: that of the default, or a string where the default is null.
 definition tenant_defaults() {
-  return {{"tenant", ""}, {"stored_bytes", 0U}, {"queues", 0U}, {"requests", 0U},
-          {"bytes", 0U},  {"weight", 1U},       {"label", ""},  {"suspended", false},
-          {"numbers", definition::array()}};
+  return {{"tenant", ""},   {"stored_bytes", 0U}, {"queues", 0U},
+          {"requests", 0U}, {"bytes", 0U},        {"weight", 1U},
+          {"label", ""},    {"suspended", false}, {"numbers", definition::array()}};
 }
 definition key_defaults() {
   return {{"id", nullptr}, {"tenant", nullptr},      {"role", "owner"},    {"queues", definition::array()},
           {"label", ""},   {"certificate", nullptr}, {"expires", nullptr}, {"disabled", false}};
 }
-definition queue_defaults() { return {{"queue", ""}, {"settings", definition::object()}}; }
+definition queue_defaults() {
+  return {
+      {"queue", ""}, {"settings", definition::object()}, {"sqs", definition::object()}, {"sns", definition::object()}};
+}
 definition subscription_defaults() {
   definition all{{"source", ""},           {"url", nullptr},
                  {"queue", nullptr},       {"headers", definition::object()},
@@ -42,6 +47,11 @@ definition subscription_defaults() {
                  {"format", "raw"},        {"paused", false},
                  {"expires", nullptr}};
   all.update(subscription_control_defaults());
+  return all;
+}
+definition subscription_defaults_and(const char* field) {
+  auto all = subscription_defaults();
+  all[field] = definition::object();
   return all;
 }
 definition schedule_defaults() {
@@ -145,6 +155,9 @@ std::string settings_mistake(definition& settings) {
       {"dialect_data.dead_letter.resets_claims", boolean},
       {"dialect_data.dead_letter.resets_ttl", boolean},
       {"dialect_data.dead_letter.fallback_ttl", seconds}};
+  if (settings.contains("paused") && convert_text(settings.at("paused"), boolean).empty())
+    if (const auto both = settings.at("paused"); both.is_boolean())
+      settings["paused"] = {{"insert", both}, {"take", both}};
   for (const auto& row : queue::setting_rows)
     if (auto why = convert_at(settings, row.name, row.type); !why.empty()) return why;
   for (const auto& [path, type] : without_row)
@@ -162,6 +175,7 @@ bool is_full_queue_name(const std::string& name) {
 }
 
 std::string add_tenant(definitions& to, definition item) {
+  item = with_defaults(item, tenant_defaults());
   const std::string name = item.at("tenant");
   if (!is_definition_name(name)) return "tenant must be a valid account name";
   if (item.at("weight") < 1U || item.at("weight") > identity::tenant_weight_max)
@@ -175,6 +189,7 @@ std::string add_tenant(definitions& to, definition item) {
 }
 
 std::string add_key(definitions& to, definition item) {
+  item = with_defaults(item, key_defaults());
   if (!identity::role_of(item.at("role").get<std::string>()))
     return "role must be reader, producer, consumer, worker, owner, operator or monitor";
   for (const auto& pattern : item.at("queues"))
@@ -184,6 +199,8 @@ std::string add_key(definitions& to, definition item) {
 }
 
 std::string add_queue(definitions& to, definition item) {
+  if (auto why = expand_aws_queue(item); !why.empty()) return why;
+  item = with_defaults(item, queue_defaults());
   const std::string name = item.at("queue");
   if (!is_full_queue_name(name)) return "queue must be a valid ACCOUNT/QUEUE";
   if (const auto why = settings_mistake(item.at("settings")); !why.empty()) return name + ": " + why;
@@ -204,6 +221,8 @@ std::string filter_mistake(definition& item) {
 }
 
 std::string add_subscription(definitions& to, definition item) {
+  if (auto why = expand_aws_subscription(item); !why.empty()) return why;
+  item = with_defaults(item, subscription_defaults_and("named"));
   if (!is_full_queue_name(item.at("source").get<std::string>())) return "source must be a valid ACCOUNT/QUEUE";
   if (item.at("url").is_null() == item.at("queue").is_null()) return "specify either url or queue";
   const auto defaults = subscription_defaults();
@@ -234,6 +253,7 @@ std::string add_subscription(definitions& to, definition item) {
 }
 
 std::string add_schedule(definitions& to, definition item) {
+  item = with_defaults(item, schedule_defaults());
   using enum queue::setting_type;
   if (!is_full_queue_name(item.at("queue").get<std::string>())) return "queue must be a valid ACCOUNT/QUEUE";
   if (!is_definition_name(item.at("name").get<std::string>())) return "name must be a valid name";
@@ -252,6 +272,7 @@ definition exported_subscription(definition item) {
   for (auto& value : item.at("headers")) value = nullptr;
   item.erase("id");
   item.erase("confirmed");
+  item.erase("named");
   const auto controls = subscription_control_defaults();
   for (const auto& field : controls.items())
     if (item.at(field.key()) == field.value()) item.erase(field.key());
@@ -269,7 +290,7 @@ std::string section_mistake(document& file, const char* section, const definitio
   std::size_t index = 0;
   for (auto& item : file.root.at(section)) {
     auto why = field_mistake(item, defaults);
-    if (why.empty()) why = add(to, with_defaults(item, defaults));
+    if (why.empty()) why = add(to, std::move(item));
     const auto line = file.lines.find(fmt::format("/{}/{}", section, index++));
     if (why.empty()) continue;
     // The items of an alias have no lines of their own.
@@ -317,7 +338,7 @@ std::string document_mistake(document& file, definitions& to) {
   read("tenants", to.tenants, tenant_defaults(), add_tenant);
   read("keys", to.keys, key_defaults(), add_key);
   read("queues", to.queues, queue_defaults(), add_queue);
-  read("subscriptions", to.subscriptions, subscription_defaults(), add_subscription);
+  read("subscriptions", to.subscriptions, subscription_defaults_and("sns"), add_subscription);
   read("schedules", to.schedules, schedule_defaults(), add_schedule);
   return why;
 }
@@ -386,7 +407,8 @@ std::string definitions_text(const definitions& all) {
   if (all.keys) out["keys"] = *all.keys;
   if (all.queues) {
     auto& list = out["queues"] = definition::array();
-    for (const auto& [name, settings] : *all.queues) list.push_back({{"queue", name}, {"settings", settings}});
+    for (const auto& [name, settings] : *all.queues)
+      list.push_back({{"queue", name}, {"settings", without_holds(settings)}});
   }
   if (all.subscriptions) {
     auto& list = out["subscriptions"] = definition::array();

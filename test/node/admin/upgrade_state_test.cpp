@@ -1,5 +1,6 @@
 #include "node/admin/common/upgrade_state.hpp"
 
+#include "cluster/queue/types/version.hpp"
 #include "node/admin/doctor/upgrade_doctor.hpp"
 
 #include <doctest/doctest.h>
@@ -56,5 +57,5 @@ TEST_CASE("doctor warns of an upgrade that has waited for a week") {
   CHECK(diagnose_upgrade(4, 6 * day).how == severity::ok);
   CHECK(diagnose_upgrade(4, 7 * day).how == severity::warn);
   CHECK(diagnose_upgrade(5, 7 * day).how == severity::warn);
-  CHECK(diagnose_upgrade(6, 7 * day).how == severity::ok);
+  CHECK(diagnose_upgrade(queue::version_supported, 7 * day).how == severity::ok);
 }

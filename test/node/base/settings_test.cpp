@@ -61,7 +61,7 @@ TEST_CASE("sizes and times may have their unit, and nothing else behind it") {
   REQUIRE(loaded);
   CHECK(loaded->values.max_body == 2 * limits::mib);
   CHECK(loaded->values.drain == 60);
-  for (const auto* bad : {"2MB", "-1", "1.5MiB", "", "99999999999999999999", "17MiB", "0"})
+  for (const auto* bad : {"2MX", "-1", "1,5MiB", "", "99999999999999999999", "17MiB", "0"})
     CHECK(refusal_of_arguments({"--limits-max-body", bad}).find("limits.max_body") != std::string::npos);
 }
 

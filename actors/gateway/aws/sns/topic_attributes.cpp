@@ -124,8 +124,9 @@ sqs::pairs topic_view::attributes() const {
   return out;
 }
 
-std::optional<refusal> topic_view::set(std::string_view attribute, std::string_view value,
-                                       queue::settings_change& out) const {
+std::optional<refusal> set_topic_attribute(std::string_view name, const queue::settings& settings,
+                                           std::string_view attribute, std::string_view value,
+                                           queue::settings_change& out) {
   if (attribute == "MaximumMessageSize") return set_message_size(value, out);
   if (attribute == "ArchivePolicy" || attribute == "DataProtectionPolicy")
     return is_no_policy(value) ? std::nullopt : std::optional{not_offered("Attributes", attribute)};

@@ -10,6 +10,11 @@
 
 namespace burrow::sns {
 
+/// Adds the change of an attribute to `out`. FifoTopic is not among them, because the name decides it.
+[[nodiscard]] std::optional<refusal> set_topic_attribute(std::string_view name, const queue::settings& settings,
+                                                         std::string_view attribute, std::string_view value,
+                                                         queue::settings_change& out);
+
 /// A topic with its settings.
 struct topic_view {
   const request& r;
@@ -22,9 +27,10 @@ struct topic_view {
   [[nodiscard]] std::size_t message_bytes_max() const;
   /// What GetTopicAttributes returns, apart from the numbers of subscriptions.
   [[nodiscard]] sqs::pairs attributes() const;
-  /// Adds the change of an attribute to `out`. FifoTopic is not among them, because the name decides it.
   [[nodiscard]] std::optional<refusal> set(std::string_view attribute, std::string_view value,
-                                           queue::settings_change& out) const;
+                                           queue::settings_change& out) const {
+    return set_topic_attribute(name, settings, attribute, value, out);
+  }
 };
 
 } // namespace burrow::sns

@@ -144,9 +144,11 @@ errc put_schedule(work& txn, queue_state& queue, const change_schedule& command,
   stored_schedule stored = before.value_or(stored_schedule{
       .item = {.queue = queue.ref, .name = command.run.name, .created = txn.now()}, .message_hash = {}});
   schedule& item = stored.item;
-  const bool has_new_timing = item.timing != command.timing, toggles_pause = item.paused != command.paused;
+  if (command.sets_hold) item.is_held = command.paused;
+  const bool paused = command.paused || item.is_held;
+  const bool has_new_timing = item.timing != command.timing, toggles_pause = item.paused != paused;
   item.timing = command.timing;
-  item.paused = command.paused;
+  item.paused = paused;
   item.skips_overlap = command.skips_overlap;
   describe_schedule_message(stored, command.message);
   if (stored == before) return errc::ok;
@@ -162,10 +164,11 @@ errc put_schedule(work& txn, queue_state& queue, const change_schedule& command,
   return errc::ok;
 }
 
-void pause_schedule(work& txn, queue_state& queue, const stored_schedule& before, bool paused) {
-  if (before.item.paused == paused) return;
+void pause_schedule(work& txn, queue_state& queue, const stored_schedule& before, const change_schedule& command) {
   stored_schedule after = before;
-  after.item.paused = paused;
+  after.item.paused = command.paused;
+  after.item.is_held = command.paused && (before.item.is_held || command.sets_hold);
+  if (after == before) return;
   after.item.revision = txn.number();
   restart_schedule(after.item, txn.now(), {});
   replace_schedule(txn, queue, before, after);
@@ -209,7 +212,7 @@ errc change_stored_schedule(work& txn, queue_state& queue, const stored_schedule
                             const change_schedule& command) {
   if (command.action == schedule_action::postpone) return postpone_schedule(txn, queue, before, command);
   if (command.action == schedule_action::erase) erase_schedule(txn, queue, before);
-  if (command.action == schedule_action::set_paused) pause_schedule(txn, queue, before, command.paused);
+  if (command.action == schedule_action::set_paused) pause_schedule(txn, queue, before, command);
   if (command.action != schedule_action::skip) return errc::ok;
   if (!can_settle_run(before.item, command.run, txn.now())) return errc::etag_mismatch;
   replace_schedule(txn, queue, before, after_settled_run(before, command.run, txn.now(), "skipped"));

@@ -36,7 +36,11 @@ export function state(q: api.Queue): [string, string] {
 
 export async function pause(queues: { account: string; queue: string }[], take: boolean) {
   for (const q of queues)
-    await ask(`${queuePath(q.account, q.queue)}/~settings`, { method: "PATCH", body: { paused: { take } } });
+    await ask(`${queuePath(q.account, q.queue)}/~settings`, {
+      method: "PATCH",
+      body: { paused: { take } },
+      fields: { Prefer: "hold-pause" },
+    });
   again();
   return (
     `${take ? "Paused" : "Resumed"} takes from ` +

@@ -40,7 +40,11 @@ function row(owner: Owner, first: Schedule, deleted: () => void) {
     result = <span />,
     missed = <td />;
   const setPaused = (paused: boolean) =>
-    order(pathOf(owner, s), { method: "PATCH", body: { paused } }, `${paused ? "Paused" : "Resumed"} ${s.name}`);
+    order(
+      pathOf(owner, s),
+      { method: "PATCH", body: { paused }, fields: { Prefer: "hold-pause" } },
+      `${paused ? "Paused" : "Resumed"} ${s.name}`,
+    );
   const toggle = <button type="button" onClick={() => setPaused(!s.paused).then(again)} />,
     deleting = <button type="button" class="danger" onClick={() => remove(owner, s).then(done => done && deleted())} />;
   const label = (element: HTMLElement, text: string) => {

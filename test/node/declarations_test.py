@@ -1,0 +1,319 @@
+#!/usr/bin/env test/python
+"""A declaration changes only what it owns, and a move keeps what clients rely on.
+
+usage: declarations_test.py [--full] [DRILL...]     --full also runs on three nodes, and moves a tenant in each way"""
+import datetime
+import json
+import random
+import sys
+import time
+from typing import Any
+
+import boto3
+from botocore.exceptions import ClientError
+
+from support.backup_drills import as_operator, call, fails, run_drills
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, Checks, Client, Node
+from support.cli_run import burrow, cli
+from support.cluster_load import stored
+from support.manual_pages import blocks
+from support.ports import free_ports
+from support.waiting import wait
+
+HEAD = 'burrow_definitions: 1\n'
+AWS = ['--shards', '4', '--sqs', '127.0.0.1:0', '--sqs-account', 'shop']
+EXAMPLE = blocks('deploy/manual/apply-aws.md', 'yaml')[0]
+MOVED = 'dead.fifo', 'steps.fifo', 'large-orders', 'events', 'ranked-dead', 'ranked', 'wide'
+checks = Checks()
+
+
+def aws(node: Any, service: str, key_id: str = 'any', secret: str = 'any') -> Any:
+    return boto3.client(service, endpoint_url=f'http://127.0.0.1:{node.http}', region_name='us-east-1',
+                        aws_access_key_id=key_id, aws_secret_access_key=secret)
+
+
+def applies(node: Any, what: str, text: str, code: int = 0, *flags: str) -> None:
+    first, second = (cli(node, 'apply', '-f', '-', '--yes', *flags, stdin=text) for _ in range(2))
+    checks.check(f'{what} is applied once', (first.returncode, second.stdout) == (code, 'no changes\n'), (first, second))
+
+
+def settings(node: Any, queue: str) -> Any:
+    return call(node, 'GET', f'shop/{queue}/~settings').json()
+
+
+def attributes(sqs: Any, queue: str) -> Any:
+    return sqs.get_queue_attributes(QueueUrl=queue, AttributeNames=['All'])['Attributes']
+
+
+def other_apis(node: Node, zaqar: Client) -> None:
+    sqs, sns = aws(node, 'sqs'), aws(node, 'sns')
+    sqs.create_queue(QueueName='failed.fifo', Attributes={'FifoQueue': 'true'})
+    sqs.create_queue(QueueName='app.fifo', tags={'team': 'blue'}, Attributes={
+        'FifoQueue': 'true', 'VisibilityTimeout': '99', 'DelaySeconds': '3', 'MessageRetentionPeriod': '600',
+        'Policy': json.dumps({'Id': 'x' * 3000}),
+        'RedrivePolicy': json.dumps({'deadLetterTargetArn': attributes(sqs, 'failed.fifo')['QueueArn']})})
+    sqs.create_queue(QueueName='inbox')
+    topic = sns.create_topic(Name='news')['TopicArn']
+    subscription = sns.subscribe(TopicArn=topic, Protocol='sqs', Endpoint=attributes(sqs, 'inbox')['QueueArn'],
+                                 Attributes={'FilterPolicy': '{"a":[1]}'})['SubscriptionArn']
+    headers = {'Client-ID': '00000000-0000-4000-8000-000000000001', 'X-Project-Id': 'shop'}
+    zaqar.call('PUT', '/v2/queues/stack', {'_default_message_ttl': 120}, headers)
+    call(node, 'PATCH', 'shop/app.fifo/~settings', {'max_messages': 7})
+
+    def seen() -> list[Any]:
+        return [attributes(sqs, 'app.fifo'), sqs.list_queue_tags(QueueUrl='app.fifo').get('Tags'),
+                sns.get_topic_attributes(TopicArn=topic)['Attributes'],
+                sns.get_subscription_attributes(SubscriptionArn=subscription)['Attributes'],
+                zaqar.call('GET', '/v2/queues/stack', None, headers).json()]
+    before = seen()
+    applies(node, 'a file with native settings', HEAD + """queues:
+      - {queue: shop/app.fifo, settings: {retry_delay: 5}}
+      - {queue: shop/stack, settings: {retry_delay: 5}}
+      - {queue: shop/news, settings: {dedupe_window: 1m30s}}
+      \nsubscriptions: [{source: shop/news, queue: inbox, max_backlog: 100_000}]""")
+    checks.equal('SQS, SNS and Zaqar see no change', seen(), before)
+    now = settings(node, 'app.fifo')
+    checks.equal('other settings follow the file', (now['retry_delay'], now['max_messages']), (5, 0))
+    applies(node, 'a file that names attributes', HEAD + """queues: [{queue: shop/app.fifo,
+        sqs: {Policy: null, RedrivePolicy: null}, settings: {default_hide: null, labels: {team: null}}}]""")
+    rest = {name: value for name, value in before[0].items() if 'Policy' not in name}
+    checks.equal('and only those change', (seen()[0], seen()[1] or {}), ({**rest, 'DelaySeconds': '0'}, {}))
+
+
+def amazon_names(node: Node) -> None:
+    sqs, sns = aws(node, 'sqs'), aws(node, 'sns')
+    applies(node, "the manual's file", EXAMPLE)
+    steps = attributes(sqs, 'steps.fifo')
+    checks.equal('SQS shows its attributes', (steps['VisibilityTimeout'], json.loads(steps['RedrivePolicy'])),
+                 ('120', {'deadLetterTargetArn': attributes(sqs, 'dead.fifo')['QueueArn'], 'maxReceiveCount': 5}))
+    for body in 'aab':
+        sqs.send_message(QueueUrl='steps.fifo', MessageBody=body, MessageGroupId='g')
+    received = [m['Body'] for _ in range(2) for m in sqs.receive_message(QueueUrl='steps.fifo').get('Messages', [])]
+    checks.equal('the queue is ordered, and drops duplicates',
+                 (received, attributes(sqs, 'steps.fifo')['ApproximateNumberOfMessages']), (['a'], '1'))
+    for total in 5, 500:
+        sns.publish(TopicArn=sns.create_topic(Name='events')['TopicArn'], Message=json.dumps({'total': total}))
+    copy, = sqs.receive_message(QueueUrl='large-orders', WaitTimeSeconds=20, MaxNumberOfMessages=10)['Messages']
+    checks.equal('the subscription filters, and has an envelope', json.loads(copy['Body'])['Message'], '{"total": 500}')
+    applies(node, 'envelope: true', HEAD + 'subscriptions: [{source: shop/events, queue: all, envelope: true}]')
+    checks.equal('its export changes nothing', cli(node, 'apply', '-f', '-', stdin=cli(node, 'export').stdout).stdout, 'no changes\n')
+    for fields, error in (('sqs: {Visibility: 1}', 'Unknown Attribute'), ('sqs: {DelaySeconds: 1h}', 'between 0 and 900'),
+                          ('sqs: {}, sns: {}', 'either sqs or sns'), ('sns: {FifoTopic: true}', 'suffix'),
+                          ('sqs: {DelaySeconds: 1}, settings: {default_hide: 2}', 'already sets default_hide')):
+        fails(checks, fields, cli(node, 'apply', '-f', '-', stdin=HEAD + f'queues: [{{queue: a/b, {fields}}}]'), 2, error)
+
+
+def yaml_forms(node: Node) -> None:
+    applies(node, 'a file of two documents', HEAD + """x-daily: &daily {queue: shop/reports, cron: 0 9 L * ? Europe/Berlin}
+schedules: [{<<: *daily, name: a, message: {body: {n: 1, ok: true, id: "2"}}}, {<<: *daily, name: b, message: {body: 1.10}}]
+---
+schedules:
+  - message:
+      body:
+    name: c
+    queue: shop/reports
+    every: 1h30m
+""", 0, '--prune')
+    shown = [(item['message'].get('body'), item['time_zone']) for item in call(node, 'GET', 'shop/reports/~schedules').json()]
+    checks.equal('bodies keep their types', shown, [({'n': 1, 'ok': True, 'id': '2'}, 'Europe/Berlin'), ('1.10', 'Europe/Berlin'), ('', None)])
+    for zone, advice in ('GMT+2', 'Etc/GMT-2'), ('UTC-05:00', 'Etc/GMT+5'), ('PST', 'Los_Angeles'), ('IST', 'IANA'), ('GMT+5:30', 'IANA'):
+        refusal = node.client().call('PUT', '/v1.0/shop/reports/~schedules/d', {'cron': '@daily ' + zone, 'message': {}})
+        checks.check(f'the advice for {zone}', advice in refusal.json()['detail'], refusal.body)
+
+
+def large_files() -> None:
+    aliases = 'x-a: &a [' + '[],' * 1000 + ']\nx-b:\n' + '- *a\n' * 80_000
+    for text in aliases, '[' * 4_000_000, 'a:\n- ' + '{' * 4_000_000, '[' + '[],' * 1_400_000, '{"a": ' + '[' * 4_000_000:
+        done = burrow(f'--data={512 << 20}', BINARY, 'apply', '-f', '-', stdin=text, program='prlimit')
+        fails(checks, f'{text[:9]!r} and so on is refused within 512 MiB', done, 2, 'line ')
+
+
+def imports(node: Node) -> None:
+    call(node, 'PUT', 'shop/ring/~settings', {'max_messages': 3, 'overflow': 'drop_oldest'})
+    done = cli(node, 'queue', 'import', 'shop/ring', '-', stdin=''.join(f'{{"body": "{n}"}}\n' for n in range(500)))
+    fails(checks, 'an import says how many messages were dropped', done, 6, 'dropped 497')
+    checks.equal('and keeps the last lines', stored(node.http, 'shop', 'ring', 'body'), ['497', '498', '499'])
+    due = time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime(time.time() + 3600))
+    call(node, 'PUT', f'shop/later/a?at={due}', 'x')
+    line = json.loads(cli(node, 'queue', 'export', 'shop/later').stdout)
+    line['hide'] += 86400  # as if it had been exported yesterday
+    cli(node, 'queue', 'import', 'shop/moved', '-', stdin=json.dumps(line))
+    moved, = call(node, 'GET', 'shop/moved?match_hidden=true&detail=full').json()
+    shift = datetime.datetime.fromisoformat(moved['due']) - datetime.datetime.fromisoformat(due)
+    checks.check('a message keeps its due time', 0 <= shift.total_seconds() < 60, shift)
+
+
+def restored_topic(node: Node) -> None:
+    target, copy = node.scratch + '/backups', node.scratch + '/copy'
+    call(node, 'PUT', 'shop/alerts/~settings', {'topic': True})
+    call(node, 'POST', 'shop/alerts/~subscriptions', {'queue': 'pager', 'rate': 50, 'filter': {'a': [{'exists': False}]}})
+    as_operator(node, 'backup', 'create', target, '--incremental')
+    call(node, 'DELETE', 'shop/alerts/~settings?purge=true')
+    restore = ('restore', '--from', target, '--queue', 'shop/alerts')
+    fails(checks, 'a topic is restored with its subscriptions', cli(node, *restore), 0, 'subscription resume shop/alerts --all')
+    restored, = call(node, 'GET', 'shop/alerts/~subscriptions').json()
+    checks.equal('which are paused', (restored['paused'], restored['rate'], list(restored['filter'])), (True, 50, ['a']))
+    call(node, 'POST', 'shop/alerts/~messages', {'messages': [{'body': 'fire', 'meta': {'b': 'c'}}]})
+    as_operator(node, 'subscription', 'resume', 'shop/alerts', '--all', '--yes')
+    wait(lambda: stored(node.http, 'shop', 'pager', 'body') == ['fire'], 'the copy')
+    call(node, 'DELETE', 'shop/alerts/~subscriptions/' + restored['id'])
+    fails(checks, 'for an existing topic they are named', cli(node, *restore), 0, 'queue pager')
+    as_operator(node, 'backup', 'create', copy)
+    fails(checks, 'a copy of the store is listed', cli(node, 'backup', 'list', copy), 0, 'copy of a store')
+    checks.check('a second one gets advice', '--incremental' in cli(node, 'backup', 'create', copy).stderr)
+
+
+def one_node() -> None:
+    port, = free_ports(1)
+    with Node(arguments=[*AWS, '--zaqar', f'127.0.0.1:{port}']) as node:
+        node.start()
+        other_apis(node, Client(port))
+        for case in amazon_names, yaml_forms, imports, restored_topic:
+            case(node)
+
+
+def declarations_keep_pauses(node: Any, queue: str, partitions: int) -> None:
+    schedule, hourly = f'shop/{queue}/~schedules/s', {'every': 3600, 'message': {}}
+    file = HEAD + f'queues:\n- queue: shop/{queue}\n  settings:\n    partitions: {partitions}\n    retry_delay: 5\n'
+    responses = [call(node, 'PUT', schedule, hourly), call(node, 'PUT', f'shop/{queue}/~settings', {'max_body': 9})]
+    checks.equal("a PUT keeps an operator's pause, and warns",
+                 [(r.json()['paused'], r.headers.get('burrow-warning', '').split(' ')[0]) for r in responses],
+                 [(True, 'still-paused'), ({'insert': False, 'take': True}, 'still-paused')])
+    applies(node, 'a file without paused', file, 8)
+    checks.check('takes are still refused', b'queue-paused' in node.client().call('POST', f'/v1.0/shop/{queue}?hide=1').body)
+    applies(node, 'a file with paused: false', file + '    paused: false')
+    call(node, 'PUT', schedule, {**hourly, 'paused': False})
+    for what in 'paused: false ends it', "a declaration ends an application's pause":
+        checks.equal(what, (settings(node, queue)['paused']['take'], call(node, 'GET', schedule).json()['paused']), (False, False))
+        call(node, 'PATCH', schedule, {'paused': True})
+        call(node, 'PATCH', f'shop/{queue}/~settings', {'paused': {'take': True}})
+        call(node, 'PUT', schedule, hourly)
+        applies(node, 'the first file', file)
+
+
+def pauses(size: int = 1) -> None:
+    with Cluster(size, AWS) as c:
+        start = c.grow if size == 1 else c.form
+        start()
+        c.wait(lambda: c.settled(size), 90, 'the cluster')
+        for partitions in 1, 2:
+            queue = f'shop/q{partitions}'
+            call(c[0], 'PUT', queue + '/~settings', {'partitions': partitions})
+            call(c[0], 'PUT', queue + '/~schedules/s', {'every': 60, 'message': {}})
+            as_operator(c[0], 'queue', 'pause', queue, '--take')
+            as_operator(c[-1], 'schedule', 'pause', queue, 's')
+        for member in c.members:
+            member.kill()
+        start()
+        c.wait(lambda: all(member.ready() for member in c.members), 90, 'the restart')
+        applies(c[0], 'pruning', HEAD + 'queues: []', 8, '--prune')
+        for partitions in 1, 2:
+            declarations_keep_pauses(c[partitions % size], f'q{partitions}', partitions)
+
+
+def pauses_in_cluster() -> None:
+    pauses(3)
+
+
+def identities() -> None:
+    def owner(node: Node, tenant: str, service: str) -> Any:
+        key = as_operator(node, 'key', 'create', tenant)
+        return aws(node, service, key['id'], key['secret'])
+
+    with Node(arguments=[*AWS, '--auth', 'keys']) as old, Node(arguments=[*AWS, '--auth', 'keys']) as new:
+        old.start()
+        new.start()
+        applies(old, 'a file with tenants', EXAMPLE + '\n---\ntenants: [{tenant: shop}, {tenant: other}]\n'
+                'queues: [{queue: other/large-orders, sqs: {}}]')
+        definitions = json.loads(cli(old, 'export').stdout)
+        del definitions['keys']
+        applies(new, 'its export', json.dumps(definitions))
+        permanent = as_operator(new, 'key', 'create', 'shop')['id']
+        as_operator(new, 'key', 'rotate', permanent, '--overlap', '1h')
+        new.kill()
+        new.start()
+        as_operator(new, 'key', 'rotate', permanent, '--overlap', '1h')
+        expiring = [key['id'] for key in json.loads(cli(new, 'export').stdout)['keys'] if key['expires']]
+        checks.equal('both replacements of a permanent key are permanent', expiring, [permanent])
+        url = owner(old, 'shop', 'sqs').get_queue_url(QueueName='large-orders')['QueueUrl']
+        topic = owner(old, 'shop', 'sns').create_topic(Name='events')['TopicArn']
+        owner(new, 'shop', 'sns').publish(TopicArn=topic, Message='{"total": 101}')
+        checks.check('stored ARNs and URLs work after a move',
+                     owner(new, 'shop', 'sqs').receive_message(QueueUrl=url, WaitTimeSeconds=20).get('Messages'))
+        try:
+            outcome = str(attributes(owner(new, 'other', 'sqs'), url))
+        except ClientError as error:
+            outcome = error.response['Error']['Code']
+        checks.check('but not for another tenant', 'NonExistentQueue' in outcome, outcome)
+
+
+def build_tenant(node: Node, chance: random.Random) -> None:
+    sqs, sns = aws(node, 'sqs'), aws(node, 'sns')
+    applies(node, 'a tenant', EXAMPLE + """
+---
+queues:
+  - {queue: shop/ranked, settings: {priorities: 4, rate: 1000, dead_letter: {queue: ranked-dead, max_claims: 1}}}
+  - {queue: shop/wide, settings: {partitions: 3, groups: fifo}}
+""")
+    for n in range(chance.randint(10, 20)):
+        group, body = f'g{chance.randrange(4)}', chance.randbytes(chance.choice((8, 5000))).hex()
+        entry = {'id': f'm{n}', 'body': body, 'meta': {'n': str(n)}, 'hide': chance.choice((0, 0, 3600))}
+        call(node, 'POST', 'shop/ranked/~messages', {'messages': [{**entry, 'priority': chance.randrange(4)}]})
+        call(node, 'POST', 'shop/wide/~messages', {'messages': [{**entry, 'group': group}]})
+        sqs.send_message(QueueUrl='steps.fifo', MessageBody=body, MessageGroupId=group,
+                         MessageAttributes={'raw': {'DataType': 'Binary', 'BinaryValue': chance.randbytes(5000)}})
+    for _ in range(3):
+        sns.publish(TopicArn=sns.create_topic(Name='events')['TopicArn'], Subject='s', Message=f'{{"total": {chance.randint(101, 999)}}}')
+    failed = [{'id': m['id'], 'receipt': m['receipt'], 'outcome': 'reject', 'error': 'no'}
+              for m in call(node, 'POST', 'shop/ranked?limit=3&hide=60&detail=full').json()]
+    call(node, 'POST', 'shop/ranked/~settle', {'messages': failed})
+    wait(lambda: all(len(stored(node.http, 'shop', queue, 'id')) == 3 for queue in ('ranked-dead', 'large-orders')), 'the moves')
+
+
+def client_view(node: Node) -> dict[str, Any]:
+    """What the APIs show, without the ids, times and counts that the manual says are new. This claims the SQS messages."""
+    sqs, sns = aws(node, 'sqs'), aws(node, 'sns')
+    view = {}
+    for queue in MOVED:
+        messages = call(node, 'GET', f'shop/{queue}?match_hidden=true&detail=full&on_empty=200&limit=100').json() if queue != 'events' else []
+        fields = 'id body content_type meta priority group dialect_data dead_letter last_error'.split()
+        view[queue] = [call(node, 'GET', f'shop/{queue}/~settings?detail=full').json(),
+                       [[m['hide'] > 0, *map(m.get, fields)] for m in sorted(messages, key=lambda m: m.get('group') or '')]]
+    for queue in 'steps.fifo', 'large-orders':
+        view['attributes of ' + queue] = attributes(sqs, queue)
+    view['received'] = [(m['Body'], m['MessageAttributes']) for m in
+                        sqs.receive_message(QueueUrl='steps.fifo', MessageAttributeNames=['All'])['Messages']]
+    view['envelopes'] = [[json.loads(m['Body'])[name] for name in ('Message', 'Subject', 'TopicArn', 'MessageId')]
+                         for m in sqs.receive_message(QueueUrl='large-orders', MaxNumberOfMessages=10)['Messages']]
+    view['subscriptions'] = [{**sns.get_subscription_attributes(SubscriptionArn=one['SubscriptionArn'])['Attributes'],
+                              'SubscriptionArn': ''} for one in sns.list_subscriptions()['Subscriptions']]
+    return view
+
+
+def moves() -> None:
+    with Node(arguments=AWS) as old:
+        old.start()
+        build_tenant(old, random.Random(1))
+        backup, file = old.scratch + '/backup', old.scratch + '/definitions'
+        as_operator(old, 'backup', 'create', backup, '--incremental')
+        cli(old, 'export', '--out', file).check_returncode()
+        exported = {f'shop/{queue}': f'{old.scratch}/{queue}.jsonl' for queue in MOVED if queue != 'events'}
+        for queue, path in exported.items():
+            cli(old, 'queue', 'export', queue, '--out', path).check_returncode()
+        ways = {'an import': [['apply', '-f', file, '--yes', '--keys-to', old.scratch],
+                              *(['queue', 'import', *pair, '--skip-copies'] for pair in exported.items())],
+                'a restore of the tenant': [['restore', '--from', backup, '--tenant', 'shop']],
+                'a restore of each queue': [['restore', '--from', backup, '--queue', f'shop/{queue}'] for queue in MOVED]}
+        before = client_view(old)
+        for way, commands in ways.items():
+            with Node(arguments=AWS) as new:
+                new.start()
+                for words in commands:
+                    as_operator(new, *words)
+                for name, seen in client_view(new).items():
+                    checks.equal(f'{way} keeps {name}', seen, before[name])
+
+
+if __name__ == '__main__':
+    sys.exit(run_drills(checks, [one_node, large_files, pauses, identities], [pauses_in_cluster, moves]))
