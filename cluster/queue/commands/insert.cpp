@@ -7,6 +7,7 @@
 #include "cluster/queue/commands/size_limits.hpp"
 #include "cluster/queue/commands/topics/publish.hpp"
 #include "cluster/queue/records/deleted_queues.hpp"
+#include "cluster/queue/types/compat/implied_rules.hpp"
 #include "cluster/queue/types/retention.hpp"
 
 #include <algorithm>
@@ -153,10 +154,9 @@ bool has_too_many_copies(const work& w, const queue_state& q, const insert& what
   return live > 0 && !what.skips_copies && what.items.size() * (1 + live) > atomic_messages_max;
 }
 
-/// An insert would create an ordinary queue, whose messages no subscription gets and which blocks CreateTopic. Only
-/// DeleteTopic remembers a name with this suffix, because SQS cannot write one.
-bool is_deleted_sns_topic(work& txn, const queue_state& queue) {
-  return !queue.record.has_settings() && queue.ref.queue.ends_with(":topic") && txn.version() >= version_topics &&
+/// An insert would create an ordinary queue, whose messages no subscription gets and which blocks a new topic.
+bool is_deleted_topic(work& txn, const queue_state& queue) {
+  return !queue.record.has_settings() && is_reserved_for_topic(queue.ref.queue) && txn.version() >= version_topics &&
          is_deletion_remembered(txn.state(), queue.ref);
 }
 
@@ -167,7 +167,7 @@ insert_reply put_all(work& w, queue_state& q, const insert& what) {
     refuse(w, what, errc::subscription_not_found, out);
     return out;
   }
-  if (is_deleted_sns_topic(w, q)) {
+  if (is_deleted_topic(w, q)) {
     refuse(w, what, errc::not_a_topic, out);
     return out;
   }
@@ -206,7 +206,7 @@ insert_reply put_all(work& w, queue_state& q, const insert& what) {
 insert_reply put_rest(work& w, queue_state& q, const keyed_request& key, const insert& what) {
   insert_reply out = repeat_of(w, *key.record, what);
   const bool paused =
-      is_paused_for(q.record, arrival_kind::insert) || is_former_delivery_queue(w, q) || is_deleted_sns_topic(w, q);
+      is_paused_for(q.record, arrival_kind::insert) || is_former_delivery_queue(w, q) || is_deleted_topic(w, q);
   std::vector<std::string> ids;
   refused_producers refused;
   for (std::size_t n = 0; n < what.items.size(); ++n) {

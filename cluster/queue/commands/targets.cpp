@@ -9,6 +9,7 @@
 #include "cluster/queue/commands/takes/outcomes.hpp"
 #include "cluster/queue/commands/walk.hpp"
 #include "cluster/queue/records/rate_limit.hpp"
+#include "cluster/queue/types/compat/implied_rules.hpp"
 #include "cluster/queue/types/retention.hpp"
 
 namespace burrow::queue {
@@ -97,7 +98,8 @@ targets_reply run(work& txn, queue_state& queue, const settle& command) {
     if (!result.move) return problem;
     out.moves.push_back(*result.move);
     // The result depends on the move only if the other shard can refuse it.
-    if (const auto& rule = queue.record.rules.dead_letter; rule && !rule->is_sqs()) result.move.reset();
+    const queue_rules& rules = queue.record.rules;
+    if (rules.dead_letter && !dead_letter_behavior_of(rules, txn.version()).needs_target) result.move.reset();
     return problem;
   });
 }

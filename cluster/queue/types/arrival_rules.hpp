@@ -21,7 +21,7 @@ enum class arrival_rule : std::uint8_t {
   replacement,           ///< it replaces a message with its name; otherwise it loses a name that is taken
   subscriptions,         ///< the queue's subscriptions get a copy of it
   spread,                ///< without a key, it may go to any partition
-  sqs_deletion,          ///< it waits at its source instead of creating a queue that SQS has deleted
+  stays_deleted,         ///< it waits at its source instead of creating a queue whose deletion is remembered
   arrival_subscriptions, ///< the queue's subscriptions with `copy_arrivals` get a copy of it
 };
 
@@ -39,7 +39,7 @@ inline constexpr std::array<std::array<bool, 5>, 12> arrival_table{{
     {  true,   false,   false,    false,   false}, // replacement
     {  true,   false,   false,    false,   false}, // subscriptions
     {  true,   true,    true,     true,    false}, // spread; the router spreads inserts
-    {  false,  true,    false,    false,   false}, // sqs_deletion
+    {  false,  true,    false,    false,   false}, // stays_deleted
     {  true,   true,    true,     true,    false}, // arrival_subscriptions
     // clang-format on
 }};

@@ -34,9 +34,6 @@ struct dead_letter_rule {
   /// The ttl that stands in where the target sets none: the default_ttl of server and dialect when the rule was made.
   std::int64_t fallback_ttl_s = 0; ///< 0 = never
   bool operator==(const dead_letter_rule&) const = default;
-
-  /// Only a RedrivePolicy keeps the ttl. That identifies the rules that earlier versions stored, too.
-  [[nodiscard]] bool is_sqs() const { return !resets_ttl; }
 };
 
 /// Names a move of one pair of shards. `life` is that of the source (raised when it lost acknowledged data): what it

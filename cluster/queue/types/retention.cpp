@@ -1,15 +1,10 @@
 #include "cluster/queue/types/retention.hpp"
 
+#include "cluster/queue/types/compat/implied_rules.hpp"
+
 #include <algorithm>
 
 namespace burrow::queue {
-namespace {
-
-// What the SQS dialect of 0.1.0 stored.
-constexpr std::string_view sqs_content_type = "text/plain; charset=utf-8";
-constexpr std::chrono::seconds sqs_default_retention{345'600};
-
-} // namespace
 
 duration bounded_ttl(std::optional<duration> requested, duration fallback) {
   return std::clamp<duration>(requested.value_or(fallback), duration{0}, std::chrono::seconds(limits::ttl_s_max));
@@ -32,9 +27,7 @@ duration retention_of(const queue_rules& rules, duration fallback) {
 
 ttl_source source_of_ttl(const message& item, duration retention) {
   if (item.ttl_from != ttl_source::unknown || item.expires == no_instant) return item.ttl_from;
-  const duration ttl = item.expires - item.created;
-  const bool like_sqs = item.name.empty() && item.attributes.content_type == sqs_content_type;
-  return like_sqs && (ttl == retention || ttl == sqs_default_retention) ? ttl_source::presumed : ttl_source::unknown;
+  return has_presumed_default_ttl(item, retention) ? ttl_source::presumed : ttl_source::unknown;
 }
 
 instant expiry_under(const message& item, duration retention) {

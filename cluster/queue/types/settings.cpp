@@ -20,15 +20,6 @@ bool properties_fit(const settings& x) {
 
 } // namespace
 
-deduplication_scope deduplication_scope_of(std::string_view queue_name, const settings& values) {
-  if (!queue_name.ends_with(".fifo") || values.rules.grouping() != group_mode::fifo) return deduplication_scope::none;
-  const std::string name = "sqs.DeduplicationScope";
-  const auto& stored = values.properties.contains(name) ? values.properties : values.labels;
-  const auto scope = stored.find(name);
-  const bool per_group = scope != stored.end() && scope->second == "messageGroup";
-  return per_group ? deduplication_scope::group : deduplication_scope::queue;
-}
-
 bool is_valid(const dead_letter_rule& x) {
   return is_name(x.queue) && x.max_claims >= 1 && x.max_claims <= limits::dead_letter_claims_max &&
          x.fallback_ttl_s >= 0 && x.fallback_ttl_s <= limits::ttl_s_max;

@@ -53,7 +53,7 @@ bool awaits_settings(const work& txn, const queue_state& target, const move_rout
 
 bool refuse_copy(work& txn, const queue_state& target, arrival_kind kind) {
   if (kind == arrival_kind::copy && target.record.rules.is_topic()) return true;
-  if (!applies(arrival_rule::sqs_deletion, kind) || target.record.has_settings() || txn.version() < version_arrivals ||
+  if (!applies(arrival_rule::stays_deleted, kind) || target.record.has_settings() || txn.version() < version_arrivals ||
       !is_deletion_remembered(txn.state(), target.ref))
     return false;
   remember_deletion(txn.state(), target.ref);

@@ -4,6 +4,7 @@
 #include "cluster/queue/commands/moves/receiving.hpp"
 #include "cluster/queue/commands/subscriptions/copies.hpp"
 #include "cluster/queue/indexes/message_iterator.hpp"
+#include "cluster/queue/types/compat/implied_rules.hpp"
 #include "cluster/queue/types/retention.hpp"
 
 #include <algorithm>
@@ -13,23 +14,17 @@ namespace burrow::queue {
 namespace {
 
 constexpr std::size_t page_keys = 64;
-/// Under an SQS rule, the next claim dead-letters a message, and only into a queue that exists (README.md).
-constexpr std::uint16_t version_sqs_rules = 5;
-/// One that moves under such a rule because it has expired starts its retention again, or it would expire on arrival.
+/// A message that follows the retention and has expired starts it again when it moves, or it would expire on arrival.
 constexpr std::uint16_t version_restarts_expired = 6;
 
 bool moves_when_expired(const queue_record& q, const message& m) {
   return q.rules.dead_letter && q.rules.dead_letter->expired && may_be_dead_lettered(m);
 }
 
-bool has_sqs_rule(work& w, const queue_record& q) {
-  return q.rules.dead_letter && q.rules.dead_letter->is_sqs() && w.version() >= version_sqs_rules;
-}
-
 /// Whether the rule needs a queue that does not exist on this shard. Another shard decides that on arrival.
 bool lacks_target(work& w, const queue_state& q) {
   const auto& rule = q.record.rules.dead_letter;
-  return has_sqs_rule(w, q.record) && rule->shard == w.shard() &&
+  return dead_letter_behavior_of(q.record.rules, w.version()).needs_target && rule->shard == w.shard() &&
          !w.open({q.ref.tenant, rule->queue}).record.is_existing_queue();
 }
 
@@ -39,8 +34,9 @@ ttl_source source_under_rule(const queue_rules& rules, const dead_letter_rule& r
 
 bool is_over_limit(work& w, const queue_state& q, const message& m) {
   const auto& rule = q.record.rules.dead_letter;
-  return rule && m.claims >= rule->max_claims && may_be_dead_lettered(m) && has_sqs_rule(w, q.record) &&
-         !is_replaced(m) && !lacks_target(w, q);
+  return rule && m.claims >= rule->max_claims && may_be_dead_lettered(m) &&
+         dead_letter_behavior_of(q.record.rules, w.version()).moves_on_next_claim && !is_replaced(m) &&
+         !lacks_target(w, q);
 }
 
 /// Why an expired message moves; nothing if it is dropped. One that only waited for the next claim is not lost.
@@ -79,8 +75,8 @@ moved_message as_dead_letter(work& w, const queue_state& q, const dead_letter_ru
   // One whose ttl ran out would be gone on arrival.
   if (rule.resets_ttl || why == dead_letter_cause::expired) {
     restart_ttl(out, std::chrono::seconds(rule.fallback_ttl_s));
-  } else if (has_sqs_rule(w, q.record)) {
-    out.needs_queue = true;
+  } else if (const auto behavior = dead_letter_behavior_of(q.record.rules, w.version()); behavior.follows_retention) {
+    out.needs_queue = behavior.needs_target;
     out.what.ttl_from = source_under_rule(q.record.rules, rule, m);
     if (follows_retention(out.what.ttl_from)) out.ttl = std::chrono::seconds(rule.fallback_ttl_s);
     const bool restarts = m.is_gone(w.now()) && w.version() >= version_restarts_expired;
@@ -141,7 +137,7 @@ bool advance_line(work& w, queue_state& q, std::size_t floor) {
 } // namespace
 
 bool leaves_when_released(work& w, const queue_record& q, const message& m) {
-  return is_doomed(q, m) && !has_sqs_rule(w, q);
+  return is_doomed(q, m) && !dead_letter_behavior_of(q.rules, w.version()).moves_on_next_claim;
 }
 
 bool can_send_off(work& txn, const queue_state& queue, const message& item) {
