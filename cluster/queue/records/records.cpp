@@ -260,7 +260,7 @@ bool read_rule(byte_reader& in, std::optional<dead_letter_rule>& to) {
 }
 
 void write_rules(byte_writer& out, const queue_rules& x) {
-  std::uint32_t there = x.dead_letter ? bit_of(setting::dead_letter) : 0U;
+  setting_bits there = x.dead_letter ? bit_of(setting::dead_letter) : 0U;
   each_rule([&](setting which, auto member) { there |= x.*member ? bit_of(which) : 0U; });
   out.varint(there);
   each_rule([&](setting, auto member) {

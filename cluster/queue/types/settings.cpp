@@ -40,8 +40,8 @@ bool is_valid(const settings& x) {
   return fine && x.labels.size() <= limits::labels_max && (!x.zone || x.zone->size() <= limits::name_bytes_max);
 }
 
-std::uint32_t later_settings_in(const queue_rules& rules) {
-  std::uint32_t bits = 0;
+setting_bits later_settings_in(const queue_rules& rules) {
+  setting_bits bits = 0;
   each_rule([&](setting which, auto member) {
     if (which >= setting::partitions && rules.*member) bits |= bit_of(which);
   });

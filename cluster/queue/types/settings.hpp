@@ -54,7 +54,9 @@ enum class setting : std::uint8_t {
   rate_burst = 25,
   topic = 26,
 };
-[[nodiscard]] constexpr std::uint32_t bit_of(setting s) { return std::uint32_t{1} << static_cast<unsigned>(s); }
+/// A set of settings. It is stored and logged as a varint, so its width is not part of a format.
+using setting_bits = std::uint64_t;
+[[nodiscard]] constexpr setting_bits bit_of(setting s) { return setting_bits{1} << static_cast<unsigned>(s); }
 
 inline constexpr std::uint32_t retry_delay_max_default_s = 3600;
 
@@ -126,14 +128,14 @@ enum class deduplication_scope : std::uint8_t { none, queue, group };
 
 /// What is to become of a queue's settings.
 struct settings_change {
-  std::uint32_t named = 0; ///< bits of members that it speaks of; one that has no value in `values` becomes unset
+  setting_bits named = 0; ///< bits of members that it speaks of; one that has no value in `values` becomes unset
   settings values;         ///< its labels and properties are added, unless `named` has the bit of labels
   std::vector<std::string> labels_erased; ///< names of labels or properties
   bool operator==(const settings_change&) const = default;
 };
 /// The bits of `partitions` and later settings, as far as they have a value. A release that does not know such a
 /// setting ignores its bit, but cannot decode its value.
-[[nodiscard]] std::uint32_t later_settings_in(const queue_rules& rules);
+[[nodiscard]] setting_bits later_settings_in(const queue_rules& rules);
 /// The machine version that the change needs (version_needed.hpp).
 [[nodiscard]] std::uint16_t version_needed(const settings_change& change);
 /// The settings after the change. The result may have too many labels: is_valid() says so.

@@ -47,8 +47,7 @@ bool has_relative_days(std::string_view cron) {
 
 std::uint16_t version_needed(const settings_change& change) {
   std::uint16_t version = version_if(uses_properties(change), version_properties);
-  const std::uint32_t used =
-      (change.named & (bit_of(setting::partitions) - 1)) | later_settings_in(change.values.rules);
+  const setting_bits used = (change.named & (bit_of(setting::partitions) - 1)) | later_settings_in(change.values.rules);
   for (const auto& row : setting_rows)
     if (row.number && (used & bit_of(*row.number)) != 0) version = std::max(version, row.version);
   return version;

@@ -6,7 +6,7 @@ namespace {
 
 constexpr int drain_rounds_max = 100, idle_rounds_max = 10;
 
-queue::configure reset_settings(std::uint32_t mask) {
+queue::configure reset_settings(queue::setting_bits mask) {
   queue::configure command;
   command.action = queue::configure_action::merge;
   command.to.named = mask;

@@ -78,7 +78,7 @@ std::vector<queue::target> any_targets(dice& r) {
 queue::configure any_configure(dice& r) {
   queue::configure out;
   out.action = static_cast<queue::configure_action>(r.below(3));
-  out.to.named = static_cast<std::uint32_t>(r.next());
+  out.to.named = r.next();
   queue::each_rule([&]<class T>(queue::setting which, std::optional<T> queue::queue_rules::*member) {
     const auto [low, high] = queue::range_of(which);
     if (r.chance(400)) out.to.values.rules.*member = static_cast<T>(r.between(low, high));

@@ -10,7 +10,7 @@ namespace {
 
 TEST_CASE("schema: every row of the settings table is complete and unique") {
   std::set<std::string_view> names;
-  std::uint32_t numbers = 0;
+  std::uint64_t numbers = 0;
   for (const auto& row : setting_rows) {
     CAPTURE(std::string{row.name});
     CHECK(names.insert(row.name).second);

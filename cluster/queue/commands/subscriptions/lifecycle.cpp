@@ -348,11 +348,11 @@ void renew_subscription(work& txn, const stored_subscription& before, instant st
 }
 
 bool fits_delivery_queue(const configure& what, std::uint16_t version) {
-  constexpr std::uint32_t open_settings = bit_of(setting::default_ttl) | bit_of(setting::max_claimed) |
-                                          bit_of(setting::pause_take) | bit_of(setting::labels);
-  constexpr std::uint32_t rate_settings =
+  constexpr setting_bits open_settings = bit_of(setting::default_ttl) | bit_of(setting::max_claimed) |
+                                         bit_of(setting::pause_take) | bit_of(setting::labels);
+  constexpr setting_bits rate_settings =
       bit_of(setting::rate) | bit_of(setting::rate_period) | bit_of(setting::rate_burst);
-  const std::uint32_t allowed = open_settings | (version >= version_jobs ? rate_settings : 0);
+  const setting_bits allowed = open_settings | (version >= version_jobs ? rate_settings : 0);
   if (what.action == configure_action::forget) return what.deletes_queue;
   return what.action == configure_action::merge && (what.to.named & ~allowed) == 0;
 }
