@@ -42,6 +42,7 @@ void write(proto::reply& out, const queue::insert_reply& in) {
     item.set_revision(one.revision);
     item.set_expires_ms(one.expires.ms);
     item.set_ttl_ms(static_cast<std::uint64_t>(one.ttl.count()));
+    item.set_caveats(one.caveats);
   }
   m.set_problem(code(in.problem));
   m.set_replayed(in.replayed);
@@ -59,7 +60,8 @@ queue::insert_reply read(reader& r, const proto::insert_reply& in) {
                          {item.place()},
                          item.revision(),
                          {item.expires_ms()},
-                         r.time(item.ttl_ms())});
+                         r.time(item.ttl_ms()),
+                         static_cast<std::uint8_t>(item.caveats())});
   }
   out.problem = read_code(r, in.problem());
   out.replayed = in.replayed();
@@ -116,6 +118,7 @@ void write(proto::reply& out, const queue::targets_reply& in) {
     if (one.item) write(*item.mutable_item(), *one.item);
     item.set_state(static_cast<std::uint32_t>(one.state));
     item.set_delay_ms(static_cast<std::uint64_t>(one.delay.count()));
+    item.set_caveats(one.caveats);
   }
   m.set_queue_exists(in.queue_exists);
   m.set_visible_left(in.visible_left);
@@ -131,6 +134,7 @@ queue::targets_reply read(reader& r, const proto::targets_reply& in) {
     if (item.has_item()) one.item = read(r, item.item());
     one.state = r.one_of(item.state(), queue::settled_state::dead);
     one.delay = r.time(item.delay_ms());
+    one.caveats = static_cast<std::uint8_t>(item.caveats());
   }
   out.queue_exists = in.queue_exists();
   out.visible_left = in.visible_left();

@@ -369,6 +369,12 @@ struct entry_command {
 
 enum class insert_status : std::uint8_t { created = 0, replaced = 1, duplicate = 2, failed = 3 };
 
+/// Parts of a request for one message that had no effect, as bits. They are forwarded, so never renumber them. They are
+/// not stored, so the reply to a retry has none.
+namespace caveat {
+inline constexpr std::uint8_t priority_lowered = 1, expires_before_due = 2, copies_remain = 4;
+}
+
 struct insert_result {
   insert_status status = insert_status::failed;
   errc problem = errc::ok;   ///< when failed
@@ -378,6 +384,7 @@ struct insert_result {
   std::uint64_t revision = 0;
   instant expires;           ///< no_instant = never
   duration ttl{0};           ///< in force; 0 = never
+  std::uint8_t caveats = 0;
   bool operator==(const insert_result&) const = default;
 };
 
@@ -419,6 +426,7 @@ struct target_result {
   settled_state state = settled_state::none;
   duration delay{0};              ///< if it is delayed
   std::optional<move_key> move{}; ///< if it is dead and leaves for another shard. Neither kept nor forwarded
+  std::uint8_t caveats = 0;       ///< of `change` and `remove`
 };
 struct targets_reply {
   std::vector<target_result> items;

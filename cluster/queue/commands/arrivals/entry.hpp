@@ -33,6 +33,7 @@ struct arrival {
 struct arrival_outcome {
   std::optional<held> stored{}; ///< a topic returns the message without having stored it
   bool replaced = false;
+  bool leaves_copies = false; ///< of the message that it replaced
   std::uint64_t dropped = 0; ///< older messages that made room
 };
 
