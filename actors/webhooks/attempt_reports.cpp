@@ -29,6 +29,7 @@ void attempt_reports::add(const queue::message& message, const attempt_outcome& 
 }
 
 duration attempt_reports::due() const {
+  if (!changes_.empty()) return duration{0};
   if (!unreported_) return duration::max();
   if (!reported_) return duration{0};
   const bool is_routine = reported_->kind == outcome_kind::delivered && recent_.size() == queue::recent_attempts_max &&
@@ -36,12 +37,32 @@ duration attempt_reports::due() const {
   return reported_at_ + (is_routine ? report_deliveries_every : report_every);
 }
 
-void attempt_reports::take(queue::subscribe& into, duration now) {
-  if (!unreported_) return;
-  into.attempt = queue::delivery_attempt{.status = unreported_->status, .error = unreported_->error};
-  into.attempts = std::exchange(recent_, {});
+queue::subscribe& attempt_reports::add_change(duration now) {
+  auto& change = changes_.emplace_back(queue::subscribe{.action = queue::subscribe_action::change});
+  if (!unreported_) return change;
+  change.attempt = queue::delivery_attempt{.status = unreported_->status, .error = unreported_->error};
+  change.attempts = std::exchange(recent_, {});
   reported_ = std::exchange(unreported_, std::nullopt);
   reported_at_ = now;
+  return change;
+}
+
+void attempt_reports::add_problem(std::string problem) {
+  changes_.push_back(
+      {.action = queue::subscribe_action::change, .attempt = queue::delivery_attempt{.error = std::move(problem)}});
+}
+
+void attempt_reports::pause_as_gone(std::uint64_t revision, duration now) {
+  queue::subscribe& change = add_change(now);
+  change.attempt = queue::delivery_attempt{.status = queue::status_gone,
+                                           .error = "the subscription was paused because the receiver is gone"};
+  change.paused = true;
+  change.if_revision = revision; // a late or repeated pause must not undo a resume
+}
+
+std::vector<queue::subscribe> attempt_reports::take(duration now, bool takes_all) {
+  if (unreported_ && (takes_all || due() <= now)) add_change(now);
+  return std::exchange(changes_, {});
 }
 
 void failure_log::add(const destination& to, const attempt_outcome& outcome, duration now) {

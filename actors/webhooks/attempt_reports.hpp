@@ -15,14 +15,22 @@ class attempt_reports {
  public:
   /// Before version_webhook_controls only the last attempt is stored, and `keeps_recent` is false.
   void add(const queue::message& message, const attempt_outcome& outcome, bool keeps_recent, duration now);
-  /// The next attempt is reported at once.
+  /// The subscription has changed, so the next attempt is reported at once.
   void restart() { reported_.reset(); }
-  /// duration::max() if there is nothing to report.
+  /// Nothing can be sent, for this reason.
+  void add_problem(std::string problem);
+  /// Pauses the subscription after a 410, if it still has this revision.
+  void pause_as_gone(std::uint64_t revision, duration now);
+  /// When take() has something; duration::max() if there is nothing to report.
   [[nodiscard]] duration due() const;
-  /// Moves what has not been reported into the command.
-  void take(queue::subscribe& into, duration now);
+  /// The changes of the subscription that are due, or all of them. They lack its id.
+  [[nodiscard]] std::vector<queue::subscribe> take(duration now, bool takes_all);
 
  private:
+  /// Moves the attempts that have not been reported into a new change.
+  queue::subscribe& add_change(duration now);
+
+  std::vector<queue::subscribe> changes_;
   std::vector<queue::delivery_attempt> recent_;
   std::optional<attempt_outcome> reported_, unreported_;
   duration reported_at_{0};

@@ -42,10 +42,11 @@ void sender::assign(const std::string& source, const std::vector<destination_ptr
     at->second.state.retire();
     changed_.insert(&at->second);
   }
+  const std::size_t large_bytes_max = budget_.limits[resource::large_bodies].per_account;
   for (const auto& to : destinations) {
     auto found = entries_.find(to->delivery_queue.queue);
     if (found == entries_.end())
-      found = entries_.emplace(to->delivery_queue.queue, entry{consumer{to, now}}).first;
+      found = entries_.emplace(to->delivery_queue.queue, entry{consumer{to, large_bytes_max, now}}).first;
     else
       found->second.state.update(to, now);
     if (has_controls_) found->second.state.enable_controls();
@@ -108,7 +109,7 @@ void sender::answered(const answer_effect& answer, const clock_reading& at) {
   auto& owner = *done.mapped().owner;
   --owner.calls;
   changed_.insert(&owner);
-  owner.state.looked(answer.outcome ? std::get_if<queue::look_answer>(&*answer.outcome) : nullptr, at);
+  owner.state.peeked(answer.outcome ? std::get_if<queue::look_answer>(&*answer.outcome) : nullptr, at);
 }
 
 /// `reply` is null if none came.
@@ -119,7 +120,7 @@ void sender::end_call(std::uint64_t number, reply_effect* reply, const clock_rea
   --owner.calls;
   changed_.insert(&owner);
   auto* const outcome = reply != nullptr && reply->outcome ? &*reply->outcome : nullptr;
-  if (!command) return owner.state.looked(nullptr, at);
+  if (!command) return owner.state.peeked(nullptr, at);
   if (has_action<queue::take>(command)) {
     owner.state.taken(std::get_if<queue::take_reply>(outcome),
                       outcome != nullptr ? std::move(reply->bodies) : std::vector<shared_bytes>{}, at.steady);
@@ -191,7 +192,7 @@ void sender::responded(std::uint64_t number, const attempt_outcome& outcome, dur
 void sender::advance(entry& one, duration now) {
   for (auto& command : one.state.take_commands(now)) call(one, std::move(command), now);
   for (auto& line : one.state.take_log_lines()) effects_.log_lines.push_back(std::move(line));
-  if (one.state.begin_look(now)) call(one, std::nullopt, now);
+  if (one.state.begin_peek(now)) call(one, std::nullopt, now);
   wake_at_ = std::min(wake_at_, one.state.next_wake(now));
   for (const auto kind : all_resources) release(kind, one.memory[kind] - one.state.memory()[kind]);
   one.memory = one.state.memory();
@@ -221,7 +222,7 @@ bool sender::lacks_slow_slot(const consumer& state) const {
 std::deque<sender::entry*>::iterator sender::next_in_line(duration now) {
   const auto rank = [&](const entry* one) {
     const auto& state = one->state;
-    const auto kind = state.take_memory().kind;
+    const auto kind = state.take_memory(now).kind;
     const bool is_slow = !state.is_responsive(now), is_small = kind == resource::small_bodies;
     const bool lacks_memory = is_refused_[kind] || (is_slow && is_small && is_scarce(kind));
     const bool must_wait = (is_slow && lacks_slow_slot(state)) || (lacks_memory && !state.can_send(now));
@@ -238,7 +239,7 @@ void sender::use_budget(const clock_reading& at) {
     auto& owner = **next;
     const bool sends = owner.state.can_send(at.steady), takes = !sends && owner.state.can_take(at.steady);
     if ((sends || takes) && !acquire(resource::slots, 1)) return; // it keeps its turn for memory
-    const auto memory = owner.state.take_memory();
+    const auto memory = owner.state.take_memory(at.steady);
     if (takes && !acquire(memory.kind, memory.bytes)) {
       release(resource::slots, 1);
       continue;

@@ -6,6 +6,7 @@
 #include "cluster/replica/replica.hpp"
 
 #include <doctest/doctest.h>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -27,12 +28,18 @@ public:
   queue::reply run(queue::command what, const std::vector<std::string>& bodies = {}) {
     std::vector<shared_bytes> shared;
     for (const auto& b : bodies) shared.emplace_back(b);
-    const correlation_id from{++last_};
-    replica_->propose(now(), {from, std::move(what), std::move(shared), false});
+    const reply_effect reply = propose({{}, std::move(what), std::move(shared), false});
+    REQUIRE(reply.outcome.ok());
+    return reply.outcome.value();
+  }
+  reply_effect propose(proposal command) {
+    const correlation_id from{++last_}, caller = std::exchange(command.from, from);
+    replica_->propose(now(), std::move(command));
     pump();
     REQUIRE(replies_.contains(from));
-    REQUIRE(replies_.at(from).ok());
-    return replies_.at(from).value();
+    reply_effect reply = std::move(replies_.extract(from).mapped());
+    reply.to = caller;
+    return reply;
   }
   std::pair<queue::answer, std::vector<shared_bytes>> ask(queue::query what) {
     const correlation_id from{++last_};
@@ -49,6 +56,12 @@ public:
       pump();
     }
   }
+  /// Like pass(), with a single tick.
+  void skip_to(duration steady) {
+    steady_ = std::max(steady_, steady);
+    replica_->tick(now());
+    pump();
+  }
   /// Writes what is not written yet.
   void finish() {
     replica_->drain(now());
@@ -56,6 +69,7 @@ public:
   }
   [[nodiscard]] clock_reading now() const { return {steady_, {1'700'000'000'000 + steady_.count()}}; }
   std::string why_not; ///< the shard is damaged: nothing else may be called
+  std::function<void(const queue::effect&)> on_notice;
 
 private:
   void pump() {
@@ -79,7 +93,8 @@ private:
       return true;
     }
     REQUIRE_FALSE(std::holds_alternative<damaged_effect>(e));
-    if (auto* const r = std::get_if<reply_effect>(&e)) replies_.insert_or_assign(r->to, r->outcome);
+    if (auto* const r = std::get_if<reply_effect>(&e)) replies_.insert_or_assign(r->to, *r);
+    if (const auto* const notice = std::get_if<notify_effect>(&e); notice && on_notice) on_notice(notice->what);
     if (auto* const a = std::get_if<answer_effect>(&e)) answers_.insert_or_assign(a->to, std::move(*a));
     return false;
   }
@@ -88,7 +103,7 @@ private:
   std::unique_ptr<replica> replica_;
   duration steady_{1000};
   std::uint64_t last_ = 0;
-  std::map<correlation_id, result<queue::reply>> replies_;
+  std::map<correlation_id, reply_effect> replies_;
   std::map<correlation_id, answer_effect> answers_;
 };
 
