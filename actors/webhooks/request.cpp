@@ -7,6 +7,9 @@
 #include "actors/webhooks/rules/signature.hpp"
 
 #include <algorithm>
+#include <array>
+#include <cctype>
+#include <sstream>
 
 namespace burrow::webhooks {
 namespace {
@@ -107,6 +110,19 @@ void add_default_header(outbound_request& request, const char* lower_name, std::
     request.headers.emplace_back(lower_name, value);
 }
 
+/// Whether it is a list of HTTP content codings. Celery and others keep a charset under the same name.
+bool are_codings(std::string list) {
+  // The last three are not registered, but collectors of logs and metrics expect them.
+  constexpr std::array<std::string_view, 15> codings{
+      "aes128gcm", "br", "compress", "dcb", "dcz", "deflate", "exi", "gzip", "pack200-gzip", "x-compress", "x-gzip", "zstd", "bzip2", "lz4", "snappy"};
+  for (char& c : list) c = c == ',' ? ' ' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  std::istringstream words(list);
+  std::size_t count = 0;
+  for (std::string word; words >> word; ++count)
+    if (std::ranges::count(codings, word) == 0) return false;
+  return count > 0;
+}
+
 void add_signature(outbound_request& request, const destination& to, const std::string& id, instant now) {
   std::vector<std::string> keys{to.key};
   if (!to.previous_key.empty() && now < to.view.record.previous_secret_expires) keys.push_back(to.previous_key);
@@ -179,7 +195,7 @@ result<outbound_request> request_of(const destination& to, const queue::message&
     add_default_header(out, "content-type", message.attributes.content_type);
     add_default_header(out, "content-type", "application/octet-stream");
     const auto& meta = message.attributes.meta;
-    if (const auto encoding = meta.find("content-encoding"); encoding != meta.end())
+    if (const auto encoding = meta.find("content-encoding"); encoding != meta.end() && are_codings(encoding->second))
       add_default_header(out, "content-encoding", encoding->second);
   }
   add_default_header(out, "traceparent", message.attributes.traceparent);

@@ -65,7 +65,7 @@ class outbound_transfer {
   }
 
   void complete(CURLcode code) {
-    if (code != CURLE_OK && !(options_.truncates_body && curl_.is_body_truncated())) return done_(error_of(code));
+    if (code != CURLE_OK && !(options_.truncates_body && curl_.has_all_headers())) return done_(error_of(code));
     done_(curl_.take_response());
   }
 

@@ -40,7 +40,7 @@ struct http_pool_options {
   std::string ca_file{}; ///< empty: trust the system's CAs. It is read again after a change or SIGHUP
   std::size_t idle_connections_max = 16;
   std::size_t response_bytes_max = std::size_t{1} << 20U; ///< of headers and body together
-  bool truncates_body = false;                            ///< a longer body is cut off, and is no error
+  bool truncates_body = false;                            ///< a longer or unfinished body is no error
   /// Called on the pool's thread with the numeric address of each connection, before it is opened. An error prevents
   /// the connection, and is the request's error if no address was allowed. Null allows all.
   std::function<result<void>(std::string_view address, std::uint16_t port)> check_address{};
