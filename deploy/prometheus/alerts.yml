@@ -358,6 +358,16 @@ groups:
           summary: 'Subscription {{ $labels.subscription }} of {{ $labels.account }}/{{ $labels.source }} is failing.'
           runbook_url: alerts.md#burrowsubscriptionfailing
 
+      - alert: BurrowSubscriptionStalled
+        expr: |
+          max by (cluster, account, source, subscription) (max_over_time(burrow_subscription_stalled[2m]))
+          unless on (cluster, account, source, subscription) burrow_subscription_failing_seconds
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Subscription {{ $labels.subscription }} of {{ $labels.account }}/{{ $labels.source }} makes no progress.'
+          runbook_url: alerts.md#burrowsubscriptionstalled
+
       - alert: BurrowWebhookGone
         expr: max by (cluster, account, source, subscription) (burrow_subscription_failing_seconds{state="gone"})
         labels: {severity: warning}

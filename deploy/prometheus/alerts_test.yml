@@ -425,6 +425,16 @@ tests:
       - {expr: *firing, eval_time: 7m, exp_samples: [{labels: '{alertname="BurrowSubscriptionFailing"}', value: 1}]}
       - {expr: *firing, eval_time: 14m, exp_samples: [{labels: '{alertname="BurrowWebhookGone"}', value: 1}]}
 
+  - name: a subscription is stalled for ten minutes
+    interval: 1m
+    input_series:
+      - {series: 'burrow_subscription_stalled{instance="n1", account="shop", source="orders", subscription="a"}', values: '1x10 stale'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m, exp_samples: []}
+      - {expr: *firing, eval_time: 7m, exp_samples: [{labels: '{alertname="BurrowSubscriptionStalled"}', value: 1}]}
+      - {expr: *firing, eval_time: 15m, exp_samples: []}
+
   - name: a schedule misses a run, and later as many during an outage
     interval: 1m
     input_series:

@@ -37,6 +37,9 @@ constexpr scraped_metric scraped_metric_rows[] = {
     {"burrow_subscription_failing_seconds", "account, source, subscription, state",
      "Time since the first failure of a subscription that has failed at least three times in a row (failing), or that "
      "a 410 has paused (gone). Other subscriptions have no series."},
+    {"burrow_subscription_stalled", "account, source, subscription",
+     "1 if a subscription has due messages, but has delivered or tried none in the last minute. Other subscriptions, "
+     "and those beyond metrics.queues, have no series."},
     {"burrow_topic_published_messages_total", "account, topic",
      "Messages that a topic has accepted, without duplicates. The three series of a topic start with its first one."},
     {"burrow_topic_filtered_copies_total", "account, topic", "Copies that the filters of a topic have withheld."},

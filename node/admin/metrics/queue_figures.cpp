@@ -2,12 +2,22 @@
 
 #include "cluster/queue/types/query.hpp"
 #include "cluster/queue/types/subscription.hpp"
+#include "node/admin/common/stalled_delivery.hpp"
 
 #include <algorithm>
 #include <tuple>
 
 namespace burrow {
 namespace {
+
+void add_stalled_series(metric_page& page, const queue_figures& figures, instant now) {
+  const delivery_flow flow{figures.counts.visible, figures.blocked, figures.counts.claimed, figures.oldest_visible,
+                           figures.rate_due, figures.minute, !figures.is_delivering};
+  if (!is_stalled(flow, now)) return;
+  const std::string source = queue::source_of(figures.name).queue;
+  const std::string subscription = figures.name.queue.substr(source.size() + 1);
+  page.add("burrow_subscription_stalled", 1.0, {figures.name.tenant, source, subscription});
+}
 
 void add_queue_series(metric_page& page, const queue_figures& figures, instant now) {
   const std::string_view account = figures.name.tenant, name = figures.name.queue, partition = figures.partition;
@@ -17,6 +27,7 @@ void add_queue_series(metric_page& page, const queue_figures& figures, instant n
   page.add("burrow_queue_messages", counts.claimed, {account, name, partition, "claimed"});
   page.add("burrow_queue_bytes", counts.bytes, {account, name, partition});
   if (!figures.has_details) return;
+  if (figures.is_delivery_queue) add_stalled_series(page, figures, now);
   const auto age_ms = figures.oldest_visible == no_instant ? 0 : now.ms - figures.oldest_visible.ms;
   page.add("burrow_queue_oldest_visible_age_seconds", std::max(0.0, static_cast<double>(age_ms) / 1000),
            {account, name, partition});

@@ -33,12 +33,15 @@ struct queue_figures {
   std::string partition{}; ///< the value of that label; empty unless the queue has several
   stored_counts counts{};
   duration last_used{0}; ///< when it last had messages, by the steady clock
+  bool is_delivery_queue = false;
   // A listing does not include these, so they are read only for the queues that get series.
   bool has_details = false;
   instant oldest_visible{};
   queue::activity minute{};
   bool holds_dead_letters = false;
   instant rate_due{};
+  std::uint64_t blocked = 0;
+  bool is_delivering = false; ///< it is the delivery queue of a subscription that is not paused
 };
 
 /// A queue that has discarded messages, or may do so, or whose subscription fails, or a topic that is in use.

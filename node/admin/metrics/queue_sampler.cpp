@@ -46,6 +46,8 @@ void reuse_details(queue_figures& figures, const std::vector<queue_figures>& bef
   figures.oldest_visible = figures.counts.visible > 0 ? previous->oldest_visible : no_instant;
   figures.minute = previous->minute;
   figures.rate_due = previous->rate_due;
+  figures.blocked = previous->blocked;
+  figures.is_delivering = previous->is_delivering;
   figures.holds_dead_letters = previous->holds_dead_letters;
 }
 
@@ -83,6 +85,7 @@ void take_listed_page(const shard_question& asked, const queue::answer& page, sh
     const auto counts = stored_counts::of(summary);
     if (counts.messages() == 0) continue;
     into.queues.push_back({.name = name, .shard = asked.shard, .partition = partition, .counts = counts});
+    into.queues.back().is_delivery_queue = summary.is_delivery_queue;
     into.accounts[account] += counts;
   }
   if (queues->more) next.push_back(queues_page(asked.shard, account, queues->items.back().name));
@@ -131,6 +134,7 @@ void queue_sampler::read_details(const std::vector<queue_figures*>& queues) cons
     queries.push_back({one->shard, {one->name, queue::queue_stats{}, queue::any_revision}});
     // The settings that name a dead-letter queue belong to its sources, which other nodes may lead.
     if (one->counts.messages() > 0) queries.push_back({one->shard, {one->name, oldest, queue::any_revision}});
+    if (one->is_delivery_queue) queries.push_back({one->shard, {one->name, queue::get_settings{}, queue::any_revision}});
     subjects.resize(queries.size(), one);
   }
   ask_all(system_, shards_, queries, [&](std::size_t i, answer_effect& reply) {
@@ -140,10 +144,13 @@ void queue_sampler::read_details(const std::vector<queue_figures*>& queues) cons
       figures.oldest_visible = stats->summary.oldest_visible_since;
       figures.minute = stats->last_minute;
       figures.rate_due = stats->summary.rate_due;
+      figures.blocked = stats->summary.blocked;
       figures.has_details = true;
       if (figures.minute != queue::activity{}) figures.last_used = clock_().steady;
     } else if (const auto* const messages = std::get_if<queue::messages_answer>(&*reply.outcome)) {
       figures.holds_dead_letters = !messages->items.empty() && messages->items.front().dead_letter.has_value();
+    } else if (const auto* const stored = std::get_if<queue::settings_answer>(&*reply.outcome)) {
+      figures.is_delivering = !stored->value.rules.pause_take.value_or(false);
     }
   });
 }

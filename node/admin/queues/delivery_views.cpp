@@ -2,6 +2,7 @@
 
 #include "cluster/queue/types/subscription.hpp"
 #include "node/admin/common/cluster_names.hpp"
+#include "node/admin/common/stalled_delivery.hpp"
 #include "node/admin/queues/queue_survey.hpp"
 
 #include <fmt/format.h>
@@ -29,6 +30,28 @@ void add_stranded_findings(const survey& all, std::vector<finding>& findings) {
          fmt::format("is a topic, but holds {} dead letters that no subscription gets", queue.messages()),
          fmt::format("change the rule that sends them, then run burrow queue redrive {} --to QUEUE", name)});
   }
+}
+
+bool is_stalled_subscription(const surveyed_queue& queue, instant now) {
+  const delivery_flow flow{queue.visible, queue.blocked, queue.claimed, queue.oldest, queue.rate_due, queue.minute, queue.take_paused};
+  return queue.is_delivery_queue && queue.looked_into && is_stalled(flow, now);
+}
+
+void add_stalled_findings(const survey& all, std::vector<finding>& findings) {
+  std::size_t found = 0;
+  for (const auto& queue : *all.queues) {
+    if (!is_stalled_subscription(queue, all.at) || is_failing(queue, all.at)) continue;
+    if (++found > delivery_findings_max) continue;
+    const auto arguments = subscription_arguments(queue.ref());
+    findings.push_back(
+        {severity::warn, "subscriptions", arguments,
+         fmt::format("is stalled: messages are due, but are not being sent; its backlog is {}", queue.messages()),
+         "burrow subscription show " + arguments});
+  }
+  if (found > delivery_findings_max)
+    findings.push_back({severity::warn, "subscriptions", "subscriptions",
+                        fmt::format("{} more are stalled", found - delivery_findings_max),
+                        "see the metric burrow_subscription_stalled"});
 }
 
 } // namespace
@@ -73,6 +96,7 @@ std::vector<finding> diagnose_deliveries(const survey& all) {
                             ? "fix the receiver or the URL, then run burrow subscription resume " + arguments
                             : "burrow subscription show " + arguments});
   }
+  add_stalled_findings(all, findings);
   add_stranded_findings(all, findings);
   return findings;
 }
