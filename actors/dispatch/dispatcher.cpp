@@ -1,7 +1,7 @@
 #include "actors/common/shell.hpp"
-#include "actors/gateway/aws/common/attributes.hpp"
+#include "actors/text/typed_attributes.hpp"
 #include "actors/filters/subscription_filters.hpp"
-#include "actors/dispatch/copy_loops.hpp"
+#include "actors/dispatch/steps/steps.hpp"
 #include "actors/dispatch/dispatcher_state.hpp"
 #include "cluster/routing/operation_traits.hpp"
 

@@ -48,7 +48,7 @@ SUBFOLDERS = {
 }
 PLUGIN_LISTS = {'actors/gateway': 'node/server/dialects.cpp'}
 # These still include the gateway, which is above them.
-INCLUDE_GATEWAY = {'actors/dispatch/call.hpp', 'actors/dispatch/copy_loops.cpp', 'actors/dispatch/dispatcher.cpp',
+INCLUDE_GATEWAY = {'actors/dispatch/call.hpp', 'actors/dispatch/steps/copy_loops.cpp', 'actors/dispatch/dispatcher.cpp',
                    'actors/webhooks/directory_actor.cpp', 'actors/webhooks/message_headers.cpp',
                    'actors/webhooks/request.cpp'}
 # Its records are not internal: backups, repairs and caches read the stored format.

@@ -6,7 +6,7 @@
 #include "actors/common/operation.hpp"
 #include "actors/gateway/api/http.hpp"
 #include "actors/gateway/api/node_hooks.hpp"
-#include "actors/gateway/api/operation_options.hpp"
+#include "actors/dispatch/operation_options.hpp"
 #include "actors/gateway/api/problem.hpp"
 #include "actors/gateway/api/partial_redrive.hpp"
 #include "actors/gateway/api/signed_parts.hpp"

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/gateway/api/dialect_description.hpp"
-#include "actors/gateway/aws/sqs/conversation.hpp"
+#include "actors/gateway/aws/sqs/request.hpp"
 #include "actors/gateway/aws/common/options.hpp"
 #include "actors/gateway/aws/common/sigv4.hpp"
 

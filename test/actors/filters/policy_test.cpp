@@ -1,4 +1,4 @@
-#include "actors/gateway/aws/common/attributes.hpp"
+#include "actors/text/typed_attributes.hpp"
 #include "actors/filters/policy.hpp"
 #include "actors/filters/policy_text.hpp"
 #include "actors/filters/subscription_filters.hpp"

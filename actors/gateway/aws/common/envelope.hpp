@@ -2,7 +2,7 @@
 // that all subscriptions share one stored body.
 #pragma once
 
-#include "actors/gateway/aws/common/attributes.hpp"
+#include "actors/text/typed_attributes.hpp"
 #include "actors/gateway/aws/common/identifiers.hpp"
 #include "cluster/queue/types/topic.hpp"
 

@@ -2,7 +2,7 @@
 // forms of requests, not what their values may be.
 #pragma once
 
-#include "actors/gateway/aws/common/attributes.hpp"
+#include "actors/text/typed_attributes.hpp"
 #include "actors/gateway/aws/common/fault.hpp"
 #include "cluster/identity/credential.hpp"
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/gateway/api/step.hpp"
-#include "actors/gateway/aws/sqs/conversation.hpp"
+#include "actors/gateway/aws/sqs/request.hpp"
 #include "actors/gateway/aws/sns/parameters.hpp"
 #include "actors/gateway/aws/sns/refusal.hpp"
 

@@ -1,7 +1,7 @@
 // The entry points for SNS and STS, which are served wherever SQS is (proto/api/sns.md section 1).
 #pragma once
 
-#include "actors/gateway/aws/sqs/conversation.hpp"
+#include "actors/gateway/aws/sqs/request.hpp"
 
 #include <array>
 #include <cstdint>

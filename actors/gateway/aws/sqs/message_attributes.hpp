@@ -1,4 +1,4 @@
-// What SQS adds to the attributes of aws/common/attributes.hpp: its own limits, digests, and the choice of a receive.
+// What SQS adds to the attributes of typed_attributes.hpp: its own limits, digests, and the choice of a receive.
 #pragma once
 
 #include "actors/gateway/aws/common/input.hpp"

@@ -1,6 +1,6 @@
 // Move tasks: redrives of the native API under other names (proto/api/sqs.md section 6.2).
 #include "actors/text/base64.hpp"
-#include "actors/gateway/aws/sqs/conversation.hpp"
+#include "actors/gateway/aws/sqs/request.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
 #include "actors/gateway/aws/sqs/queue_walk.hpp"
 

@@ -1,7 +1,7 @@
 // Sending and receiving (proto/api/sqs.md sections 5.1, 5.2 and 5.4).
 #include "actors/gateway/aws/common/envelope.hpp"
 #include "actors/gateway/api/guarded_request.hpp"
-#include "actors/gateway/aws/sqs/conversation.hpp"
+#include "actors/gateway/aws/sqs/request.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
 #include "actors/text/base64.hpp"
 #include "actors/text/json_scan.hpp"

@@ -1,4 +1,4 @@
-#include "actors/dispatch/copy_loops.hpp"
+#include "actors/dispatch/steps/steps.hpp"
 
 #include "actors/gateway/api/subscription_rules.hpp"
 

@@ -1,4 +1,4 @@
-#include "actors/gateway/aws/sqs/conversation.hpp"
+#include "actors/gateway/aws/sqs/request.hpp"
 
 #include "actors/gateway/api/names.hpp"
 

@@ -1,5 +1,5 @@
 // Making, reading, changing and ending queues (proto/api/sqs.md section 4).
-#include "actors/gateway/aws/sqs/conversation.hpp"
+#include "actors/gateway/aws/sqs/request.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // Lists of queues: all of the account, or those whose dead letters go to one (proto/api/sqs.md section 4).
-#include "actors/gateway/aws/sqs/conversation.hpp"
+#include "actors/gateway/aws/sqs/request.hpp"
 #include "actors/gateway/aws/sqs/queue_walk.hpp"
 
 namespace burrow::sqs {

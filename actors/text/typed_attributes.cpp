@@ -1,4 +1,4 @@
-#include "actors/gateway/aws/common/attributes.hpp"
+#include "actors/text/typed_attributes.hpp"
 
 #include "actors/gateway/api/http.hpp"
 #include "actors/text/base64.hpp"

@@ -1,7 +1,7 @@
 // Where messages move to is another queue's business, too: the dispatcher says on which shard that queue lies, and
 // follows a dead-letter rule from queue to queue before it is set. Whoever changes two rules at once may still form a
 // loop; the machine ends that at the message.
-#include "actors/dispatch/copy_loops.hpp"
+#include "actors/dispatch/steps/steps.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,6 +1,6 @@
 // What is done by a receipt handle: deleting, and changing how long a message stays hidden (proto/api/sqs.md section
 // 5.3).
-#include "actors/gateway/aws/sqs/conversation.hpp"
+#include "actors/gateway/aws/sqs/request.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
 
 #include <algorithm>
