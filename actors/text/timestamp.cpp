@@ -66,12 +66,12 @@ int read_time_of_day(time_reader& in) {
 }
 
 /// Milliseconds from 1970 to the start of the day.
-std::optional<std::int64_t> read_date(time_reader& in) {
+std::optional<std::int64_t> read_date(time_reader& in, bool has_hyphens = true) {
   namespace chrono = std::chrono;
   const chrono::year year{in.number(4, 9999)};
-  in.expect('-');
+  if (has_hyphens) in.expect('-');
   const chrono::month month{static_cast<unsigned>(in.number(2, 12))};
-  in.expect('-');
+  if (has_hyphens) in.expect('-');
   const chrono::year_month_day date{year, month, chrono::day{static_cast<unsigned>(in.number(2, 31))}};
   if (in.failed() || !date.ok()) return std::nullopt;
   return std::int64_t{chrono::sys_days{date}.time_since_epoch().count()} * 86'400'000;
@@ -119,6 +119,18 @@ std::optional<instant> parse_rfc3339(std::string_view text) {
   const auto offset = read_offset(in);
   if (!offset || in.failed() || !in.at_end()) return std::nullopt;
   return instant{std::max<std::int64_t>(1, *day + std::int64_t{seconds - *offset} * 1000 + milliseconds)};
+}
+
+std::optional<instant> parse_basic_timestamp(std::string_view text) {
+  time_reader in{text};
+  const auto day = read_date(in, false);
+  in.expect('T');
+  int seconds = in.number(2, 23) * 3600;
+  seconds += in.number(2, 59) * 60;
+  seconds += in.number(2, 60); // a leap second
+  in.expect('Z');
+  if (!day || in.failed() || !in.at_end()) return std::nullopt;
+  return instant{*day + std::int64_t{seconds} * 1000};
 }
 
 } // namespace burrow

@@ -12,5 +12,7 @@ namespace burrow {
 [[nodiscard]] std::optional<instant> parse_timestamp(std::string_view text);
 /// A date-time of RFC 3339, which must have an offset. A time before 1970 is returned as the earliest instant.
 [[nodiscard]] std::optional<instant> parse_rfc3339(std::string_view text);
+/// Exactly YYYYMMDDThhmmssZ.
+[[nodiscard]] std::optional<instant> parse_basic_timestamp(std::string_view text);
 
 } // namespace burrow

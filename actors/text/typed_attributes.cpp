@@ -1,6 +1,6 @@
 #include "actors/text/typed_attributes.hpp"
 
-#include "actors/gateway/api/http.hpp"
+#include "actors/text/ascii.hpp"
 #include "actors/text/base64.hpp"
 #include "actors/text/json_members.hpp"
 #include "actors/text/json_write.hpp"

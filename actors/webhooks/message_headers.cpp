@@ -1,6 +1,6 @@
 #include "actors/webhooks/message_headers.hpp"
 
-#include "actors/gateway/api/names.hpp"
+#include "actors/text/percent.hpp"
 
 #include <algorithm>
 
@@ -8,12 +8,6 @@ namespace burrow::webhooks {
 namespace {
 
 constexpr std::size_t omitted_names_bytes_max = 1024;
-
-std::string header_encoded(std::string_view text) {
-  std::string out;
-  percent_append(out, text);
-  return out;
-}
 
 void append_item(std::string& list, const std::string& item, char separator) {
   if (item.empty()) return;
@@ -33,12 +27,12 @@ std::vector<message_attribute> all_attributes(const destination& to, const queue
 /// The smallest go first, so that one large attribute does not displace the others.
 void add_attribute_headers(header_list& headers, const std::string& group, std::vector<message_attribute> attributes) {
   std::ranges::stable_sort(attributes, {}, [](const auto& one) { return one.name.size() + one.value.size(); });
-  const std::string encoded_group = header_encoded(group);
+  const std::string encoded_group = percent_encoded(group);
   std::string values, types, omitted;
   for (const auto& one : attributes) {
-    const std::string name = header_encoded(one.name);
-    const auto value = name + '=' + header_encoded(std::string_view(one.value).substr(0, attribute_headers_bytes_max));
-    const auto type = one.type == "String" ? std::string() : name + '=' + header_encoded(one.type);
+    const std::string name = percent_encoded(one.name);
+    const auto value = name + '=' + percent_encoded(std::string_view(one.value).substr(0, attribute_headers_bytes_max));
+    const auto type = one.type == "String" ? std::string() : name + '=' + percent_encoded(one.type);
     const std::size_t used = encoded_group.size() + values.size() + types.size();
     if (used + value.size() + type.size() + 2 <= attribute_headers_bytes_max) {
       append_item(values, value, '&');
@@ -58,11 +52,11 @@ void add_attribute_headers(header_list& headers, const std::string& group, std::
 void add_message_headers(header_list& headers, const destination& to, const queue::message& message,
                          std::string_view stored_body) {
   const auto& attributes = message.attributes;
-  headers.emplace_back("webhook-source", header_encoded(to.view.source.queue));
+  headers.emplace_back("webhook-source", percent_encoded(to.view.source.queue));
   if (!attributes.original_id.empty())
-    headers.emplace_back("webhook-original-id", header_encoded(attributes.original_id));
+    headers.emplace_back("webhook-original-id", percent_encoded(attributes.original_id));
   headers.emplace_back("webhook-attempt", std::to_string(std::max(message.claims, 1U)));
-  if (message.dead_letter) headers.emplace_back("webhook-dead-letter", header_encoded(message.dead_letter->reason));
+  if (message.dead_letter) headers.emplace_back("webhook-dead-letter", percent_encoded(message.dead_letter->reason));
   if (to.controls().sends_attributes)
     add_attribute_headers(headers, attributes.group, all_attributes(to, attributes, stored_body));
 }

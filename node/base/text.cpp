@@ -1,5 +1,6 @@
 #include "node/base/text.hpp"
 
+#include "actors/text/percent.hpp"
 #include "node/base/control_characters.hpp"
 
 #include <fmt/format.h>
@@ -122,15 +123,6 @@ std::string lower_case(std::string_view text) {
   return out;
 }
 
-std::string url_segment(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-                       c == '_' || c == '.' || c == '~';
-    if (plain) out += c;
-    else out += fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return out;
-}
+std::string url_segment(std::string_view text) { return percent_encoded(text); }
 
 } // namespace burrow

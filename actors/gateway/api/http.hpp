@@ -1,6 +1,7 @@
 // Plain requests and answers, as the dialects and the admin routes see them: no socket, no actor, no library.
 #pragma once
 
+#include "actors/text/ascii.hpp"
 #include "cluster/base/time.hpp"
 
 #include <cstdint>
@@ -22,10 +23,6 @@ enum class http_method : std::uint8_t { get, head, put, post, patch, delete_, op
 [[nodiscard]] constexpr bool is_safe(http_method m) {
   return m == http_method::get || m == http_method::head || m == http_method::options;
 }
-
-/// `lower` is given in lower case; ASCII only.
-[[nodiscard]] bool equal_ignoring_case(std::string_view text, std::string_view lower);
-[[nodiscard]] bool begins_ignoring_case(std::string_view text, std::string_view lower);
 
 /// What a client showed in its TLS handshake, where it was found good.
 struct client_certificate {

@@ -1,5 +1,7 @@
 #include "node/admin/common/admin_json.hpp"
 
+#include "actors/text/percent.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -8,23 +10,6 @@ namespace burrow {
 namespace {
 
 using json = nlohmann::ordered_json;
-
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
-std::string decoded(std::string_view text) {
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const bool coded = text[i] == '%' && i + 2 < text.size() && hex_digit(text[i + 1]) >= 0 &&
-                       hex_digit(text[i + 2]) >= 0;
-    out += coded ? static_cast<char>(hex_digit(text[i + 1]) * 16 + hex_digit(text[i + 2])) : text[i];
-    if (coded) i += 2;
-  }
-  return out;
-}
 
 template <class Each>
 void each_pair(std::string_view query, Each each) {
@@ -67,14 +52,14 @@ http_response admin_problem(problem_type type, std::string_view detail, const st
 std::string query_value(std::string_view query, std::string_view name) {
   std::string out;
   each_pair(query, [&](std::string_view key, std::string_view value) {
-    if (key == name) out = decoded(value);
+    if (key == name) out = percent_decoded_leniently(value);
   });
   return out;
 }
 
 std::string first_name(std::string_view query) {
   std::string out;
-  each_pair(query, [&](std::string_view key, std::string_view) { out = out.empty() ? decoded(key) : out; });
+  each_pair(query, [&](std::string_view key, std::string_view) { out = out.empty() ? percent_decoded_leniently(key) : out; });
   return out;
 }
 

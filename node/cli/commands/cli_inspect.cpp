@@ -1,5 +1,6 @@
 // What an operator asks about one queue and its messages, and changes nothing by it: `burrow queue messages`, `queue
 // why`, `queue takers`, `queue history`.
+#include "actors/text/timestamp.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 
@@ -15,8 +16,7 @@ constexpr std::size_t history_lines_max = 30;
 
 /// `2026-01-31T12:00:00Z` in seconds since 1970.
 std::time_t time_in(const cli_json& from, const char* key) {
-  std::tm parts{};
-  return ::strptime(text_of(from, key).c_str(), "%Y-%m-%dT%H:%M:%S", &parts) != nullptr ? ::timegm(&parts) : 0;
+  return parse_timestamp(text_of(from, key)).value_or(no_instant).ms / 1000;
 }
 std::string clock_text(const cli_json& from, const char* key) { return text_of(from, key).substr(0, 19); }
 std::string name_text(const cli_json& from, const char* key) { return one_line(text_of(from, key), 40); }

@@ -1,6 +1,7 @@
 #include "actors/gateway/access/keystone/wire.hpp"
 
 #include "actors/text/json_document.hpp"
+#include "actors/text/timestamp.hpp"
 #include "cluster/identity/token.hpp"
 
 #include <algorithm>
@@ -90,25 +91,10 @@ bool is_ec2_access_id(std::string_view text) {
 bool is_generated_id(std::string_view text) { return is_lower_hex(text, 32); }
 
 std::optional<instant> parse_time(std::string_view text) {
-  constexpr std::string_view form = "0000-00-00T00:00:00";
-  const auto fits = [](char wanted, char c) { return wanted == '0' ? c >= '0' && c <= '9' : c == wanted; };
-  if (!std::ranges::equal(form, text.substr(0, form.size()), fits)) return std::nullopt;
-  auto zone = text.substr(form.size());
-  if (zone.starts_with('.')) zone.remove_prefix(std::min(zone.find_first_not_of("0123456789", 1), zone.size()));
-  if (!zone.empty() && zone != "Z" && zone != "+00:00") return std::nullopt;
-  const auto number = [&](std::size_t from, std::size_t size) {
-    unsigned value = 0;
-    std::from_chars(text.data() + from, text.data() + from + size, value);
-    return value;
-  };
-  namespace chrono = std::chrono;
-  const chrono::year_month_day day{chrono::year{static_cast<int>(number(0, 4))}, chrono::month{number(5, 2)},
-                                   chrono::day{number(8, 2)}};
-  const auto hour = number(11, 2), minute = number(14, 2), second = number(17, 2);
-  if (!day.ok() || hour > 23 || minute > 59 || second > 60) return std::nullopt;
-  const duration since_epoch = chrono::sys_days{day}.time_since_epoch() + chrono::hours{hour} +
-                               chrono::minutes{minute} + chrono::seconds{second};
-  return instant{since_epoch.count()};
+  const bool has_zone = text.ends_with('Z') || text.ends_with("+00:00");
+  auto time = parse_rfc3339(std::string(text) + (has_zone ? "" : "Z"));
+  if (time) time->ms -= time->ms % 1000;
+  return time;
 }
 
 std::optional<token_facts> parse_token_facts(std::string_view body) {

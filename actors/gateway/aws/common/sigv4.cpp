@@ -5,6 +5,7 @@
 #include "actors/text/hmac.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/aws/common/sigv4_canonical.hpp"
+#include "actors/text/timestamp.hpp"
 #include "cluster/base/assert.hpp"
 
 #include <openssl/crypto.h>
@@ -82,19 +83,8 @@ std::optional<refusal> read_query(const http_request& request, signature& out) {
 
 /// Seconds since 1970; nothing if it is no yyyymmddThhmmssZ.
 std::optional<std::int64_t> seconds_of(std::string_view date) {
-  if (date.size() != 16 || date[8] != 'T' || date[15] != 'Z') return std::nullopt;
-  const auto number = [&](std::size_t from, std::size_t size) {
-    int x = -1;
-    const auto* const end = date.data() + from + size;
-    return std::from_chars(date.data() + from, end, x).ptr == end ? x : -1;
-  };
-  const std::chrono::year_month_day day{std::chrono::year{number(0, 4)},
-                                        std::chrono::month{static_cast<unsigned>(number(4, 2))},
-                                        std::chrono::day{static_cast<unsigned>(number(6, 2))}};
-  const std::int64_t hour = number(9, 2), minute = number(11, 2), second = number(13, 2);
-  if (!day.ok() || hour < 0 || hour > 23 || minute < 0 || minute > 59 || second < 0 || second > 60) return std::nullopt;
-  return std::int64_t{std::chrono::sys_days{day}.time_since_epoch().count()} * 86'400 + hour * 3600 + minute * 60 +
-         second;
+  const auto time = parse_basic_timestamp(date);
+  return time ? std::optional(time->ms / 1000) : std::nullopt;
 }
 
 /// Converts `Sun, 30 Aug 2015 12:36:00 GMT` to the form that is signed. Other text is returned unchanged, because Date
