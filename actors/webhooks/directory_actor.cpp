@@ -1,7 +1,6 @@
 #include "actors/webhooks/directory_actor.hpp"
 
 #include "actors/webhooks/sender_actor.hpp"
-#include "actors/gateway/aws/sns/webhook_format.hpp"
 #include "actors/replica/replica_handles.hpp"
 
 #include <caf/all.hpp>
@@ -124,7 +123,7 @@ class directory {
       state.next_page.reset();
     for (auto& item : page->items) {
       if (item.record.options.url.empty()) continue;
-      const bool is_sns = is_sns_url(item.record.options);
+      const bool is_sns = item.record.options.format == queue::delivery_format::sns;
       auto signer = is_sns ? request_signer() : std::nullopt;
       if (is_sns && !signer) { // its backlog waits, and uses up no attempts
         state.awaiting_signer.insert(item.source);

@@ -1,15 +1,11 @@
 #include "actors/webhooks/request.hpp"
 
 #include "actors/webhooks/message_headers.hpp"
-#include "actors/gateway/aws/sns/webhook_format.hpp"
 #include "actors/text/json_write.hpp"
 #include "actors/webhooks/rules/retry.hpp"
 #include "actors/webhooks/rules/signature.hpp"
 
 #include <algorithm>
-#include <array>
-#include <cctype>
-#include <sstream>
 
 namespace burrow::webhooks {
 namespace {
@@ -104,25 +100,6 @@ std::string mail_json(const destination& to, const mail_target& mail, std::strin
   return out + '}';
 }
 
-/// The subscription's own headers take precedence.
-void add_default_header(outbound_request& request, const char* lower_name, std::string_view value) {
-  if (!value.empty() && is_header_value(value) && !has_header(request.headers, lower_name))
-    request.headers.emplace_back(lower_name, value);
-}
-
-/// Whether it is a list of HTTP content codings. Celery and others keep a charset under the same name.
-bool are_codings(std::string list) {
-  // The last three are not registered, but collectors of logs and metrics expect them.
-  constexpr std::array<std::string_view, 15> codings{
-      "aes128gcm", "br", "compress", "dcb", "dcz", "deflate", "exi", "gzip", "pack200-gzip", "x-compress", "x-gzip", "zstd", "bzip2", "lz4", "snappy"};
-  for (char& c : list) c = c == ',' ? ' ' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  std::istringstream words(list);
-  std::size_t count = 0;
-  for (std::string word; words >> word; ++count)
-    if (std::ranges::count(codings, word) == 0) return false;
-  return count > 0;
-}
-
 void add_signature(outbound_request& request, const destination& to, const std::string& id, instant now) {
   std::vector<std::string> keys{to.key};
   if (!to.previous_key.empty() && now < to.view.record.previous_secret_expires) keys.push_back(to.previous_key);
@@ -133,10 +110,16 @@ void add_signature(outbound_request& request, const destination& to, const std::
 
 } // namespace
 
+void add_default_header(outbound_request& request, const char* lower_name, std::string_view value) {
+  if (!value.empty() && is_header_value(value) && !has_header(request.headers, lower_name))
+    request.headers.emplace_back(lower_name, value);
+}
+
 destination_ptr destination_of(queue::subscription_view view, shard_id shard, const policy& rules,
                                std::optional<sns_signer> signer) {
   auto out = std::make_shared<destination>();
-  if (is_sns_url(view.record.options)) out->sns = sns_target_of(view, rules, std::move(signer));
+  if (view.record.options.format == queue::delivery_format::sns && rules.sns().format != nullptr)
+    out->format = rules.sns().format(view, rules, signer ? &*signer : nullptr);
   out->view = std::move(view);
   out->view.record.options.dialect_options = std::string{}; // large, and of no use here
   out->view.record.recent_attempts = {};
@@ -155,7 +138,7 @@ std::size_t memory_of(const destination& to, const queue::message& message) {
   std::size_t bytes = sizeof message + message.attributes.tracestate.size() + message.body.size;
   for (const auto& [name, value] : message.attributes.meta) bytes += map_node_bytes + name.size() + value.size();
   if (to.controls().sends_attributes) bytes += attribute_headers_bytes_max;
-  if (to.sns) bytes += envelope_bytes(message);
+  if (to.format) bytes += to.format->extra_bytes(message);
   return bytes + (is_notification(to) ? notification_bytes(to, message.body.size) : 0);
 }
 
@@ -186,16 +169,14 @@ result<outbound_request> request_of(const destination& to, const queue::message&
       out.body = with_message(*options.post_data, out.body);
     }
     add_default_header(out, "content-type", media_json);
-  } else if (to.sns) {
-    if (const auto added = add_sns_message(out, *to.sns, message, stored_body); !added) return added.error();
-    add_default_header(out, "content-type", to.sns->content_type);
-    add_default_header(out, "user-agent", "Amazon Simple Notification Service Agent"); // some receivers require it
+  } else if (to.format) {
+    if (const auto written = to.format->write(out, message, stored_body); !written) return written.error();
   } else {
     out.body = body;
     add_default_header(out, "content-type", message.attributes.content_type);
     add_default_header(out, "content-type", "application/octet-stream");
     const auto& meta = message.attributes.meta;
-    if (const auto encoding = meta.find("content-encoding"); encoding != meta.end() && are_codings(encoding->second))
+    if (const auto encoding = meta.find("content-encoding"); encoding != meta.end() && are_content_codings(encoding->second))
       add_default_header(out, "content-encoding", encoding->second);
   }
   add_default_header(out, "traceparent", message.attributes.traceparent);

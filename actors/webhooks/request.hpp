@@ -17,14 +17,19 @@ namespace burrow::webhooks {
 /// Escaping and `post_data` can make a Zaqar notification many times larger than its message.
 inline constexpr std::size_t notification_bytes_max = std::size_t{4} << 20U;
 
-/// What the messages to a subscription of SNS have in common.
-struct sns_target {
-  const policy* rules = nullptr; ///< outlives the destination
-  std::optional<sns_signer> signer{};
-  std::string region{}, base_url{}, account{}, content_type{}, protocol{};
-  std::string topic{}; ///< the name of its queue
-  message_id subscription{};
+/// How a dialect presents the messages of one subscription. Thread-safe.
+class message_format {
+ public:
+  virtual ~message_format() = default;
+  /// An upper bound of the memory that write() needs beyond the stored body.
+  [[nodiscard]] virtual std::size_t extra_bytes(const queue::message& message) const = 0;
+  /// Sets the body and adds headers. Errors: too_large, unavailable.
+  [[nodiscard]] virtual result<void> write(outbound_request& request, const queue::message& message,
+                                           std::string_view stored_body) const = 0;
 };
+
+/// Adds a header unless the value is unusable, or the request has it already.
+void add_default_header(outbound_request& request, const char* lower_name, std::string_view value);
 
 /// A subscription to a URL, with its secrets and headers opened.
 struct destination {
@@ -38,7 +43,7 @@ struct destination {
   /// Why this node cannot deliver at all. The backlog then waits, and uses up no attempts.
   std::string problem{};
   attribute_reader attributes_of = nullptr;
-  std::optional<sns_target> sns{};
+  std::shared_ptr<const message_format> format{}; ///< null: the body is sent as it is, or as a notification
 
   [[nodiscard]] const queue::delivery_controls& controls() const { return view.record.options.controls; }
   [[nodiscard]] duration timeout() const { return std::chrono::seconds(controls().timeout_s); }

@@ -1,6 +1,7 @@
 // The list of dialects. No other file outside a dialect's folder may include its headers.
 #include "node/server/dialects.hpp"
 
+#include "actors/gateway/aws/sns/webhook_format.hpp"
 #include "actors/gateway/native/dialect_native.hpp"
 #include "actors/gateway/native/export/dialect_data.hpp"
 #include "actors/gateway/native/export/import_options.hpp"
@@ -86,6 +87,8 @@ std::vector<webhooks::message_attribute> attributes_for_webhook(const queue::mes
     if (value.empty()) all.push_back({name, "String", {}}); // SQS has no empty values
   return all;
 }
+
+webhooks::format_factory sns_webhook_format() { return webhooks::create_sns_format; }
 
 result<queue::settings_change> parse_queue_settings(std::string_view json) {
   auto parsed = read_settings(json, false);

@@ -28,6 +28,8 @@ struct configured_dialect {
 [[nodiscard]] std::vector<webhooks::message_attribute>
 attributes_for_webhook(const queue::message_attributes& attributes, std::string_view stored_body);
 
+[[nodiscard]] webhooks::format_factory sns_webhook_format();
+
 // For commands that prepare requests, and must follow the rules of a dialect exactly.
 
 /// What the native API makes of the body of PUT ~settings. Error: invalid_settings, which names the first wrong field.

@@ -31,7 +31,14 @@ struct message_attribute {
 /// Takes the stored body with its trailer.
 using attribute_reader = std::vector<message_attribute> (*)(const queue::message_attributes&, std::string_view);
 
+class message_format;
+class policy;
 class sns_keyring;
+class sns_signer;
+
+/// Creates the format of one subscription. The policy outlives it. The signer may be null.
+using format_factory = std::shared_ptr<const message_format> (*)(const queue::subscription_view&, const policy&,
+                                                                 const sns_signer*);
 
 /// What a message of SNS says about its sender.
 struct sns_site {
@@ -40,6 +47,7 @@ struct sns_site {
   /// The number of a tenant's account; empty if it is unknown. Thread-safe; may be null.
   std::function<std::string(std::string_view tenant)> account_of{};
   std::shared_ptr<sns_keyring> keys{}; ///< null: nothing can be signed
+  format_factory format = nullptr;     ///< null: bodies are sent as they are
 };
 
 struct policy_options {

@@ -13,6 +13,7 @@
 #include <charconv>
 #include <memory>
 #include <set>
+#include <sstream>
 
 namespace burrow::webhooks {
 namespace {
@@ -162,6 +163,18 @@ result<void> check_post_data(std::string_view text) {
   if (count > placeholders_max)
     return invalid(fmt::format("post_data can contain {} at most {} times.", message_placeholder, placeholders_max));
   return {};
+}
+
+bool are_content_codings(std::string list) {
+  // The last three are not registered, but collectors of logs and metrics expect them.
+  constexpr std::array<std::string_view, 15> codings{
+      "aes128gcm", "br", "compress", "dcb", "dcz", "deflate", "exi", "gzip", "pack200-gzip", "x-compress", "x-gzip", "zstd", "bzip2", "lz4", "snappy"};
+  for (char& c : list) c = c == ',' ? ' ' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  std::istringstream words(list);
+  std::size_t count = 0;
+  for (std::string word; words >> word; ++count)
+    if (std::ranges::count(codings, word) == 0) return false;
+  return count > 0;
 }
 
 } // namespace burrow::webhooks

@@ -38,5 +38,7 @@ struct mail_target {
 [[nodiscard]] bool has_header(const header_list& headers, std::string_view lower_name);
 [[nodiscard]] result<void> check_headers(const header_list& headers);
 [[nodiscard]] result<void> check_post_data(std::string_view text);
+/// Whether it is a list of HTTP content codings. Celery and others keep a charset under the same name.
+[[nodiscard]] bool are_content_codings(std::string list);
 
 } // namespace burrow::webhooks

@@ -18,7 +18,7 @@ webhooks::sns_site sns_site_of(const settings& with, std::shared_ptr<identity_st
     const auto owner = known->read([&](const auto& all) { return all.named(tenant); });
     return owner ? std::to_string(owner->number) : std::string{};
   };
-  return {with.sqs_region, with.sqs_url, std::move(account_of), std::move(keys)};
+  return {with.sqs_region, with.sqs_url, std::move(account_of), std::move(keys), sns_webhook_format()};
 }
 
 } // namespace

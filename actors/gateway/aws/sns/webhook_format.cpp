@@ -10,6 +10,15 @@ namespace {
 /// SNS accepts at most 1 MiB, but an import can give any body the record of a topic.
 constexpr std::size_t enveloped_body_bytes_max = std::size_t{2} << 20U;
 
+/// What the messages to a subscription of SNS have in common.
+struct sns_target {
+  const policy* rules = nullptr; ///< outlives the destination
+  std::optional<sns_signer> signer{};
+  std::string region{}, base_url{}, account{}, content_type{}, protocol{};
+  std::string topic{}; ///< the name of its queue
+  message_id subscription{};
+};
+
 bool has_envelope(const queue::message& message) {
   return message.attributes.topic && message.attributes.topic->has(queue::topic_flag::enveloped);
 }
@@ -35,8 +44,6 @@ result<void> add_envelope(outbound_request& request, const sns_target& target, a
   request.body = aws::render_envelope(fields, attributes);
   return {};
 }
-
-} // namespace
 
 sns_target sns_target_of(const queue::subscription_view& view, const policy& rules, std::optional<sns_signer> signer) {
   const auto& options = view.record.options;
@@ -91,6 +98,31 @@ result<void> add_sns_message(outbound_request& request, const sns_target& target
     return error{errc::too_large, "a message in an envelope can have at most 2 MiB"};
   if (is_confirmation) return add_envelope(request, target, std::move(fields), {});
   return add_envelope(request, target, std::move(fields), aws::attributes_of(message.attributes, stored_body).sent);
+}
+
+class sns_format final : public message_format {
+ public:
+  explicit sns_format(sns_target target)
+      : target_(std::move(target)) {}
+
+  [[nodiscard]] std::size_t extra_bytes(const queue::message& message) const override { return envelope_bytes(message); }
+  [[nodiscard]] result<void> write(outbound_request& request, const queue::message& message,
+                                   std::string_view stored_body) const override {
+    if (auto added = add_sns_message(request, target_, message, stored_body); !added) return added;
+    add_default_header(request, "content-type", target_.content_type);
+    add_default_header(request, "user-agent", "Amazon Simple Notification Service Agent"); // some receivers require it
+    return {};
+  }
+
+ private:
+  const sns_target target_;
+};
+
+} // namespace
+
+std::shared_ptr<const message_format> create_sns_format(const queue::subscription_view& view, const policy& rules,
+                                                        const sns_signer* signer) {
+  return std::make_shared<sns_format>(sns_target_of(view, rules, signer != nullptr ? std::optional(*signer) : std::nullopt));
 }
 
 } // namespace burrow::webhooks

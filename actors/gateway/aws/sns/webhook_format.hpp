@@ -6,18 +6,8 @@
 
 namespace burrow::webhooks {
 
-[[nodiscard]] inline bool is_sns_url(const queue::subscription_options& options) {
-  return options.format == queue::delivery_format::sns && !options.url.empty();
-}
-
-[[nodiscard]] sns_target sns_target_of(const queue::subscription_view& view, const policy& rules,
-                                       std::optional<sns_signer> signer);
-
-/// An upper bound of the memory for the message's envelope; 0 if it gets none.
-[[nodiscard]] std::size_t envelope_bytes(const queue::message& message);
-
-/// Sets the body, and adds the headers of SNS but not the content type. Errors: too_large, unavailable.
-[[nodiscard]] result<void> add_sns_message(outbound_request& request, const sns_target& target,
-                                           const queue::message& message, std::string_view stored_body);
+/// A format_factory.
+[[nodiscard]] std::shared_ptr<const message_format> create_sns_format(const queue::subscription_view& view,
+                                                                      const policy& rules, const sns_signer* signer);
 
 } // namespace burrow::webhooks
