@@ -1,8 +1,9 @@
-// One request on its way from a connection to the actors and back. Made and read by the Asio thread; in between, from
-// submit until it is delivered, `outcome` and `number` are the dispatcher's.
+// One request to a dispatcher. From its submission until it is delivered, `outcome` and `number` are the dispatcher's.
+// A caller can derive from it to keep its own state with the request.
 #pragma once
 
-#include "actors/gateway/api/dialect.hpp"
+#include "actors/common/operation.hpp"
+#include "actors/dispatch/operation_options.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -11,17 +12,15 @@
 
 namespace burrow {
 
-/// Goes on with a coroutine that waits; a move-only handler behind a plain interface.
-struct resumer {
-  virtual ~resumer() = default;
-  virtual void go() = 0;
+struct dispatch_request {
+  std::shared_ptr<operation> what;
+  operation_options options{};
 };
 
 struct call {
-  plan made;
+  dispatch_request made;
   std::shared_ptr<operation_result> outcome;
   std::uint64_t number = 0;          ///< the dispatcher's own
-  std::unique_ptr<resumer> resume;   ///< null once it was resumed
 
   // Of what another node asked for (forward_server.hpp).
   unsigned hops = 0; ///< how many nodes passed it on; 0 = a client of ours asked

@@ -1,7 +1,6 @@
 #include "actors/common/shell.hpp"
 #include "actors/text/typed_attributes.hpp"
 #include "actors/filters/subscription_filters.hpp"
-#include "actors/dispatch/steps/steps.hpp"
 #include "actors/dispatch/dispatcher_state.hpp"
 #include "cluster/routing/operation_traits.hpp"
 
@@ -18,6 +17,19 @@ namespace {
 constexpr unsigned router_rounds_max = 16;
 /// Values of dispatching::requester::kind.
 constexpr std::uint8_t call_handle = 0, job_handle = 1;
+
+/// Waits for the operation of a step.
+struct pending_step final : dispatcher_job {
+  pending_step(call_ptr waiting, dispatch_steps::step::continuation rest)
+      : owner(std::move(waiting))
+      , then(std::move(rest)) {}
+  void completed(dispatcher_state& dispatcher, std::shared_ptr<operation_result> outcome) override {
+    dispatcher.run_step(owner, then(*outcome));
+  }
+
+  call_ptr owner;
+  dispatch_steps::step::continuation then;
+};
 
 std::vector<filter_attribute> decode_for_filters(const queue::message_attributes& stored, std::string_view body) {
   return aws::for_filters(aws::attributes_of(stored, body).sent);
@@ -83,8 +95,7 @@ caf::behavior dispatcher_state::make_behavior() {
 // ---- from and to the connections ------------------------------------------------------------------------------------
 
 void dispatcher_state::on_work(dispatcher_work& work) {
-  for (const auto& one : work.begin)
-    if (!start_look_first(*this, one)) begin(one);
+  for (const auto& one : work.begin) begin(one);
   for (const auto& one : work.withdraw) {
     core_.withdraw(one->number, one.get());
     polls_.erase(one->number);
@@ -96,22 +107,17 @@ void dispatcher_state::on_work(dispatcher_work& work) {
 }
 
 void dispatcher_state::begin(const call_ptr& what) {
-  if (what->hops == 0) { // otherwise the sender's dispatcher has done this
-    const auto& body = what->made.what->what;
-    if (std::holds_alternative<read_limits>(body)) return start_read_limits(*this, what);
-    if (queue::kind_of(body).scope == queue::operation_scope::on_account) return start_scatter_gather(*this, what);
-    if (!what->made.options.match_meta.empty()) return start_take_by_meta(*this, what);
-    if (start_set_rule(*this, what) || start_topic_target_check(*this, what)) return;
-  }
-  begin_checked(what);
+  if (what->hops > 0) return run_step(what, what->made.what); // the sender's dispatcher has run the other steps
+  const auto& body = what->made.what->what;
+  if (std::holds_alternative<read_limits>(body)) return start_read_limits(*this, what);
+  if (queue::kind_of(body).scope == queue::operation_scope::on_account) return start_scatter_gather(*this, what);
+  run_step(what, dispatch_steps::first_step(what->made, options_.routing));
 }
 
-void dispatcher_state::begin_checked(const call_ptr& what) {
-  if (what->hops == 0) {
-    if (start_arrival_subscription(*this, what)) return;
-    place_target(*what->made.what, options_.routing);
-  }
-  what->number = core_.start(what->made.what, {what, call_handle}, {what->hops, what->asked_by, what->patience});
+void dispatcher_state::run_step(const call_ptr& owner, dispatch_steps::step next) {
+  if (next.outcome) return finish(owner, std::move(next.outcome));
+  if (next.then) return send(std::move(next.what), std::make_shared<pending_step>(owner, std::move(next.then)));
+  owner->number = core_.start(std::move(next.what), {owner, call_handle}, {owner->hops, owner->asked_by, owner->patience});
 }
 
 void dispatcher_state::send(std::shared_ptr<operation> what, job_ptr job) {

@@ -2,10 +2,10 @@
 // effects. dispatcher.cpp has the connections and the timer, dispatcher_local.cpp the queue actors and replicas of this
 // node, dispatcher_forward.cpp the other nodes, and dispatcher_waiters.cpp the accounts' limits on held requests.
 //
-// scatter_gather.cpp, take_by_meta.cpp, dead_letters.cpp and look_first.cpp have requests in several steps. They see a
-// partitioned queue as one queue.
+// steps/ has the requests that need several operations in a row, and scatter_gather.cpp those that need many shards.
 #pragma once
 
+#include "actors/dispatch/steps/steps.hpp"
 #include "actors/forwarding/body_calls.hpp"
 #include "actors/forwarding/forward_calls.hpp"
 #include "actors/dispatch/dispatcher.hpp"
@@ -46,9 +46,7 @@ class dispatcher_state final : private dispatching::environment {
   void send(std::shared_ptr<operation> what, job_ptr job);
   void ask(shard_id shard, decltype(queue::query::what) what, job_ptr job);
   void finish(const call_ptr& what, std::shared_ptr<operation_result> outcome);
-  void begin(const call_ptr& what);
-  /// Continues a call whose targets are no topics.
-  void begin_checked(const call_ptr& what);
+  void run_step(const call_ptr& owner, dispatch_steps::step next);
   [[nodiscard]] const placement::routing& routing() const { return options_.routing; }
 
  private:
@@ -63,6 +61,7 @@ class dispatcher_state final : private dispatching::environment {
   [[nodiscard]] caf::actor me() const { return caf::actor_cast<caf::actor>(self_); }
   void read_clock();
   void on_work(dispatcher_work& work);
+  void begin(const call_ptr& what);
   void on_timer();
   void run_effects();
   /// Ends the handling of a message.
@@ -135,23 +134,10 @@ class dispatcher_state final : private dispatching::environment {
   bool replicas_asked_ = false, delivering_ = false;
 };
 
-/// For a change that If-None-Match forbids at some versions; false if it is none (look_first.cpp).
-[[nodiscard]] bool start_look_first(dispatcher_state& dispatcher, const call_ptr& what);
-
 /// For list_queues, list_tenants and their deletions (scatter_gather.cpp).
 void start_scatter_gather(dispatcher_state& dispatcher, call_ptr what);
 /// For read_limits.
 void start_read_limits(dispatcher_state& dispatcher, call_ptr what);
-/// For a take with match_meta: look first, then take what was found.
-void start_take_by_meta(dispatcher_state& dispatcher, call_ptr what);
-
-/// For a change of settings with a dead-letter rule; false if it is none (dead_letters.cpp).
-[[nodiscard]] bool start_set_rule(dispatcher_state& dispatcher, const call_ptr& what);
-/// For a subscription or a redrive that names a target; false if it is none (topic_targets.cpp).
-[[nodiscard]] bool start_topic_target_check(dispatcher_state& dispatcher, const call_ptr& call);
-[[nodiscard]] error topic_cannot_receive(const std::string& name);
-/// For a redrive or a subscription: on which shard its target lies. Gives a new subscription its id.
-void place_target(operation& what, const placement::routing& how);
 
 [[nodiscard]] std::shared_ptr<operation_result> failed_result(error why);
 

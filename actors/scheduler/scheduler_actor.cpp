@@ -54,10 +54,8 @@ class schedule_metrics {
 };
 
 /// Carries the scheduler's number through the dispatcher.
-struct numbered_context final : dialect_context {
-  explicit numbered_context(std::uint64_t given)
-      : number(given) {}
-  std::uint64_t number;
+struct numbered_call : call {
+  std::uint64_t request = 0;
 };
 
 using partitioning::pending_trims;
@@ -80,7 +78,7 @@ class scheduler_actor {
     options.dispatcher.deliver = [to = self_->address()](const std::vector<call_ptr>& done) {
       completed results;
       for (const auto& one : done)
-        results.items.emplace_back(static_cast<const numbered_context&>(*one->made.context).number, one->outcome);
+        results.items.emplace_back(static_cast<const numbered_call&>(*one).request, one->outcome);
       if (const auto handle = caf::actor_cast<caf::actor>(to)) caf::anon_send(handle, std::move(results));
     };
     dispatcher_ = spawn_dispatcher(self_->system(), std::move(options.dispatcher));
@@ -143,9 +141,10 @@ class scheduler_actor {
   }
 
   static void add_call(dispatcher_work& work, std::uint64_t number, std::shared_ptr<operation> command) {
-    const auto& one = work.begin.emplace_back(std::make_shared<call>());
+    auto one = std::make_shared<numbered_call>();
     one->made.what = std::move(command);
-    one->made.context = std::make_unique<numbered_context>(number);
+    one->request = number;
+    work.begin.push_back(std::move(one));
   }
 
   void flush() {

@@ -47,10 +47,8 @@ SUBFOLDERS = {
     'node/admin': ['common', 'doctor', 'tasks', 'legacy_tasks', 'backup', 'queues', 'metrics', 'identity', 'api'],
 }
 PLUGIN_LISTS = {'actors/gateway': 'node/server/dialects.cpp'}
-# These still include the gateway, which is above them.
-INCLUDE_GATEWAY = {'actors/dispatch/call.hpp', 'actors/dispatch/steps/copy_loops.cpp', 'actors/dispatch/dispatcher.cpp',
-                   'actors/webhooks/directory_actor.cpp', 'actors/webhooks/message_headers.cpp',
-                   'actors/webhooks/request.cpp'}
+# The parts of one plug-in, from the lowest to the highest. Its other files are above all of them.
+AWS, AWS_PARTS = 'actors/gateway/aws/', ['common', 'sqs', 'sns']
 # Its records are not internal: backups, repairs and caches read the stored format.
 QUEUE_INTERNALS = re.compile(r'cluster/queue/(indexes|commands)/')
 # These may not include the machine's commands, even indirectly, so that a new command or field does not recompile them.
@@ -113,6 +111,11 @@ def subfolder_include(path, target):
         yield f'{folder}/{own} is below {target if other == LOOSE else f"{folder}/{other}"} and may not include it'
 
 
+def aws_rank(path: str) -> int:
+    part = path.removeprefix(AWS).split('/')[0]
+    return AWS_PARTS.index(part) if part in AWS_PARTS else len(AWS_PARTS)
+
+
 def own_include(path, target, root):
     """Findings for an include of our own, written from the root."""
     layer, to = path.split('/')[0], target.split('/')[0]
@@ -122,8 +125,6 @@ def own_include(path, target, root):
         return
     if not os.path.isfile(os.path.join(root, target)):
         yield f'"{target}" is not a file, seen from the repository root'
-    if path in INCLUDE_GATEWAY and target.startswith('actors/gateway/'):
-        return
     below = {'cluster': {'cluster'}, 'actors': {'cluster', 'actors'}, 'node': {'cluster', 'actors', 'node'}}
     if layer in below and to not in below[layer]:
         yield f'{layer}/ may not include {to}/'
@@ -135,6 +136,8 @@ def own_include(path, target, root):
     if order and other in order and own in order and order.index(other) > order.index(own):
         yield f'{layer}/{own} is below {layer}/{other} and may not include it'
     yield from subfolder_include(path, target)
+    if path.startswith(AWS) and target.startswith(AWS) and aws_rank(target) > aws_rank(path):
+        yield f'{AWS}{AWS_PARTS[aws_rank(path)]} is below {target} and may not include it'
     if QUEUE_INTERNALS.match(target) and not path.startswith(('cluster/queue/', 'test/')):
         yield f'{target} is internal to the queue machine; include cluster/queue/machine.hpp or its types'
     if path.startswith('test/cluster/') and to in ('actors', 'node'):

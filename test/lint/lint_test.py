@@ -10,7 +10,7 @@ OK = '#pragma once\n'
 IMAGE = 'FROM scratch\nUSER 1\nVOLUME /data\nHEALTHCHECK CMD ["/b"]\nENTRYPOINT ["/b"]\n'
 COMPOSE = '---\nservices:\n  n1:\n    image: burrow\n    networks: [a]\nnetworks:\n  a:\n'
 UNIT = '[Service]\nExecStart=/usr/local/bin/burrow serve\n'
-GATEWAY = [f'actors/gateway/{folder}/y.hpp' for folder in ('api', 'sqs', 'server')]
+GATEWAY = [f'actors/gateway/{folder}/y.hpp' for folder in ('api', 'aws/sqs', 'server')]
 API, SQS, SERVER = (f'#include "{header}"\n' for header in GATEWAY)
 SHARED_TYPE = ('cluster/base/shared.hpp', OK + 'namespace a {\nstruct shared {};\n}\n')
 CASES = [  # lint, file, content, what must be printed (None: nothing may be)
@@ -38,12 +38,13 @@ CASES = [  # lint, file, content, what must be printed (None: nothing may be)
     ('layers', 'actors/gateway/new/a.cpp', API, None),
     ('layers', 'actors/gateway/new/a.cpp', '#include <boost/asio.hpp>\n', 'a dialect knows neither'),
     ('layers', 'actors/gateway/server/connection/a.cpp', API + SERVER, None),
-    ('layers', 'actors/gateway/native/a.cpp', SQS, 'actors/gateway/sqs is a plug-in'),
-    ('layers', 'actors/gateway/access/a.cpp', SQS, 'actors/gateway/sqs is a plug-in'),
-    ('layers', 'actors/gateway/server/a.cpp', SQS, 'actors/gateway/sqs is a plug-in'),
+    ('layers', 'actors/gateway/native/a.cpp', SQS, 'actors/gateway/aws is a plug-in'),
+    ('layers', 'actors/gateway/access/a.cpp', SQS, 'actors/gateway/aws is a plug-in'),
+    ('layers', 'actors/gateway/server/a.cpp', SQS, 'actors/gateway/aws is a plug-in'),
     ('layers', 'node/server/a.cpp', SQS, 'only node/server/dialects.cpp may include it'),
     ('layers', 'node/server/dialects.cpp', SQS, None),
-    ('layers', 'actors/gateway/sqs/inner/a.cpp', SQS, None),
+    ('layers', 'actors/gateway/aws/sns/a.cpp', SQS, None),
+    ('layers', 'actors/gateway/aws/common/a.cpp', SQS, 'actors/gateway/aws/common is below'),
     ('layers', 'test/actors/a.cpp', SQS, None),
     ('layers', 'actors/gateway/a.cpp', '', 'a.cpp:1: not in a subfolder'),
     ('layers', 'node/new/a.cpp', '', 'unknown folder'),

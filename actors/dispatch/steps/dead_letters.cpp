@@ -1,148 +1,80 @@
-// Where messages move to is another queue's business, too: the dispatcher says on which shard that queue lies, and
-// follows a dead-letter rule from queue to queue before it is set. Whoever changes two rules at once may still form a
-// loop; the machine ends that at the message.
+// Sets a dead-letter rule, after following it from queue to queue. Two changes at the same time can still form a loop;
+// the machine ends that at the message.
 #include "actors/dispatch/steps/steps.hpp"
+#include "cluster/identity/access.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
-#include <chrono>
 
-namespace burrow {
+namespace burrow::dispatch_steps {
 namespace {
 
-constexpr unsigned changes_max = 8; ///< tries to change what another changes at the same time
+constexpr unsigned rule_attempts_max = 8;
 
-queue::configure* with_rule(operation& what) {
-  auto* const change = std::get_if<queue::configure>(&what.what);
-  return change != nullptr && change->to.values.rules.dead_letter ? change : nullptr;
+queue::dead_letter_rule& rule_in(operation& op) {
+  return std::get<queue::configure>(op.what).to.values.rules.dead_letter.value();
 }
 
-/// Reads the queue's own settings if the rule is given in part, then those of each queue that it leads to,
-/// and then sets it.
-class set_rule final : public dispatcher_job {
-public:
-  explicit set_rule(call_ptr owner) : owner_(std::move(owner)) {}
+/// `chain` has the target of the rule, and the queues to which its messages would go on.
+step check_chain(const queue_ref& source, const std::vector<std::string>& chain, const std::function<step()>& then) {
+  const auto refuse = [&](std::string text) {
+    text += source.queue;
+    for (const auto& name : chain) text += " -> " + name;
+    return error{errc::dead_letter_loop, text + "."};
+  };
+  if (chain.back() == source.queue) return refuse("The dead-letter rules would form a loop: ");
+  if (chain.size() > limits::dead_letter_hops_max) return refuse("The chain would be too long: ");
+  return with_settings_of({source.tenant, chain.back()}, [=](const queue::settings_answer& found) -> step {
+    const auto& rules = found.value.rules;
+    if (chain.size() == 1 && rules.is_topic()) return topic_cannot_receive(chain.front());
+    if (!rules.dead_letter) return then();
+    auto longer = chain;
+    longer.push_back(rules.dead_letter->queue);
+    return check_chain(source, longer, then);
+  });
+}
 
-  void begin(dispatcher_state& dispatcher) {
-    auto what = std::make_shared<operation>(*owner_->made.what);
-    change_ = with_rule(*what);
-    what_ = std::move(what);
-    chain_.clear();
-    if (owner_->made.options.rule_kept != 0)
-      read(dispatcher, what_->queue.queue, step::own);
-    else follow(dispatcher, rule().queue);
-  }
+step check_and_store(const step& store, const placement::routing& routing) {
+  const queue_ref& source = store.what->queue;
+  auto& rule = rule_in(*store.what);
+  rule.shard = placement::shard_of({source.tenant, rule.queue}, routing);
+  return check_chain(source, {rule.queue}, [&source, &rule, store] {
+    return check_copy_loops(source, rule.queue, [store] { return store; });
+  });
+}
 
-  void completed(dispatcher_state& dispatcher, std::shared_ptr<operation_result> outcome) override {
-    if (const auto* answer = std::get_if<queue::settings_answer>(&outcome->what)) {
-      const auto& next = answer->value.rules.dead_letter;
-      if (step_ == step::own) return complete(dispatcher, *answer);
-      if (step_ == step::chain && chain_.size() == 1 && answer->value.rules.is_topic())
-        return fail(dispatcher, topic_cannot_receive(chain_.front()));
-      if (step_ == step::chain) return next ? follow(dispatcher, next->queue) : change(dispatcher);
-    }
-    const auto* reply = std::get_if<queue::settings_reply>(&outcome->what);
-    const bool overtaken = own_guard_ && reply != nullptr && reply->problem == errc::etag_mismatch;
-    if (!overtaken) return dispatcher.finish(owner_, std::move(outcome));
-    if (++tries_ < changes_max) return begin(dispatcher);
-    fail(dispatcher, errc::busy);
-  }
-
-private:
-  enum class step : std::uint8_t { own, chain, change };
-
-  [[nodiscard]] queue::dead_letter_rule& rule() { return *change_->to.values.rules.dead_letter; }
-
-  void read(dispatcher_state& dispatcher, const std::string& queue, step for_what) {
-    step_ = for_what;
-    auto question = std::make_shared<operation>();
-    question->queue = {what_->queue.tenant, queue};
-    question->what = queue::get_settings{};
-    dispatcher.send(std::move(question), shared_from_this());
-  }
-
-  /// Takes from the rule that the queue has what the new one leaves out, and sees to it that it is still that rule when
-  /// it is replaced.
-  void complete(dispatcher_state& dispatcher, const queue::settings_answer& own) {
-    const auto kept = owner_->made.options.rule_kept;
-    auto old = own.value.rules.dead_letter;
-    if (old && !identity::matches(owner_->made.options.patterns, old->queue)) old.reset();
-    if (!old && (kept & (rule_queue | rule_max_claims)) != 0) return fail(dispatcher, errc::invalid_settings);
-    if (old && (kept & rule_queue) != 0) rule().queue = old->queue;
-    if (old && (kept & rule_max_claims) != 0) rule().max_claims = old->max_claims;
-    if (old && (kept & rule_expired) != 0) rule().expired = old->expired;
-    auto& guard = change_->guard.if_match;
-    own_guard_ = guard.empty();
-    if (!own_guard_ && std::find(guard.begin(), guard.end(), own.revision) == guard.end())
-      return fail(dispatcher,
-                  {errc::etag_mismatch, "The settings have changed since you read them. Read them again and retry."});
-    guard = {own.revision};
-    follow(dispatcher, rule().queue);
-  }
-
-  void follow(dispatcher_state& dispatcher, const std::string& next) {
-    chain_.push_back(next);
-    if (next == what_->queue.queue) return loop(dispatcher, "The dead-letter rules would form a loop: ");
-    if (chain_.size() > limits::dead_letter_hops_max) return loop(dispatcher, "The chain would be too long: ");
-    read(dispatcher, next, step::chain);
-  }
-
-  void change(dispatcher_state& dispatcher) {
-    step_ = step::change;
-    rule().shard = placement::shard_of({what_->queue.tenant, rule().queue}, dispatcher.routing());
-    check_copy_loops(
-        dispatcher, owner_, rule().queue,
-        [change = what_, self = shared_from_this()](dispatcher_state& state) { state.send(change, self); });
-  }
-
-  void loop(dispatcher_state& dispatcher, std::string text) {
-    text += what_->queue.queue;
-    for (const auto& name : chain_) text += " -> " + name;
-    fail(dispatcher, {errc::dead_letter_loop, text + "."});
-  }
-  void fail(dispatcher_state& dispatcher, error why) { dispatcher.finish(owner_, failed_result(std::move(why))); }
-
-  call_ptr owner_;
-  std::shared_ptr<operation> what_;    ///< of this try
-  queue::configure* change_ = nullptr; ///< in what_
-  std::vector<std::string> chain_;     ///< the target, and where its messages would go on to
-  unsigned tries_ = 0;
-  step step_ = step::own;
-  bool own_guard_ = false; ///< the change depends on a revision that the client did not name
-};
-
-/// A new id starts with the time, so that ids ascend. The rest comes from the target, which is unique in its queue.
-void place_subscription(const queue_ref& source, queue::subscribe& what, const placement::routing& how) {
-  if (!what.options) return;
-  auto& options = *what.options;
-  options.shard = placement::shard_of({source.tenant, options.url.empty() ? options.queue : options.dead_letter}, how);
-  const bool has_two_queues = options.url.empty() && !options.dead_letter.empty();
-  options.topic.dead_letter_shard =
-      has_two_queues ? placement::shard_of({source.tenant, options.dead_letter}, how) : shard_id{};
-  if (what.action != queue::subscribe_action::create) return;
-  const auto us =
-      std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch())
-          .count();
-  const auto start = message_id::make(us / 1000, {static_cast<std::uint16_t>(us % 1000)},
-                                      queue::subscription_id_seed(source.queue, options));
-  what.id = placement::colocated_id(source, queue::delivery_queue_name(source.queue, {}), start, how).text26();
+/// Copies the fields that the request has left out. False if it needs a stored rule, and there is none.
+bool complete_rule(queue::dead_letter_rule& rule, const operation_options& options, const queue::settings& current) {
+  const auto& stored = current.rules.dead_letter;
+  if (!stored || !identity::matches(options.patterns, stored->queue))
+    return (options.rule_kept & (rule_queue | rule_max_claims)) == 0;
+  if ((options.rule_kept & rule_queue) != 0) rule.queue = stored->queue;
+  if ((options.rule_kept & rule_max_claims) != 0) rule.max_claims = stored->max_claims;
+  if ((options.rule_kept & rule_expired) != 0) rule.expired = stored->expired;
+  return true;
 }
 
 } // namespace
 
-bool start_set_rule(dispatcher_state& dispatcher, const call_ptr& what) {
-  if (with_rule(*what->made.what) == nullptr) return false;
-  std::make_shared<set_rule>(what)->begin(dispatcher);
-  return true;
+step set_dead_letter_rule(const dispatch_request& request, const placement::routing& routing, unsigned attempt) {
+  if (attempt > rule_attempts_max) return error{errc::busy};
+  const auto change = std::make_shared<operation>(*request.what);
+  if (request.options.rule_kept == 0) return check_and_store(change, routing);
+
+  const auto retry_if_changed = [&request, &routing, attempt](operation_result& outcome) -> step {
+    const auto* const reply = std::get_if<queue::settings_reply>(&outcome.what);
+    if (reply == nullptr || reply->problem != errc::etag_mismatch) return std::move(outcome);
+    return set_dead_letter_rule(request, routing, attempt + 1);
+  };
+  return with_settings_of(change->queue, [=, &request, &routing](const queue::settings_answer& current) -> step {
+    if (!complete_rule(rule_in(*change), request.options, current.value)) return error{errc::invalid_settings};
+    auto& revisions = std::get<queue::configure>(change->what).guard.if_match;
+    const bool is_conditional = !revisions.empty();
+    if (is_conditional && std::ranges::count(revisions, current.revision) == 0)
+      return error{errc::etag_mismatch, "The settings have changed since you read them. Read them again and retry."};
+    revisions = {current.revision};
+    return check_and_store(is_conditional ? step{change} : step{change, retry_if_changed}, routing);
+  });
 }
 
-void place_target(operation& what, const placement::routing& how) {
-  if (auto* const subscribe = std::get_if<queue::subscribe>(&what.what))
-    place_subscription(what.queue, *subscribe, how);
-  if (auto* const insert = std::get_if<queue::insert>(&what.what))
-    for (auto& item : insert->items)
-      if (item.origin) item.origin->shard = placement::shard_of({what.queue.tenant, item.origin->queue}, how);
-  auto* const move = std::get_if<queue::redrive>(&what.what);
-  if (move != nullptr && move->to) move->to_shard = placement::shard_of({what.queue.tenant, *move->to}, how);
-}
-
-} // namespace burrow
+} // namespace burrow::dispatch_steps

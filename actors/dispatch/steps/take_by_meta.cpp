@@ -1,97 +1,87 @@
-// A take with match_meta. The log has no such filter, so the dispatcher lists first.
-#include "actors/dispatch/dispatcher_state.hpp"
+// A take with match_meta. The log has no such filter, so the dispatcher lists the messages that match, and then takes
+// exactly those. One that another client takes in between is left out.
+#include "actors/dispatch/steps/steps.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
-namespace burrow {
+#include <algorithm>
+
+namespace burrow::dispatch_steps {
 namespace {
 
-/// Looks for the places that match, then takes just these. What another took in between is not taken.
-class take_by_meta final : public dispatcher_job {
- public:
-  explicit take_by_meta(call_ptr owner)
-      : owner_(std::move(owner)) {}
+queue::take_reply nothing_taken(const queue::messages_answer& found) {
+  queue::take_reply reply;
+  reply.last = found.last;
+  reply.last_priority = found.last_priority;
+  reply.lifo = found.lifo;
+  reply.by_priority = found.by_priority;
+  reply.problem = found.problem;
+  reply.more = found.more;
+  reply.queue_exists = found.queue_exists;
+  reply.now = found.now;
+  return reply;
+}
 
-  void begin(dispatcher_state& dispatcher) {
-    const auto& given = *owner_->made.what;
-    const auto& take = std::get<queue::take>(given.what);
-    queue::list_messages list;
-    list.limit = std::min<std::uint32_t>(take.limit, limits::list_items_max);
-    list.match_hidden = take.match_hidden;
-    list.taking = take.action;
-    list.order = take.order;
-    list.from = take.from;
-    list.match_meta = owner_->made.options.match_meta;
-    list.examine_max = limits::meta_scan_messages_max;
-    list.idempotency_key = take.idempotency_key;
-    auto what = std::make_shared<operation>();
-    what->queue = given.queue;
-    what->wait = given.wait;
-    what->client = given.client;
-    what->cursor = given.cursor;
-    what->what = std::move(list);
-    dispatcher.send(std::move(what), shared_from_this());
-  }
+/// The cursor of the result stands where the search stopped.
+struct search_end {
+  place last{};
+  std::uint8_t last_priority = 0;
+  bool more = false;
+  std::optional<partition_cursor> cursor_before{}, cursor{};
 
-  void completed(dispatcher_state& dispatcher, std::shared_ptr<operation_result> outcome) override {
-    auto* found = std::get_if<queue::messages_answer>(&outcome->what);
-    if (found != nullptr && found->remembered) return take(dispatcher, *found, *outcome);
-    if (found != nullptr && !found->items.empty()) {
-      last_ = found->last;
-      last_priority_ = found->last_priority;
-      more_ = found->more;
-      cursor_before_ = outcome->cursor_before;
-      cursor_ = outcome->cursor;
-      return take(dispatcher, *found, *outcome);
+  step operator()(operation_result& taken) const {
+    if (auto* const reply = std::get_if<queue::take_reply>(&taken.what); reply != nullptr && !reply->replayed) {
+      reply->last = last;
+      reply->last_priority = last_priority;
+      reply->more = more;
+      taken.cursor_before = cursor_before;
+      taken.cursor = cursor;
     }
-    if (found != nullptr) {
-      queue::take_reply reply;
-      reply.last = found->last;
-      reply.last_priority = found->last_priority;
-      reply.lifo = found->lifo;
-      reply.by_priority = found->by_priority;
-      reply.problem = found->problem;
-      reply.more = found->more;
-      reply.queue_exists = found->queue_exists;
-      reply.now = found->now;
-      outcome->what = std::move(reply);
-    } else if (auto* reply = std::get_if<queue::take_reply>(&outcome->what); reply != nullptr && !reply->replayed) {
-      // A cursor of this call stands where the search stopped.
-      reply->last = last_;
-      reply->last_priority = last_priority_;
-      reply->more = more_;
-      outcome->cursor_before = std::move(cursor_before_);
-      outcome->cursor = std::move(cursor_);
-    }
-    dispatcher.finish(owner_, std::move(outcome));
+    return std::move(taken);
   }
-
- private:
-  void take(dispatcher_state& dispatcher, const queue::messages_answer& found, const operation_result& listed) {
-    auto what = std::make_shared<operation>(*owner_->made.what);
-    auto& take = std::get<queue::take>(what->what);
-    take.only.clear();
-    for (const auto& m : found.items) take.only.push_back(m.place);
-    // Should what is remembered go meanwhile, nothing is taken: no message has this place.
-    if (found.remembered) take.only.push_back({});
-    if (listed.shard_of(0).value != 0)
-      for (std::size_t i = 0; i < take.only.size(); ++i) what->only_shards.push_back(listed.shard_of(i));
-    take.from = {};
-    what->cursor.reset();
-    what->wait = duration{0};
-    what->in_steps = false;
-    dispatcher.send(std::move(what), shared_from_this());
-  }
-
-  call_ptr owner_;
-  burrow::place last_;
-  std::optional<partition_cursor> cursor_before_, cursor_;
-  std::uint8_t last_priority_ = 0;
-  bool more_ = false;
 };
+
+step take_listed(const operation& original, const queue::messages_answer& found, const operation_result& listed) {
+  auto op = std::make_shared<operation>(original);
+  auto& take = std::get<queue::take>(op->what);
+  take.only.clear();
+  for (const auto& message : found.items) take.only.push_back(message.place);
+  // If the idempotency key expires meanwhile, nothing is taken: no message has this place.
+  if (found.remembered) take.only.emplace_back();
+  if (listed.shard_of(0).value != 0)
+    for (std::size_t i = 0; i < take.only.size(); ++i) op->only_shards.push_back(listed.shard_of(i));
+  take.from = {};
+  op->cursor.reset();
+  op->wait = duration{0};
+  op->in_steps = false;
+  if (found.remembered) return {std::move(op), search_end{}};
+  return {std::move(op), search_end{found.last, found.last_priority, found.more, listed.cursor_before, listed.cursor}};
+}
 
 } // namespace
 
-void start_take_by_meta(dispatcher_state& dispatcher, call_ptr what) {
-  std::make_shared<take_by_meta>(std::move(what))->begin(dispatcher);
+step take_by_meta(const dispatch_request& request) {
+  const operation& original = *request.what;
+  const auto& take = std::get<queue::take>(original.what);
+  queue::list_messages list;
+  list.limit = std::min<std::uint32_t>(take.limit, limits::list_items_max);
+  list.match_hidden = take.match_hidden;
+  list.taking = take.action;
+  list.order = take.order;
+  list.from = take.from;
+  list.match_meta = request.options.match_meta;
+  list.examine_max = limits::meta_scan_messages_max;
+  list.idempotency_key = take.idempotency_key;
+  step search = perform(original.queue, std::move(list), [&original](operation_result& listed) -> step {
+    if (const auto* const found = std::get_if<queue::messages_answer>(&listed.what)) {
+      if (found->remembered || !found->items.empty()) return take_listed(original, *found, listed);
+      listed.what = nothing_taken(*found);
+    }
+    return std::move(listed);
+  });
+  search.what->wait = original.wait;
+  search.what->client = original.client;
+  search.what->cursor = original.cursor;
+  return search;
 }
 
-} // namespace burrow
+} // namespace burrow::dispatch_steps

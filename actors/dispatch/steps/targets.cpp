@@ -1,48 +1,41 @@
+// Subscriptions and redrives name other queues. The machine cannot look those up, so the dispatcher adds their shards.
+//
 // A topic cannot receive messages from other queues, because only a gateway can evaluate its filters. The dispatcher
 // therefore refuses a subscription or a redrive that leads into one. If a target becomes a topic later, the machine
 // keeps the messages (cluster/queue/commands/topics/README.md).
-#include "actors/dispatch/dispatcher_state.hpp"
+#include "actors/dispatch/steps/steps.hpp"
 
-namespace burrow {
+#include <chrono>
+
+namespace burrow::dispatch_steps {
 namespace {
 
-std::vector<std::string> receiving_queues_of(const operation& op) {
-  std::vector<std::string> names;
-  if (const auto* const subscribe = std::get_if<queue::subscribe>(&op.what); subscribe != nullptr && subscribe->options)
-    names = {subscribe->options->dead_letter, subscribe->options->queue};
-  if (const auto* const redrive = std::get_if<queue::redrive>(&op.what); redrive != nullptr && redrive->to)
-    names = {*redrive->to};
-  std::erase_if(names, [&](const std::string& name) { return name.empty() || name == op.queue.queue; });
-  return names;
+/// A failed read is no reason to refuse: a target may be unavailable, and the machine loses nothing either way.
+step check_not_topic(const queue_ref& source, const std::string& target, const std::function<step()>& then) {
+  if (target.empty() || target == source.queue) return then();
+  return perform({source.tenant, target}, queue::get_settings{}, [target, then](operation_result& outcome) -> step {
+    const auto* const found = std::get_if<queue::settings_answer>(&outcome.what);
+    if (found != nullptr && found->value.rules.is_topic()) return topic_cannot_receive(target);
+    return then();
+  });
 }
 
-class topic_target_check final : public dispatcher_job {
- public:
-  topic_target_check(call_ptr owner, std::vector<std::string> names)
-      : owner_(std::move(owner))
-      , names_(std::move(names)) {}
-
-  void read_next(dispatcher_state& dispatcher) {
-    if (names_.empty()) return dispatcher.begin_checked(owner_);
-    auto read = std::make_shared<operation>();
-    read->queue = {owner_->made.what->queue.tenant, names_.back()};
-    read->what = queue::get_settings{};
-    dispatcher.send(std::move(read), shared_from_this());
-  }
-
-  /// A failed read is no reason to refuse: a target may be unavailable, and the machine loses nothing either way.
-  void completed(dispatcher_state& dispatcher, std::shared_ptr<operation_result> outcome) override {
-    const auto* const settings = std::get_if<queue::settings_answer>(&outcome->what);
-    if (settings != nullptr && settings->value.rules.is_topic())
-      return dispatcher.finish(owner_, failed_result(topic_cannot_receive(names_.back())));
-    names_.pop_back();
-    read_next(dispatcher);
-  }
-
- private:
-  call_ptr owner_;
-  std::vector<std::string> names_; ///< the last one is being read
-};
+/// A new id starts with the time, so that ids ascend. The rest comes from the target, which is unique in its queue.
+void place_subscription(const queue_ref& source, queue::subscribe& what, const placement::routing& how) {
+  if (!what.options) return;
+  auto& options = *what.options;
+  options.shard = placement::shard_of({source.tenant, receiving_queue(options)}, how);
+  const bool has_two_queues = options.url.empty() && !options.dead_letter.empty();
+  options.topic.dead_letter_shard =
+      has_two_queues ? placement::shard_of({source.tenant, options.dead_letter}, how) : shard_id{};
+  if (what.action != queue::subscribe_action::create) return;
+  const auto us =
+      std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch())
+          .count();
+  const auto start = message_id::make(us / 1000, {static_cast<std::uint16_t>(us % 1000)},
+                                      queue::subscription_id_seed(source.queue, options));
+  what.id = placement::colocated_id(source, queue::delivery_queue_name(source.queue, {}), start, how).text26();
+}
 
 } // namespace
 
@@ -52,11 +45,24 @@ error topic_cannot_receive(const std::string& name) {
                               "another queue. Choose an ordinary queue."};
 }
 
-bool start_topic_target_check(dispatcher_state& dispatcher, const call_ptr& call) {
-  auto names = receiving_queues_of(*call->made.what);
-  if (names.empty()) return false;
-  std::make_shared<topic_target_check>(call, std::move(names))->read_next(dispatcher);
-  return true;
+step store_subscription(const dispatch_request& request, const placement::routing& routing) {
+  const queue_ref& source = request.what->queue;
+  auto& command = std::get<queue::subscribe>(request.what->what);
+  const auto& options = command.options.value();
+  const auto store = [&]() -> step {
+    place_subscription(source, command, routing);
+    return request.what;
+  };
+  const auto check_loops = [&, store] {
+    return options.controls.copies_arrivals ? check_copy_loops(source, receiving_queue(options), store) : store();
+  };
+  return check_not_topic(source, options.queue, [&, check_loops] { return check_not_topic(source, options.dead_letter, check_loops); });
 }
 
-} // namespace burrow
+step redrive_to_target(const dispatch_request& request, const placement::routing& routing) {
+  auto& command = std::get<queue::redrive>(request.what->what);
+  command.to_shard = placement::shard_of({request.what->queue.tenant, command.to.value()}, routing);
+  return check_not_topic(request.what->queue, command.to.value(), [&request]() -> step { return request.what; });
+}
+
+} // namespace burrow::dispatch_steps

@@ -1,10 +1,10 @@
 // If-None-Match with ETags on a change (RFC 9110 section 13.1.2). The log knows no such condition, and needs none: the
 // dispatcher asks for the version of what is to be changed, and a version that it no longer has it never has again.
-#include "actors/dispatch/dispatcher_state.hpp"
+#include "actors/dispatch/steps/steps.hpp"
 
 #include <algorithm>
 
-namespace burrow {
+namespace burrow::dispatch_steps {
 namespace {
 
 /// What tells the version that a change would meet. A POST that sets nothing is a read, and is refused like a change.
@@ -32,44 +32,22 @@ std::optional<std::uint64_t> version_in(const operation_result& seen) {
   return list != nullptr && !list->items.empty() ? std::optional{list->revision.value_or(0)} : std::nullopt;
 }
 
-class look_first final : public dispatcher_job {
- public:
-  explicit look_first(call_ptr owner)
-      : owner_(std::move(owner)) {}
-
-  void begin(dispatcher_state& dispatcher) {
-    auto question = std::make_shared<operation>();
-    question->queue = owner_->made.what->queue;
-    question->client = owner_->made.what->client;
-    question->what = question_for(owner_->made.what->what);
-    dispatcher.send(std::move(question), shared_from_this());
-  }
-
-  void completed(dispatcher_state& dispatcher, std::shared_ptr<operation_result> outcome) override {
-    const auto& made = owner_->made;
-    const bool gone = made.what->client && made.what->client->gone;
-    if (gone || outcome->failed() != nullptr) return dispatcher.finish(owner_, std::move(outcome));
-    if (outcome->cursor) {
-      constexpr auto why = "If-None-Match cannot be used here, because a partitioned queue has no ETag.";
-      return dispatcher.finish(owner_, failed_result({errc::invalid_parameter, why}));
-    }
-    const auto version = version_in(*outcome);
-    const bool named = made.options.unless_there ||
-                       (version && std::ranges::find(made.options.unless, *version) != made.options.unless.end());
-    if (!version || !named) return dispatcher.begin(owner_);
-    dispatcher.finish(owner_, failed_result({errc::already_exists, "The current ETag matches If-None-Match."}));
-  }
-
- private:
-  call_ptr owner_;
-};
-
 } // namespace
 
-bool start_look_first(dispatcher_state& dispatcher, const call_ptr& what) {
-  if (what->made.options.unless.empty() && !what->made.options.unless_there) return false;
-  std::make_shared<look_first>(what)->begin(dispatcher);
-  return true;
+step check_version(const dispatch_request& request, std::function<step()> then) {
+  auto compare = [&request, next = std::move(then)](operation_result& outcome) -> step {
+    const auto& client = request.what->client;
+    if ((client && client->gone) || outcome.failed() != nullptr) return std::move(outcome);
+    if (outcome.cursor)
+      return error{errc::invalid_parameter, "If-None-Match cannot be used here, because a partitioned queue has no ETag."};
+    const auto version = version_in(outcome);
+    if (version && (request.options.unless_there || std::ranges::count(request.options.unless, *version) > 0))
+      return error{errc::already_exists, "The current ETag matches If-None-Match."};
+    return next();
+  };
+  step read = perform(request.what->queue, question_for(request.what->what), std::move(compare));
+  read.what->client = request.what->client;
+  return read;
 }
 
-} // namespace burrow
+} // namespace burrow::dispatch_steps

@@ -133,9 +133,19 @@ void io_thread::flush_soon() {
   });
 }
 
-void io_thread::submit(call_ptr what) { outbox_.begin.push_back(std::move(what)), flush_soon(); }
-void io_thread::withdraw(call_ptr what) { outbox_.withdraw.push_back(std::move(what)), flush_soon(); }
-void io_thread::unclaim(call_ptr what) { outbox_.unclaim.push_back(std::move(what)), flush_soon(); }
+void io_thread::submit(client_call_ptr what) {
+  what->made.what = what->planned.what;
+  what->made.options = what->planned.options;
+  outbox_.begin.push_back(std::move(what));
+  flush_soon();
+}
+
+void io_thread::withdraw(client_call_ptr what) { outbox_.withdraw.push_back(std::move(what)), flush_soon(); }
+void io_thread::unclaim(client_call_ptr what) {
+  if (!what->made.what) return; // the dispatcher has never had it
+  outbox_.unclaim.push_back(std::move(what));
+  flush_soon();
+}
 
 void io_thread::deliver(std::vector<call_ptr> done) {
   answers_.push_front({std::move(done)});
@@ -151,14 +161,14 @@ void io_thread::answer_some() {
     answers_.pop_front();
     auto one = std::move(next.calls[next.answered++]);
     if (next.answered < next.calls.size()) answers_.push_back(std::move(next));
-    resume(std::move(one));
+    resume(std::static_pointer_cast<client_call>(std::move(one)));
     // Pause after the last response too: more deliveries may already be queued ahead of the sockets.
     if (std::chrono::steady_clock::now() >= until) return net::post(io_, [this] { answer_some(); });
   }
   answering_ = false;
 }
 
-void io_thread::resume(call_ptr one) {
+void io_thread::resume(client_call_ptr one) {
   if (one->resume)
     std::exchange(one->resume, nullptr)->go();
   else

@@ -6,7 +6,7 @@
 
 #include "actors/gateway/api/dialect_set.hpp"
 #include "actors/gateway/server/buffer_budget.hpp"
-#include "actors/dispatch/call.hpp"
+#include "actors/gateway/server/client_call.hpp"
 #include "actors/gateway/server/connection_bound.hpp"
 #include "actors/gateway/server/gateway_actor.hpp"
 #include "actors/gateway/server/gateway_metrics.hpp"
@@ -80,9 +80,9 @@ public:
   /// Takes a connection for which there is no room, so that a health probe passes on a busy node. Of these the oldest
   /// makes way for a new one.
   void adopt_overflow(tcp_socket socket, const listener_options& from);
-  void submit(call_ptr what);
-  void withdraw(call_ptr what);
-  void unclaim(call_ptr what);
+  void submit(client_call_ptr what);
+  void withdraw(client_call_ptr what);
+  void unclaim(client_call_ptr what);
   /// For long work in slices: of all who wait here, one goes on in each turn of the loop.
   void yield(std::unique_ptr<resumer> who);
   void forget(connection* one);
@@ -106,7 +106,7 @@ private:
   void dispatcher_lost();
   void flush_soon();
   void deliver(std::vector<call_ptr> done);
-  void resume(call_ptr one);
+  void resume(client_call_ptr one);
   void answer_some();
   void resume_yielded();
   void sweep();

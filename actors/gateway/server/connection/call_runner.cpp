@@ -11,9 +11,9 @@ namespace burrow {
 namespace {
 
 /// Serves `get_settings` from the cache, if the plan allows it. Returns false on a miss.
-bool serve_cached_settings(const recent_settings& cache, call& pending) {
-  const auto& what = *pending.made.what;
-  if (!pending.made.options.allow_cached_settings || !std::holds_alternative<queue::get_settings>(what.what))
+bool serve_cached_settings(const recent_settings& cache, client_call& pending) {
+  const auto& what = *pending.planned.what;
+  if (!pending.planned.options.allow_cached_settings || !std::holds_alternative<queue::get_settings>(what.what))
     return false;
   const auto known = cache.find(what.queue, std::chrono::steady_clock::now());
   if (!known) return false;
@@ -22,19 +22,19 @@ bool serve_cached_settings(const recent_settings& cache, call& pending) {
   return true;
 }
 
-void note_settings(recent_settings& cache, const call& done) {
-  const auto& what = *done.made.what;
+void note_settings(recent_settings& cache, const client_call& done) {
+  const auto& what = *done.planned.what;
   if (std::holds_alternative<queue::configure>(what.what)) cache.forget(what.queue);
   const auto* read = std::get_if<queue::settings_answer>(&done.outcome->what);
   if (read == nullptr) return;
   // Any read corrects a cached copy.
   const auto now = std::chrono::steady_clock::now();
-  if (done.made.options.allow_cached_settings || cache.find(what.queue, now)) cache.keep(what.queue, *read, now);
+  if (done.planned.options.allow_cached_settings || cache.find(what.queue, now)) cache.keep(what.queue, *read, now);
 }
 
-void note_taker(recent_takers& takers, const call& done, const identity::credential* key, const http_request& request) {
+void note_taker(recent_takers& takers, const client_call& done, const identity::credential* key, const http_request& request) {
   const auto* const took = std::get_if<queue::take_reply>(&done.outcome->what);
-  const auto* const asked = std::get_if<queue::take>(&done.made.what->what);
+  const auto* const asked = std::get_if<queue::take>(&done.planned.what->what);
   if (took == nullptr || asked == nullptr || (took->items.empty() && took->count == 0)) return;
   if (asked->action == queue::take_action::change) return;
   recent_takers::held claim{};
@@ -42,11 +42,11 @@ void note_taker(recent_takers& takers, const call& done, const identity::credent
   if (asked->action == queue::take_action::claim && !took->items.empty())
     claim = {took->items.front().claim, took->items.front().hidden_until, done.outcome->shard_of(0)};
   const auto who = key != nullptr ? std::string_view(key->id) : std::string_view{};
-  takers.note(done.made.what->queue, {who, request.client, claim, took->count, request.received});
+  takers.note(done.planned.what->queue, {who, request.client, claim, took->count, request.received});
 }
 
 /// For a plan that the node runs, because no queue can do it alone. `owner` stays alive until the node is done.
-void submit_to_node(io_thread& home, const std::shared_ptr<connection>& owner, const call_ptr& waiting) {
+void submit_to_node(io_thread& home, const std::shared_ptr<connection>& owner, const client_call_ptr& waiting) {
   // The last copy of `done` can end on any thread, but a connection must be destroyed on its own.
   const std::shared_ptr<void> held(
       nullptr, [&home, kept = owner](void* /*unused*/) mutable { net::post(home.io(), [last = std::move(kept)] {}); });
@@ -58,9 +58,9 @@ void submit_to_node(io_thread& home, const std::shared_ptr<connection>& owner, c
     });
   };
   const auto& options = home.shared().options;
-  if (waiting->made.node_work) return waiting->made.node_work(done);
-  if (!waiting->made.tested) return options.redrive_part(waiting->made.what, waiting->made.part, done);
-  if (options.test_webhook) return options.test_webhook(*waiting->made.tested, done);
+  if (waiting->planned.node_work) return waiting->planned.node_work(done);
+  if (!waiting->planned.tested) return options.redrive_part(waiting->planned.what, waiting->planned.part, done);
+  if (options.test_webhook) return options.test_webhook(*waiting->planned.tested, done);
   operation_result refusal;
   refusal.what = error{errc::unavailable};
   done(std::move(refusal));
@@ -74,8 +74,8 @@ struct keep_outcome final : resumer {
 } // namespace
 
 io_task<bool> call_runner::carry_out_preceding(bool with_call) {
-  preceding_ = std::make_shared<call>();
-  preceding_->made.what = std::move(call_->made.preceding);
+  preceding_ = std::make_shared<client_call>();
+  preceding_->planned.what = std::move(call_->planned.preceding);
   connection_.enter(connection::phase::busy);
   // Both go to the dispatcher in one message, and from there into one log entry.
   co_await suspend([this, with_call](std::unique_ptr<resumer> resume) {
@@ -87,7 +87,7 @@ io_task<bool> call_runner::carry_out_preceding(bool with_call) {
   });
   const auto done = std::exchange(preceding_, nullptr);
   if (gone_) co_return false;
-  call_->made.preceding_outcome = done->outcome;
+  call_->planned.preceding_outcome = done->outcome;
   submitted_ = with_call && done->outcome->failed() == nullptr;
   if (with_call && !submitted_) withdraw_call();
   co_return true;
@@ -95,7 +95,7 @@ io_task<bool> call_runner::carry_out_preceding(bool with_call) {
 
 io_task<bool> call_runner::carry_out_all() {
   const auto* const key = access_.credential();
-  const bool ranged = key != nullptr && !key->queues.empty() && reads_whole_account(*call_->made.what);
+  const bool ranged = key != nullptr && !key->queues.empty() && reads_whole_account(*call_->planned.what);
   bool there = false;
   if (ranged)
     there = co_await list_in_ranges();
@@ -106,10 +106,10 @@ io_task<bool> call_runner::carry_out_all() {
 
 io_task<bool> call_runner::list_in_ranges() {
   const auto asked = std::move(call_);
-  const auto all = read_in_ranges(access_.credential()->queues, asked->made);
+  const auto all = read_in_ranges(access_.credential()->queues, asked->planned);
   for (auto part = all->next(); part; part = all->next()) {
-    call_ = std::make_shared<call>();
-    call_->made.what = std::move(part);
+    call_ = std::make_shared<client_call>();
+    call_->planned.what = std::move(part);
     const bool there = co_await carry_out();
     if (!there) co_return false;
     if (!all->take(*call_->outcome)) break;
@@ -126,21 +126,21 @@ io_task<bool> call_runner::carry_out() {
   if (!submitted || is_waiting()) {
     co_await suspend([this, submitted](std::unique_ptr<resumer> resume) {
       call_->resume = std::move(resume);
-      if (call_->made.part || call_->made.tested || call_->made.node_work)
+      if (call_->planned.part || call_->planned.tested || call_->planned.node_work)
         return submit_to_node(home_, connection_.shared_from_this(), call_);
-      if (call_->made.what->wait.count() > 0) connection_.watch_client(call_);
+      if (call_->planned.what->wait.count() > 0) connection_.watch_client(call_);
       if (!submitted) home_.submit(call_);
     });
   }
   connection_.stop_watching();
   // A redrive that the node has only planned is reported when the queue has it.
-  if (gone_ || !call_->made.part || !call_->made.part->planned)
-    report_operation(home_.shared().options.audited, request_, access_.credential(), *call_->made.what,
+  if (gone_ || !call_->planned.part || !call_->planned.part->planned)
+    report_operation(home_.shared().options.audited, request_, access_.credential(), *call_->planned.what,
                      gone_ ? nullptr : call_->outcome.get());
   if (gone_) co_return false;
   // The sweep may not have noticed yet that a waiter's key was revoked. What a DELETE removed cannot be put back, so
   // it is still delivered.
-  const auto& what = *call_->made.what;
+  const auto& what = *call_->planned.what;
   const auto* const key = access_.credential();
   const bool revoked = what.wait.count() > 0 && key != nullptr && !home_.gate().is_still_good(*key);
   if (revoked && (is_claim(what) || is_read(what))) {
@@ -155,18 +155,18 @@ io_task<bool> call_runner::carry_out() {
 }
 
 bool call_runner::is_revoked_long_poll() const {
-  return is_waiting() && call_->made.what && call_->made.what->wait.count() > 0 && access_.is_revoked();
+  return is_waiting() && call_->planned.what && call_->planned.what->wait.count() > 0 && access_.is_revoked();
 }
 
 bool call_runner::abandon_long_poll() {
-  const bool long_poll = call_ && is_claim(*call_->made.what) && call_->made.what->wait.count() > 0;
+  const bool long_poll = call_ && is_claim(*call_->planned.what) && call_->planned.what->wait.count() > 0;
   if (!long_poll || connection_.is_established()) return false;
   home_.unclaim(std::exchange(call_, nullptr));
   return true;
 }
 
 std::unique_ptr<resumer> call_runner::withdraw_call() {
-  if (call_->made.what->client) call_->made.what->client->gone = true;
+  if (call_->planned.what->client) call_->planned.what->client->gone = true;
   if (call_->resume)
     home_.withdraw(call_);
   else

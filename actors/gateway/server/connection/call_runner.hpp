@@ -13,7 +13,7 @@ class call_runner {
  public:
   /// All outlive this object. `current` is the exchange's call.
   call_runner(io_thread& home, connection& owner, const http_request& request, request_access& access,
-              call_ptr& current)
+              client_call_ptr& current)
       : home_(home)
       , connection_(owner)
       , request_(request)
@@ -47,8 +47,8 @@ class call_runner {
   connection& connection_;
   const http_request& request_;
   request_access& access_;
-  call_ptr& call_;
-  call_ptr preceding_;     ///< while carry_out_preceding() waits for it
+  client_call_ptr& call_;
+  client_call_ptr preceding_;     ///< while carry_out_preceding() waits for it
   bool submitted_ = false; ///< by carry_out_preceding()
   bool gone_ = false;      ///< the client has disconnected
 };

@@ -138,7 +138,7 @@ io_task<bool> connection::write_all(std::array<net::const_buffer, 2> parts) {
 
 // ---- a client that disconnects ----------------------------------------------------------------------------------
 
-void connection::watch_client(const call_ptr& waiting) {
+void connection::watch_client(const client_call_ptr& waiting) {
   watching_ = true;
   socket_.async_wait(tcp_socket::wait_read, [this, self = shared_from_this(), waiting](error_code ec) {
     watching_ = false;
@@ -155,7 +155,7 @@ void connection::stop_watching() {
 /// If the input is the next request, the end of the connection may hide behind it: the sweep then looks for that.
 /// A client that half-closes during a long poll counts as gone: its FIN looks like a disconnect, and an orphaned claim
 /// is worse than a missing response.
-void connection::inspect_input(const call_ptr& waiting) {
+void connection::inspect_input(const client_call_ptr& waiting) {
   if (tls_) { // a client's close_notify looks like a request until it is decrypted
     const auto space = input_.make_room(false);
     const auto step = space.empty() ? tls_session::step{} : tls_->read(space.data(), space.size());

@@ -60,11 +60,11 @@ class connection final : public std::enable_shared_from_this<connection> {
   /// False once either side has closed.
   [[nodiscard]] bool is_established() { return tcp_state() == TCP_ESTABLISHED; }
   /// Tells the exchange if the client disconnects while the call waits.
-  void watch_client(const call_ptr& waiting);
+  void watch_client(const client_call_ptr& waiting);
   void stop_watching();
   /// Called after the response to a claim was handed to the kernel, completely or not. The claim is given back only if
   /// that response certainly did not reach the client.
-  void track_claim(call_ptr claim, bool written);
+  void track_claim(client_call_ptr claim, bool written);
 
  private:
   using error_code = boost::system::error_code;
@@ -88,7 +88,7 @@ class connection final : public std::enable_shared_from_this<connection> {
   /// Whether the kernel holds bytes of the last response that it has not transmitted even once.
   [[nodiscard]] bool has_unsent_bytes();
   /// Finds out why the socket became readable during a long poll.
-  void inspect_input(const call_ptr& waiting);
+  void inspect_input(const client_call_ptr& waiting);
   [[nodiscard]] int tcp_state(); ///< TCP_ESTABLISHED, or that somebody has closed
 
   io_thread& home_;
@@ -99,7 +99,7 @@ class connection final : public std::enable_shared_from_this<connection> {
   steady_time deadline_{}, body_until_{}, taking_until_{};
   /// Bytes of all answers so far; what of them the socket has, and what the client's side has acknowledged.
   std::uint64_t sent_ = 0, written_ = 0, taken_ = 0;
-  call_ptr claim_;                     ///< whose response the kernel may not have sent yet
+  client_call_ptr claim_;                     ///< whose response the kernel may not have sent yet
   std::list<connection*> place_{this}; ///< its node is in the thread's list while the connection is idle
   const std::list<connection*>::iterator node_ = place_.begin();
   phase phase_ = phase::busy;

@@ -96,7 +96,7 @@ bool connection::keeps_taking(steady_time now) {
   return now < taking_until_ - less;
 }
 
-void connection::track_claim(call_ptr claim, bool written) {
+void connection::track_claim(client_call_ptr claim, bool written) {
   if (!written)
     home_.unclaim(std::move(claim));
   else if (!closed_) // after a close the kernel goes on sending, and nobody can tell how far it gets

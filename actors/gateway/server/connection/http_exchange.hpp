@@ -103,7 +103,7 @@ class http_exchange final : private parser_host {
   std::optional<http_parser> parser_;
   const dialect* dialect_ = nullptr; ///< of the current request, once its headers are read or refused
   request_access access_;
-  call_ptr call_;
+  client_call_ptr call_;
   call_runner calls_;
   http_response answer_;
   std::string_view route_ = "none";

@@ -9,21 +9,21 @@ namespace burrow {
 
 void http_exchange::plan_call() {
   if (call_) return;
-  call_ = std::make_shared<call>();
-  call_->made = dialect_->begin(request_);
-  route_ = call_->made.route;
+  call_ = std::make_shared<client_call>();
+  call_->planned = dialect_->begin(request_);
+  route_ = call_->planned.route;
 }
 
 void http_exchange::finish_merged(operation_result outcome) {
-  answer_ = dialect_->finish(request_, call_->made, outcome);
+  answer_ = dialect_->finish(request_, call_->planned, outcome);
   hold_answer();
 }
 
 io_task<bool> http_exchange::ask_limit() {
-  call_ = std::make_shared<call>();
-  call_->made = dialect_->ask_body_limit(request_);
+  call_ = std::make_shared<client_call>();
+  call_->planned = dialect_->ask_body_limit(request_);
   result<std::size_t> most = errc::body_too_large;
-  if (call_->made.what) {
+  if (call_->planned.what) {
     const bool there = co_await calls_.carry_out();
     if (!there) co_return false;
     most = dialect_->body_limit_by(*call_->outcome);
@@ -53,19 +53,19 @@ io_task<bool> http_exchange::ask_dialect() {
     co_return true;
   }
   plan_call();
-  if (call_->made.answer) {
-    answer_ = std::move(*call_->made.answer);
+  if (call_->planned.answer) {
+    answer_ = std::move(*call_->planned.answer);
     call_.reset();
     co_return true;
   }
-  if (call_->made.needs && home_.gate().rehearses()) access_.rehearse_signer(*dialect_, *call_->made.needs);
-  if (!access_.authorize(call_->made)) {
+  if (call_->planned.needs && home_.gate().rehearses()) access_.rehearse_signer(*dialect_, *call_->planned.needs);
+  if (!access_.authorize(call_->planned)) {
     refuse_sender();
     co_return true;
   }
   auto& producers = connection_.pipeline().producers();
-  if (const auto why = producers.admit(*call_->made.what)) {
-    producers.note_refusal(*call_->made.what, why->type);
+  if (const auto why = producers.admit(*call_->planned.what)) {
+    producers.note_refusal(*call_->planned.what, why->type);
     answer_ = dialect_->refuse(request_, *why);
     call_.reset();
     co_return true;
@@ -76,20 +76,20 @@ io_task<bool> http_exchange::ask_dialect() {
 io_task<bool> http_exchange::run_plan() {
   auto& buffers = home_.shared().buffers;
   const auto account = access_.payer(*dialect_);
-  auto& what = *call_->made.what;
+  auto& what = *call_->planned.what;
   // Nothing is taken for a client that lets its account's answers lie.
   const bool has_room = !what.want_bodies || !buffers.is_full(account);
-  if (call_->made.preceding) {
+  if (call_->planned.preceding) {
     const bool connected = co_await calls_.carry_out_preceding(has_room);
     if (!connected) co_return false;
-    if (auto& first = *call_->made.preceding_outcome; first.failed() != nullptr) {
-      answer_ = dialect_->finish(request_, call_->made, first);
+    if (auto& first = *call_->planned.preceding_outcome; first.failed() != nullptr) {
+      answer_ = dialect_->finish(request_, call_->planned, first);
       call_.reset();
       co_return true;
     }
   }
   if (!has_room) {
-    refuse_for_room(call_->made);
+    refuse_for_room(call_->planned);
     call_.reset();
     co_return true;
   }
@@ -100,25 +100,25 @@ io_task<bool> http_exchange::run_plan() {
     const auto most = removal->bytes_max();
     take->bytes_max = take->bytes_max == 0 ? most : std::min<std::uint64_t>(take->bytes_max, most);
   }
-  if (is_mergeable(call_->made)) connection_.pipeline().gather(what);
+  if (is_mergeable(call_->planned)) connection_.pipeline().gather(what);
   bool there = co_await calls_.carry_out_all();
   if (there) connection_.pipeline().distribute(what, *call_->outcome);
   if (there) there = co_await go_on();
   if (!there) co_return false; // the outcome may be under way: it is not ours to look at
   if (!call_) co_return true;
   // Many may have been under way when the room ran out: no answer is made that could only be thrown away.
-  if (call_->made.what->want_bodies && buffers.is_full(account) && give_up_answer()) co_return true;
-  answer_ = dialect_->finish(request_, call_->made, *call_->outcome);
-  if (!call_->made.streams) std::vector<shared_bytes>{}.swap(call_->outcome->bodies); // they are in the answer
+  if (call_->planned.what->want_bodies && buffers.is_full(account) && give_up_answer()) co_return true;
+  answer_ = dialect_->finish(request_, call_->planned, *call_->outcome);
+  if (!call_->planned.streams) std::vector<shared_bytes>{}.swap(call_->outcome->bodies); // they are in the answer
   co_return true;
 }
 
 io_task<bool> http_exchange::go_on() {
-  while (dialect_->goes_on(request_, call_->made, *call_->outcome)) {
-    auto following = std::make_shared<call>();
-    following->made = std::move(call_->made);
+  while (dialect_->goes_on(request_, call_->planned, *call_->outcome)) {
+    auto following = std::make_shared<client_call>();
+    following->planned = std::move(call_->planned);
     call_ = std::move(following);
-    if (!access_.authorize(call_->made)) {
+    if (!access_.authorize(call_->planned)) {
       refuse_sender();
       co_return true;
     }

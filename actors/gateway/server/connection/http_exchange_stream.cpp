@@ -41,7 +41,7 @@ io_task<void> http_exchange::stream() {
   // A comment at once, for those who wait for a first byte.
   auto written_at = std::chrono::steady_clock::now() - limits::stream_comment_every;
   for (;;) {
-    auto page = dialect_->events(request_, call_->made, *call_->outcome);
+    auto page = dialect_->events(request_, call_->planned, *call_->outcome);
     const auto silent = std::chrono::steady_clock::now() - written_at;
     if (page.text.empty() && silent >= limits::stream_comment_every) page.text = comment;
     if (!page.text.empty()) written_at = std::chrono::steady_clock::now();
@@ -49,11 +49,11 @@ io_task<void> http_exchange::stream() {
     shared.metrics.events(page.events, page.text.size());
     const bool written = co_await write_events(std::move(page.text), last);
     if (!written || last) co_return;
-    auto next = std::make_shared<call>();
-    next->made = std::move(call_->made);
+    auto next = std::make_shared<client_call>();
+    next->planned = std::move(call_->planned);
     call_ = std::move(next);
     const auto quiet = std::chrono::duration_cast<duration>(std::chrono::steady_clock::now() - written_at);
-    call_->made.what->wait = std::max(limits::stream_comment_every - quiet, duration{1});
+    call_->planned.what->wait = std::max(limits::stream_comment_every - quiet, duration{1});
     const bool there = co_await calls_.carry_out();
     if (!there) co_return;
   }

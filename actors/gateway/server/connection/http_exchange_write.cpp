@@ -82,9 +82,9 @@ void http_exchange::hold_answer() {
 }
 
 bool http_exchange::give_up_answer() {
-  const bool claims = call_ && is_claim(*call_->made.what);
-  if (!claims && !(call_ && is_read(*call_->made.what))) return false;
-  refuse_for_room(call_->made);
+  const bool claims = call_ && is_claim(*call_->planned.what);
+  if (!claims && !(call_ && is_read(*call_->planned.what))) return false;
+  refuse_for_room(call_->planned);
   if (claims) home_.unclaim(std::exchange(call_, nullptr));
   return true;
 }
@@ -111,7 +111,7 @@ std::size_t http_exchange::begin_response(std::string& out, bool keep) {
   const auto bytes_in = arena_.text.size() + body_read_, bytes_out = out.size() - start + size;
   const auto seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - began_).count();
   home_.shared().metrics.answered(route_, answer_.counted_status(), seconds, bytes_in, bytes_out);
-  if (call_ && call_->made.what && std::holds_alternative<queue::insert>(call_->made.what->what))
+  if (call_ && call_->planned.what && std::holds_alternative<queue::insert>(call_->planned.what->what))
     home_.shared().metrics.insert_answered(seconds);
   tell_answered(seconds, bytes_out);
   access_.note_refusal(*dialect_, answer_.counted_status());
