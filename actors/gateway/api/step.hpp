@@ -56,12 +56,8 @@ struct message_bodies {
 /// Runs an operation. An error ends the request; otherwise `then` gets the result. If `then` also takes
 /// message_bodies, the operation asks for them. It may instead take the whole operation_result.
 template <class Result, class Then>
-[[nodiscard]] step perform(queue_ref target, operation_body body, Then then) {
-  constexpr bool wants_bodies = std::is_invocable_v<Then, const Result&, message_bodies>;
-  auto what = std::make_shared<operation>();
-  what->queue = std::move(target);
-  what->what = std::move(body);
-  what->want_bodies = wants_bodies;
+[[nodiscard]] step perform(std::shared_ptr<operation> what, Then then) {
+  what->want_bodies = std::is_invocable_v<Then, const Result&, message_bodies>;
   if (std::holds_alternative<queue::take>(what->what)) what->client = std::make_shared<client_presence>();
   return {std::move(what), [next = std::move(then)](const operation_result& outcome) -> step {
             const auto* const found = std::get_if<Result>(&outcome.what);
@@ -73,6 +69,14 @@ template <class Result, class Then>
             else
               return next(*found);
           }};
+}
+
+template <class Result, class Then>
+[[nodiscard]] step perform(queue_ref target, operation_body body, Then then) {
+  auto what = std::make_shared<operation>();
+  what->queue = std::move(target);
+  what->what = std::move(body);
+  return perform<Result>(std::move(what), std::move(then));
 }
 
 /// The progress of a request through its steps. A dialect derives from it to add what its handlers refer to, and calls

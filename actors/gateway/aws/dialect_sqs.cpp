@@ -6,7 +6,7 @@
 #include "actors/gateway/aws/common/sigv4_canonical.hpp"
 #include "actors/gateway/aws/sns/confirmation.hpp"
 #include "actors/gateway/aws/sns/services.hpp"
-#include "cluster/base/assert.hpp"
+#include "actors/gateway/aws/sqs/actions/actions.hpp"
 
 #include <algorithm>
 
@@ -25,33 +25,20 @@ queue::defaults defaults_of(queue::defaults server) {
   return server;
 }
 
-bool is_form(const http_request& request) {
-  return begins_ignoring_case(request.field("content-type"), "application/x-www-form-urlencoded");
-}
-
-/// The type decides: an old client sends a form together with X-Amz-Target.
-bool is_json(const http_request& request) {
-  return begins_ignoring_case(request.field("content-type"), "application/x-amz-json-1.0") ||
-         (!request.field("x-amz-target").empty() && !is_form(request));
-}
-
 sns::service likely_service(const http_request& request) {
-  return is_json(request) ? sns::service::sqs : sns::guess_service(request);
+  return uses_json(request) ? sns::service::sqs : sns::guess_service(request);
 }
 
 /// For a request that has not been read.
 http_response refused_in_any_service(const refusal& why, const http_request& request) {
   const auto service = likely_service(request);
   if (service != sns::service::sqs) return sns::common_refusal(service, why, request);
-  return refused(why, !is_json(request), request.request_id);
+  return refusal_response(why, request);
 }
-
-/// Whether it is the plan of an SNS request.
-bool has_steps(const plan& made) { return dynamic_cast<const step_sequence*>(made.context.get()) != nullptr; }
 
 /// Of a refused request, whose form is not worth parsing and may not have been read.
 bool may_be_receive(const http_request& request) {
-  if (is_json(request)) return request.field("x-amz-target").ends_with(".ReceiveMessage");
+  if (uses_json(request)) return request.field("x-amz-target").ends_with(".ReceiveMessage");
   if (likely_service(request) != sns::service::sqs) return false;
   const auto says = [&](std::string_view text) {
     return request.query.find(text) != text.npos || request.body.find(text) != text.npos;
@@ -203,7 +190,7 @@ plan dialect_sqs::begin(http_request& request) const {
   if (sns::asks_for_certificate(request)) return sns::begin_certificate_request(*tools_.subscriptions.policy, request);
   if (auto confirmation = sns::unsigned_confirmation(request))
     return sns::begin_request(sns::service::sns, tools_, request, caller_of(request), std::move(*confirmation));
-  if (is_json(request)) return begin_action(request, read_json(request.field("x-amz-target"), request.body));
+  if (uses_json(request)) return begin_action(request, read_json(request.field("x-amz-target"), request.body));
   auto decoded = decode_form(request.query, is_form(request) ? std::string_view{request.body} : std::string_view{});
   if (auto* const why = std::get_if<refusal>(&decoded)) return begin_action(request, std::move(*why));
   auto& form = std::get<pairs>(decoded);
@@ -213,55 +200,26 @@ plan dialect_sqs::begin(http_request& request) const {
 }
 
 plan dialect_sqs::begin_action(const http_request& request, std::variant<input, refusal> read) const {
-  plan out;
-  out.route = "sqs";
   if (const auto* why = std::get_if<refusal>(&read)) {
-    out.answer = refused_in_any_service(*why, request);
-    return out;
+    plan refusing;
+    refusing.route = "sqs";
+    refusing.answer = refused_in_any_service(*why, request);
+    return refusing;
   }
-  auto& given = std::get<input>(read);
-  const auto given_what = given.what; // the conversation takes the rest
-  out.route = facts_of(given_what).metric;
-  const auto by = caller_of(request);
-  conversation_ptr talk;
-  for (const auto make : {talk_of_messages, talk_of_receipts, talk_of_queues, talk_of_lists, talk_of_tasks})
-    if (!talk) talk = make(tools_, by, given);
-  BURROW_ASSERT(talk != nullptr);
-  out.what = talk->next(nullptr);
-  out.needs = talk->needs();
+  plan out = plan_action(tools_, request, caller_of(request), std::move(std::get<input>(read)));
   const auto* const cancel = out.what ? std::get_if<queue::cancel_task>(&out.what->what) : nullptr;
   if (cancel != nullptr && is_partial(cancel->task) && options_.partial_redrives)
     out.part = std::make_shared<partial_redrive>();
-  out.options.allow_cached_settings = given_what == action::send_message || given_what == action::send_message_batch ||
-                                      given_what == action::receive_message;
-  if (talk->refused) out.answer = refused(*talk->refused, !is_json(request), request.request_id);
-  out.context = std::move(talk);
   return out;
 }
 
 bool dialect_sqs::goes_on(const http_request& request, plan& made, operation_result& outcome) const {
-  if (has_steps(made)) return step_sequence::resume(request, made, outcome);
-  auto& talk = static_cast<conversation&>(*made.context);
-  if (const auto* why = outcome.failed()) {
-    if (talk.needs_outcome()) talk.refused = refusal_of(*why);
-    return false;
-  }
-  if (options_.partial_redrives && continue_task_request(made.what, made.part, outcome)) return true;
-  auto next = talk.next(&outcome);
-  if (!next) return false;
-  made.what = std::move(next);
-  made.options.allow_cached_settings = false; // settings are read a second time only if the cached ones are in doubt
-  made.needs = talk.needs();
-  return true;
+  if (options_.partial_redrives && !outcome.failed() && continue_task_request(made.what, made.part, outcome)) return true;
+  return step_sequence::resume(request, made, outcome);
 }
 
-http_response dialect_sqs::finish(const http_request& request, const plan& made, operation_result& outcome) const {
-  if (has_steps(made)) return step_sequence::finish(made);
-  auto& talk = static_cast<conversation&>(*made.context);
-  if (talk.refused) return refused(*talk.refused, talk.asked().xml, request.request_id);
-  reply out{talk.asked()};
-  talk.answer(out, &outcome);
-  return out.done(request.request_id);
+http_response dialect_sqs::finish(const http_request&, const plan& made, operation_result&) const {
+  return step_sequence::finish(made);
 }
 
 http_response dialect_sqs::refuse(const http_request& request, const problem& why) const {

@@ -1,6 +1,5 @@
-// The SQS dialect (proto/api/sqs.md): two protocols on one port, told apart by the request. What a request takes from
-// its first operation to its answer is a conversation (conversation.hpp). Requests to SNS and STS are passed on
-// to sns/services.hpp.
+// The SQS dialect (proto/api/sqs.md): two protocols on one port, told apart by the request. It passes each request
+// on to sqs/actions/actions.hpp, or for SNS and STS to sns/services.hpp.
 #pragma once
 
 #include "actors/gateway/api/dialect_description.hpp"

@@ -1,7 +1,7 @@
 // AddPermission and RemovePermission edit the statements of the attribute Policy (proto/api/sqs.md section 4.3).
 #include "actors/gateway/aws/sqs/permissions.hpp"
 
-#include "actors/gateway/aws/sqs/queue_attributes.hpp"
+#include "actors/gateway/aws/sqs/request.hpp"
 #include "actors/text/json_document.hpp"
 
 #include <algorithm>
@@ -20,23 +20,19 @@ refusal invalid_permission(std::string_view parameter, std::string_view value, s
                                         " is invalid. Reason: " + std::string{reason}};
 }
 
-refusal missing_in_permission(std::string_view parameter) {
-  return {fault::missing_parameter, "The request must contain the parameter " + std::string{parameter} + "."};
-}
-
-std::optional<refusal> check_permission(const input& request) {
-  if (request.label.empty()) return missing_in_permission("Label");
-  if (!is_plain_name(request.label))
-    return invalid_permission("Label", request.label, "Must be 1 to 80 letters, digits, hyphens or underscores.");
-  if (request.what == action::remove_permission) return std::nullopt;
-  if (request.account_ids.empty()) return missing_in_permission("AWSAccountIds");
-  if (request.actions.empty()) return missing_in_permission("Actions");
-  if (request.actions.size() > permission_actions_max)
+std::optional<refusal> check_permission(const input& in) {
+  if (in.label.empty()) return parameter_missing("Label");
+  if (!is_plain_name(in.label))
+    return invalid_permission("Label", in.label, "Must be 1 to 80 letters, digits, hyphens or underscores.");
+  if (in.what == action::remove_permission) return std::nullopt;
+  if (in.account_ids.empty()) return parameter_missing("AWSAccountIds");
+  if (in.actions.empty()) return parameter_missing("Actions");
+  if (in.actions.size() > permission_actions_max)
     return refusal{fault::over_limit,
-                   std::to_string(request.actions.size()) + " Actions were found, maximum allowed is 7."};
-  for (const auto& id : request.account_ids)
+                   std::to_string(in.actions.size()) + " Actions were found, maximum allowed is 7."};
+  for (const auto& id : in.account_ids)
     if (!is_account_number(id)) return invalid_permission("AWSAccountIds", id, "Must be an account number.");
-  for (const auto& name : request.actions)
+  for (const auto& name : in.actions)
     if (name != "*" && !action_named(name)) return invalid_permission("Actions", name, "Must be an SQS action or *.");
   return std::nullopt;
 }
@@ -79,20 +75,20 @@ edited_policy edit_policy(std::string_view current, const permission& statement)
   return {policy_problem::none, policy.dump(), statements.size()};
 }
 
-std::variant<std::string, refusal> policy_after(const input& request, std::string_view current,
+std::variant<std::string, refusal> policy_after(const input& in, std::string_view current,
                                                 const std::string& queue_arn) {
-  if (auto why = check_permission(request)) return *why;
-  permission statement{request.label, request.account_ids, request.actions, "SQS:", queue_arn};
-  if (request.what == action::remove_permission) statement.actions.clear();
+  if (auto why = check_permission(in)) return *why;
+  permission statement{in.label, in.account_ids, in.actions, "SQS:", queue_arn};
+  if (in.what == action::remove_permission) statement.actions.clear();
   const auto initial = policy_json{{"Version", "2008-10-17"}, {"Id", queue_arn + "/SQSDefaultPolicy"}}.dump();
   auto edited = edit_policy(current.empty() ? std::string_view{initial} : current, statement);
   switch (edited.problem) {
   case policy_problem::not_editable:
     return refusal{fault::invalid_parameter,
                    "The queue's Policy cannot be edited. Replace it with SetQueueAttributes."};
-  case policy_problem::label_exists: return invalid_permission("Label", request.label, "Already exists.");
+  case policy_problem::label_exists: return invalid_permission("Label", in.label, "Already exists.");
   case policy_problem::label_missing:
-    return invalid_permission("Label", request.label, "can't find label on existing policy.");
+    return invalid_permission("Label", in.label, "can't find label on existing policy.");
   case policy_problem::none: break;
   }
   return edited.statements == 0 ? std::string{} : std::move(edited.text);

@@ -8,7 +8,6 @@
 namespace burrow::sqs {
 namespace {
 
-constexpr unsigned rounds_max = 8; ///< to change what another changes at the same time
 constexpr std::size_t batch_max = 10;
 
 bool is_entry_id(std::string_view id) { return is_plain_name(id); } // the same characters, as many of them
@@ -63,47 +62,43 @@ std::optional<std::string> naming::queue_at(std::string_view url) const {
   return std::string{name};
 }
 
-conversation::operation_ptr conversation::on(std::string queue, operation_body what) const {
-  auto out = std::make_shared<operation>();
-  out->queue = {by_.names.tenant, std::move(queue)};
-  out->what = std::move(what);
-  return out;
+std::string request::url_of(std::string_view queue) const {
+  return by.base_url + "/" + by.names.account + "/" + std::string{queue};
 }
 
-conversation::operation_ptr conversation::refuse_missing_queue() {
-  return refuse(fault::queue_missing, "The specified queue does not exist.");
+http_response request::text_result(std::string_view field, std::string_view value) const {
+  reply out{in};
+  out.text(field, value);
+  return out.done(http.request_id);
 }
 
-std::string conversation::url_of(std::string_view queue) const {
-  return by_.base_url + "/" + by_.names.account + "/" + std::string{queue};
+bool is_form(const http_request& http) {
+  return begins_ignoring_case(http.field("content-type"), "application/x-www-form-urlencoded");
 }
 
-bool conversation::find_queue() {
-  std::string_view url = in_.queue_url;
-  if (url.empty()) url = by_.path_queue;
-  if (url.empty()) return refuse(fault::missing_parameter, "The request must contain the parameter QueueUrl."), false;
-  auto name = by_.names.queue_at(url);
-  if (!name) return refuse_missing_queue(), false; // also for another account's queue, whether or not it exists
-  queue_ = std::move(*name);
-  return true;
+/// The type decides: an old client sends a form together with X-Amz-Target.
+bool uses_json(const http_request& http) {
+  return begins_ignoring_case(http.field("content-type"), "application/x-amz-json-1.0") ||
+         (!http.field("x-amz-target").empty() && !is_form(http));
 }
 
-conversation::operation_ptr queue_conversation::next(operation_result* last) {
-  if (last == nullptr) {
-    if (!find_queue()) return nullptr;
-    return on_queue(queue::get_settings{});
-  }
-  if (is_known_) return go_on(*last);
-  known = std::get<queue::settings_answer>(last->what);
-  if (known.revision == 0) return refuse_missing_queue();
-  is_known_ = true;
-  return begin();
+http_response refusal_response(const refusal& why, const http_request& http) {
+  return refused(why, !uses_json(http), http.request_id);
 }
 
-conversation::operation_ptr queue_conversation::read_again() {
-  is_known_ = false;
-  if (++tries_ < rounds_max) return on_queue(queue::get_settings{});
-  return refuse(fault::unavailable, "Concurrent requests keep changing the queue's attributes. Try again.");
+refusal queue_missing() { return {fault::queue_missing, "The specified queue does not exist."}; }
+
+refusal parameter_missing(std::string_view parameter) {
+  return {fault::missing_parameter, "The request must contain the parameter " + std::string{parameter} + "."};
+}
+
+std::optional<refusal> find_queue(request& r) {
+  const std::string& url = r.in.queue_url.empty() ? r.by.path_queue : r.in.queue_url;
+  if (url.empty()) return parameter_missing("QueueUrl");
+  auto name = r.by.names.queue_at(url);
+  if (!name) return queue_missing(); // also for another account's queue, whether or not it exists
+  r.name = std::move(*name);
+  return std::nullopt;
 }
 
 std::optional<refusal> check_batch(const input& given) {

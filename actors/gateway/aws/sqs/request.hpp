@@ -1,10 +1,9 @@
-// One request on its way through the actors: which operations it takes, one after the other, and its answer. Pure: an
-// outcome comes in, the next operation or the end comes out.
+// What a handler of SQS gets, and what all handlers use. A handler returns a step (api/step.hpp).
 #pragma once
 
 #include "actors/common/operation.hpp"
-#include "actors/gateway/api/dialect.hpp"
 #include "actors/gateway/api/seal.hpp"
+#include "actors/gateway/api/step.hpp"
 #include "actors/gateway/api/subscription_rules.hpp"
 #include "actors/gateway/aws/sqs/message_attributes.hpp"
 #include "actors/gateway/aws/sqs/queue_attributes.hpp"
@@ -37,79 +36,43 @@ struct caller {
   instant now;
 };
 
-class conversation : public dialect_context {
- public:
-  using operation_ptr = std::shared_ptr<operation>;
+/// It lives until the response, so steps may refer to it.
+struct request {
+  const tools& with;
+  const http_request& http;
+  caller by;
+  input in;
+  std::string name{};     ///< of its queue; the signer's rights are checked against it
+  identity::right need{}; ///< for its first operation
 
-  /// The next operation, now that the last one has come out so; `last` is null at first. Null: answer() comes next, or
-  /// the refusal that there is by then.
-  [[nodiscard]] virtual operation_ptr next(operation_result* last) = 0;
-  /// Null: there was no operation.
-  virtual void answer(reply& to, operation_result* last) = 0;
-
-  /// False: answer() does not need the last operation to have succeeded.
-  [[nodiscard]] virtual bool needs_outcome() const { return true; }
-
-  [[nodiscard]] const input& asked() const { return in_; }
-  /// What the next operation needs of who signed the request.
-  [[nodiscard]] identity::demand needs() const { return {need_, by_.names.tenant, queue_}; }
-  std::optional<refusal> refused;
-
- protected:
-  conversation(const tools& with, caller by, input given)
-      : with_(with)
-      , by_(std::move(by))
-      , in_(std::move(given))
-      , need_(facts_of(in_.what).need) {}
-
-  [[nodiscard]] operation_ptr on(std::string queue, operation_body what) const;
-  [[nodiscard]] operation_ptr on_queue(operation_body what) const { return on(queue_, std::move(what)); }
-  operation_ptr refuse(fault why, std::string text) { return refuse(refusal{why, std::move(text)}); }
-  operation_ptr refuse(refusal why) {
-    refused = std::move(why);
-    return nullptr;
-  }
-  operation_ptr refuse_missing_queue();
-  /// Reads which queue it is about; false: it is refused.
-  [[nodiscard]] bool find_queue();
+  [[nodiscard]] queue_ref ref() const { return ref_of(name); }
+  [[nodiscard]] queue_ref ref_of(std::string queue) const { return {by.names.tenant, std::move(queue)}; }
   [[nodiscard]] std::string url_of(std::string_view queue) const;
-  [[nodiscard]] queue_ref queue_called(std::string_view name) const { return {by_.names.tenant, std::string{name}}; }
-
-  const tools& with_;
-  const caller by_;
-  input in_;
-  std::string queue_;
-  identity::right need_;
+  [[nodiscard]] bool is_batch() const { return facts_of(in.what).is_batch; }
+  /// The response of an action without output.
+  [[nodiscard]] http_response no_result() const { return reply{in}.done(http.request_id); }
+  /// The response of an action whose output is one text.
+  [[nodiscard]] http_response text_result(std::string_view field, std::string_view value) const;
 };
 
-/// A request to a queue that has to be there, which is to say: that has settings. They are read first.
-class queue_conversation : public conversation {
- public:
-  operation_ptr next(operation_result* last) final;
+[[nodiscard]] bool is_form(const http_request& http);
+/// Whether it uses the JSON protocol, and not the Query protocol.
+[[nodiscard]] bool uses_json(const http_request& http);
+[[nodiscard]] http_response refusal_response(const refusal& why, const http_request& http);
+[[nodiscard]] refusal queue_missing();
+[[nodiscard]] refusal parameter_missing(std::string_view parameter);
 
- protected:
-  using conversation::conversation;
-  /// The queue is there, and `known` has its settings. May be called again after read_again().
-  virtual operation_ptr begin() = 0;
-  virtual operation_ptr go_on(operation_result&) { return nullptr; }
-  /// Another has changed the settings meanwhile. Refuses after a few times.
-  operation_ptr read_again();
+/// Sets `r.name` from QueueUrl or the path.
+[[nodiscard]] std::optional<refusal> find_queue(request& r);
 
-  queue::settings_answer known;
-
- private:
-  bool is_known_ = false;
-  unsigned tries_ = 0;
-};
-
-using conversation_ptr = std::unique_ptr<conversation>;
-
-// Each for some actions; null for others.
-[[nodiscard]] conversation_ptr talk_of_queues(const tools& with, const caller& by, input& given);
-[[nodiscard]] conversation_ptr talk_of_lists(const tools& with, const caller& by, input& given);
-[[nodiscard]] conversation_ptr talk_of_messages(const tools& with, const caller& by, input& given);
-[[nodiscard]] conversation_ptr talk_of_receipts(const tools& with, const caller& by, input& given);
-[[nodiscard]] conversation_ptr talk_of_tasks(const tools& with, const caller& by, input& given);
+/// Reads the settings of the request's queue. A queue without settings does not exist.
+template <class Then>
+[[nodiscard]] step read_queue(const request& r, Then then) {
+  return perform<queue::settings_answer>(r.ref(), queue::get_settings{}, [next = std::move(then)](const queue::settings_answer& found) -> step {
+    if (found.revision == 0) return queue_missing();
+    return next(found);
+  });
+}
 
 /// What is wrong with a batch as a whole; nothing for an action that is none.
 [[nodiscard]] std::optional<refusal> check_batch(const input& given);

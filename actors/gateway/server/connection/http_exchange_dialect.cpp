@@ -124,6 +124,13 @@ io_task<bool> http_exchange::go_on() {
     }
     const bool there = co_await calls_.carry_out_all();
     if (!there) co_return false;
+    // The next step may build the response, so this cannot wait until the last one has run.
+    const bool lacks_room =
+        call_->planned.what->want_bodies && home_.shared().buffers.is_full(access_.payer(*dialect_));
+    if (lacks_room && give_up_answer()) {
+      call_.reset();
+      break;
+    }
   }
   co_return true;
 }

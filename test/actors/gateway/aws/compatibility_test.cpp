@@ -110,10 +110,12 @@ TEST_CASE("compatibility: invalid permissions") {
   CHECK(fault_with([](input& x) { x.actions.assign(8, "*"); }) == fault::over_limit);
 }
 
-TEST_CASE("compatibility: every action has a conversation") {
+TEST_CASE("compatibility: every action has a handler") {
   sqs_client client;
-  for (std::size_t i = 0; i <= static_cast<std::size_t>(action::untag_queue); ++i)
-    CHECK(client.made.begin(client.json(std::string{facts_of(static_cast<action>(i)).name}, "{}")).context != nullptr);
+  for (std::size_t i = 0; i <= static_cast<std::size_t>(action::untag_queue); ++i) {
+    const plan first = client.made.begin(client.json(std::string{facts_of(static_cast<action>(i)).name}, "{}"));
+    CHECK((first.answer ? first.answer->status == 400 : first.what != nullptr));
+  }
 }
 
 } // namespace

@@ -1,7 +1,10 @@
 // Sending and receiving (proto/api/sqs.md sections 5.1, 5.2 and 5.4).
+//
+// Both start with this node's cached settings, and the command carries their revision (api/guarded_request.hpp). If
+// the log has not confirmed that revision, the settings are read from the leader, and the request starts again.
 #include "actors/gateway/aws/common/envelope.hpp"
 #include "actors/gateway/api/guarded_request.hpp"
-#include "actors/gateway/aws/sqs/request.hpp"
+#include "actors/gateway/aws/sqs/actions/actions.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
 #include "actors/text/base64.hpp"
 #include "actors/text/json_scan.hpp"
@@ -28,327 +31,319 @@ std::optional<refusal> check_range(std::string_view name, std::optional<std::int
   return bad_range(name, *value, low, high);
 }
 
-/// A request that starts with this node's cached settings (recent_settings.hpp). The queue may have been changed or
-/// deleted through another node since. Unless the log confirms them, they are read from the leader and it starts again.
-class message_conversation : public queue_conversation {
- protected:
-  using queue_conversation::queue_conversation;
+enum class settings_from : std::uint8_t { cache, leader };
+using message_action = step (*)(request&, const queue::settings_answer&, settings_from);
 
-  /// Builds the command from `known`. Null: the response follows without one.
-  virtual operation_ptr build() = 0;
+template <message_action Action>
+step with_leader_settings(request& r) {
+  return read_queue(r, [&r](const queue::settings_answer& found) { return Action(r, found, settings_from::leader); });
+}
 
-  operation_ptr begin() final {
-    auto out = build();
-    return out || is_current_ ? out : read_current();
-  }
-  operation_ptr read_current() {
-    refused.reset();
-    is_current_ = true;
-    return read_again();
-  }
-  /// The log has refused the command for its guard().
-  operation_ptr settings_differ() { return is_current_ ? refuse_missing_queue() : read_current(); }
+template <message_action Action>
+step with_cached_settings(request& r) {
+  step read = read_queue(r, [&r](const queue::settings_answer& found) {
+    step next = Action(r, found, settings_from::cache);
+    if (!next.what) next = with_leader_settings<Action>(r);
+    return next;
+  });
+  read.allow_cached_settings = true;
+  return read;
+}
 
-  [[nodiscard]] hash128 guard() const { return guard_for_settings(known.revision, !is_current_); }
-  [[nodiscard]] bool is_current() const { return is_current_; }
+// ---- SendMessage and SendMessageBatch -----------------------------------------------------------------------------
 
- private:
-  bool is_current_ = false;
+struct sent_entry {
+  entry* source = nullptr; ///< its body has been moved to `stored`
+  std::string digest;
+  shared_bytes stored; ///< the body and its trailer
+  std::size_t body_size = 0;
 };
 
-/// SendMessage and SendMessageBatch.
-class send_messages final : public message_conversation {
- public:
-  send_messages(const tools& with, const caller& by, input& given)
-      : message_conversation(with, by, std::move(given))
-      , batch_(facts_of(in_.what).is_batch) {}
+struct send_entries {
+  std::vector<sent_entry> sent; ///< one for each item of the insert
+  std::vector<failed_entry> failed;
+};
 
-  operation_ptr build() override {
-    for (const auto& earlier : std::exchange(sent_, {}))
-      in_.entries[earlier.entry].body = earlier.stored.view().substr(0, earlier.body_size);
-    failed_.clear();
-    if (auto why = check_batch(in_)) return refuse(std::move(*why));
-    std::size_t bytes = 0;
-    for (const auto& one : in_.entries) bytes += one.body.size() + size_of(one.attributes);
-    if (batch_ && bytes > request_bytes_max)
-      return refuse(fault::batch_too_long, "Batch requests cannot be longer than 1048576 bytes. You have sent " +
-                                               std::to_string(bytes) + " bytes.");
-    const bool in_order = is_fifo(queue_);
-    if (auto why = in_order ? check_fifo(in_, known.value) : std::nullopt) return refuse(std::move(*why));
-    queue::insert insert;
-    insert.fallback = with_.defaults;
-    insert.request_hash = guard();
-    if (in_order) insert.bounds.window = remembered_for;
-    auto out = on_queue(queue::insert{});
-    for (std::size_t i = 0; i < in_.entries.size(); ++i) {
-      auto& one = in_.entries[i];
-      auto item = item_of(one);
-      if (const auto* why = std::get_if<refusal>(&item)) {
-        if (!batch_) return refuse(*why);
-        failed_.push_back({one.id, *why});
-        continue;
-      }
-      auto& made = std::get<queue::insert_item>(item);
-      made.body = static_cast<std::uint32_t>(out->bodies.size());
-      auto digest = with_.digests.of(one.body);
-      const auto body_size = one.body.size();
-      one.body += keep(one, made.attributes);
-      made.body_size = static_cast<std::uint32_t>(one.body.size());
-      made.body_hash = hash_of(one.body);
-      sent_.push_back({i, std::move(digest), out->bodies.emplace_back(std::move(one.body)), body_size});
-      insert.items.push_back(std::move(made));
-      if (known.value.rules.is_topic()) out->filter_attributes.push_back(aws::for_filters(one.attributes));
+std::variant<queue::insert_item, refusal> item_of(const request& r, const queue::settings& settings, entry& from) {
+  const auto bad = [](std::string why) { return refusal{fault::invalid_parameter, std::move(why)}; };
+  if (from.body.empty()) return parameter_missing("MessageBody");
+  if (!is_text(from.body))
+    return refusal{fault::invalid_contents, "Invalid binary character was found in the message body, the set of "
+                                            "allowed characters is #x9 | #xA | #xD | #x20 to #xD7FF | #xE000 to "
+                                            "#xFFFD | #x10000 to #x10FFFF"};
+  if (auto why = put_in_order(from.attributes); !why.empty()) return bad(std::move(why));
+  if (auto why = check_system(from.system); !why.empty()) return bad(std::move(why));
+  const std::size_t most = settings.rules.max_body.value_or(r.by.names.body_bytes_max);
+  if (from.body.size() + size_of(from.attributes) > most)
+    return bad("One or more parameters are invalid. Reason: Message must be shorter than " + std::to_string(most) +
+               " bytes.");
+  if (auto why = check_range("DelaySeconds", from.delay, 0, r.with.max_delay_s)) {
+    if (from.delay > 0) why->text += " The limit is the server's setting sqs.max_delay.";
+    return *why;
+  }
+  if (from.has_group && !is_fifo_id(from.group))
+    return bad("MessageGroupId must be 1 to 128 letters, digits or ASCII punctuation characters.");
+  if (from.has_deduplication && from.deduplication.empty())
+    return bad("MessageDeduplicationId must be 1 to 128 letters, digits or ASCII punctuation characters.");
+  if (!from.deduplication.empty() && !is_fifo(r.name))
+    return bad("The request includes a parameter that is not valid for this queue type: MessageDeduplicationId.");
+  queue::insert_item out;
+  out.attributes.content_type = "text/plain; charset=utf-8";
+  out.attributes.group = from.group;
+  out.attributes.sender = r.by.sender;
+  if (from.delay) out.hide = std::chrono::seconds(*from.delay);
+  if (is_fifo(r.name))
+    if (auto why = set_group_and_id(from, settings, out)) return *why;
+  return out;
+}
+
+std::optional<refusal> check_send(request& r, const queue::settings& settings) {
+  if (auto why = check_batch(r.in)) return why;
+  std::size_t bytes = 0;
+  for (const auto& one : r.in.entries) bytes += one.body.size() + size_of(one.attributes);
+  if (r.is_batch() && bytes > request_bytes_max)
+    return refusal{fault::batch_too_long, "Batch requests cannot be longer than 1048576 bytes. You have sent " + std::to_string(bytes) + " bytes."};
+  return is_fifo(r.name) ? check_fifo(r.in, settings) : std::nullopt;
+}
+
+/// Moves the valid entries into the insert of `op`.
+send_entries fill_insert(request& r, const queue::settings& settings, operation& op) {
+  send_entries entries;
+  for (auto& one : r.in.entries) {
+    auto checked = item_of(r, settings, one);
+    if (auto* why = std::get_if<refusal>(&checked)) {
+      entries.failed.push_back({one.id, std::move(*why)});
+      continue;
     }
-    if (insert.items.empty()) return nullptr;
-    out->what = std::move(insert);
-    return out;
+    auto& item = std::get<queue::insert_item>(checked);
+    item.body = static_cast<std::uint32_t>(op.bodies.size());
+    auto digest = r.with.digests.of(one.body);
+    const auto body_size = one.body.size();
+    one.body += keep(one, item.attributes);
+    item.body_size = static_cast<std::uint32_t>(one.body.size());
+    item.body_hash = hash_of(one.body);
+    entries.sent.push_back({&one, std::move(digest), op.bodies.emplace_back(std::move(one.body)), body_size});
+    std::get<queue::insert>(op.what).items.push_back(std::move(item));
+    if (settings.rules.is_topic()) op.filter_attributes.push_back(aws::for_filters(one.attributes));
   }
+  return entries;
+}
 
-  operation_ptr go_on(operation_result& last) override {
-    auto& result = std::get<queue::insert_reply>(last.what);
-    if (result.problem == errc::queue_not_found) return settings_differ();
-    came_ = std::move(result);
-    if (came_.problem != errc::ok) return refuse(refusal_of(error{came_.problem}));
-    if (!batch_ && came_.items[0].problem != errc::ok) return refuse(refusal_of(error{came_.items[0].problem}));
-    return nullptr;
+void write_sent(const request& r, reply& to, const sent_entry& sent, const queue::insert_result& stored) {
+  const entry& from = *sent.source;
+  to.text("MessageId", uuid_of(stored.id.high, stored.id.low));
+  to.text("MD5OfMessageBody", sent.digest);
+  if (!from.attributes.empty()) to.text("MD5OfMessageAttributes", r.with.digests.of(from.attributes));
+  if (!from.system.empty()) to.text("MD5OfMessageSystemAttributes", r.with.digests.of(from.system));
+  if (is_fifo(r.name)) to.text("SequenceNumber", aws::sequence_number(stored.place));
+}
+
+step send_response(const request& r, const send_entries& entries, const std::vector<queue::insert_result>& results) {
+  reply out{r.in};
+  if (!r.is_batch()) {
+    if (!entries.failed.empty()) return entries.failed.front().why;
+    if (results.at(0).problem != errc::ok) return error{results[0].problem};
+    write_sent(r, out, entries.sent[0], results[0]);
+    return out.done(r.http.request_id);
   }
-
-  void answer(reply& to, operation_result*) override {
-    if (!batch_) return answer_one(to, 0);
-    to.begin_list("Successful");
-    for (std::size_t n = 0; n < came_.items.size(); ++n) {
-      const auto& id = in_.entries[sent_[n].entry].id;
-      if (came_.items[n].problem != errc::ok) {
-        failed_.push_back({id, refusal_of(error{came_.items[n].problem})});
-        continue;
-      }
-      to.begin_item("SendMessageBatchResultEntry");
-      to.text("Id", id);
-      answer_one(to, n);
-      to.end_item("SendMessageBatchResultEntry");
+  auto failed = entries.failed;
+  out.begin_list("Successful");
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    const auto& id = entries.sent[i].source->id;
+    if (results[i].problem != errc::ok) {
+      failed.push_back({id, refusal_of(error{results[i].problem})});
+      continue;
     }
-    to.end_list();
-    answer_failed(to, failed_);
+    out.begin_item("SendMessageBatchResultEntry");
+    out.text("Id", id);
+    write_sent(r, out, entries.sent[i], results[i]);
+    out.end_item("SendMessageBatchResultEntry");
   }
+  out.end_list();
+  answer_failed(out, failed);
+  return out.done(r.http.request_id);
+}
 
- private:
-  struct sent_entry {
-    std::size_t entry;
-    std::string digest;
-    shared_bytes stored; ///< the body and its trailer
-    std::size_t body_size;
+step send_with(request& r, const queue::settings_answer& settings, settings_from source) {
+  if (auto why = check_send(r, settings.value)) return std::move(*why);
+  auto op = std::make_shared<operation>();
+  op->queue = r.ref();
+  auto& insert = op->what.emplace<queue::insert>();
+  insert.fallback = r.with.defaults;
+  insert.request_hash = guard_for_settings(settings.revision, source == settings_from::cache);
+  if (is_fifo(r.name)) insert.bounds.window = remembered_for;
+  send_entries filled = fill_insert(r, settings.value, *op);
+  if (filled.sent.empty()) return send_response(r, filled, {});
+  auto respond = [&r, source, entries = std::move(filled)](const queue::insert_reply& stored) -> step {
+    if (stored.problem == errc::ok) return send_response(r, entries, stored.items);
+    if (stored.problem != errc::queue_not_found) return error{stored.problem};
+    if (source == settings_from::leader) return queue_missing();
+    for (const auto& one : entries.sent) one.source->body = one.stored.view().substr(0, one.body_size);
+    return with_leader_settings<send_with>(r);
   };
+  return perform<queue::insert_reply>(std::move(op), std::move(respond));
+}
 
-  [[nodiscard]] std::variant<queue::insert_item, refusal> item_of(entry& from) const {
-    const auto bad = [](std::string why) { return refusal{fault::invalid_parameter, std::move(why)}; };
-    if (from.body.empty())
-      return refusal{fault::missing_parameter, "The request must contain the parameter MessageBody."};
-    if (!is_text(from.body))
-      return refusal{fault::invalid_contents, "Invalid binary character was found in the message body, the set of "
-                                              "allowed characters is #x9 | #xA | #xD | #x20 to #xD7FF | #xE000 to "
-                                              "#xFFFD | #x10000 to #x10FFFF"};
-    if (auto why = put_in_order(from.attributes); !why.empty()) return bad(std::move(why));
-    if (auto why = check_system(from.system); !why.empty()) return bad(std::move(why));
-    const std::size_t most = known.value.rules.max_body.value_or(by_.names.body_bytes_max);
-    if (from.body.size() + size_of(from.attributes) > most)
-      return bad("One or more parameters are invalid. Reason: Message must be shorter than " + std::to_string(most) +
-                 " bytes.");
-    if (auto why = check_range("DelaySeconds", from.delay, 0, with_.max_delay_s)) {
-      if (from.delay > 0) why->text += " The limit is the server's setting sqs.max_delay.";
-      return *why;
+// ---- ReceiveMessage -----------------------------------------------------------------------------------------------
+
+/// Writes the body that a copy from an SNS topic has in a queue. An envelope takes over the attributes. False: the
+/// body is the stored one.
+bool render_copy(const request& r, const queue::topic_origin& origin, std::string_view body, std::vector<typed_value>& attributes,
+                 std::string& out) {
+  auto chosen = origin.has(queue::topic_flag::structured) ? aws::structured_text(body, "sqs") : std::nullopt;
+  // An import can give any body the record of a topic.
+  if (origin.has(queue::topic_flag::enveloped) && utf8_is_valid(body)) {
+    const auto fields = aws::notification_of(origin, chosen ? std::string_view{*chosen} : body,
+                                             {r.by.names.region, r.by.names.account}, r.by.base_url);
+    out = aws::render_envelope(fields, std::exchange(attributes, {}));
+    return true;
+  }
+  if (chosen) out = std::move(*chosen);
+  return chosen.has_value();
+}
+
+void answer_attribute(reply& to, const typed_value& x) {
+  if (to.is_xml()) {
+    to.begin_item("MessageAttribute");
+    to.text("Name", x.name);
+  }
+  to.begin_object(to.is_xml() ? "Value" : std::string_view{x.name});
+  std::string coded;
+  if (x.has_bytes) base64_append(coded, x.value);
+  to.text(x.has_bytes ? "BinaryValue" : "StringValue", x.has_bytes ? coded : x.value);
+  to.text("DataType", x.type);
+  to.end_object("Value");
+  if (to.is_xml()) to.end_item("MessageAttribute");
+}
+
+pairs system_attributes(const request& r, const queue::message& m, const std::string& trace, instant now) {
+  pairs out;
+  const auto add = [&](std::string_view name, std::string value) {
+    const bool asked = std::ranges::any_of(r.in.attribute_names, [&](const std::string& wanted) {
+      return wanted == name || equal_ignoring_case(wanted, "all");
+    });
+    if (asked && !value.empty()) out.emplace_back(std::string{name}, std::move(value));
+  };
+  if (r.in.attribute_names.empty()) return out;
+  add("SenderId", m.attributes.sender.empty() ? r.by.names.account : m.attributes.sender);
+  add("SentTimestamp", std::to_string(m.created.ms));
+  // A dead letter goes on counting where its queue left off.
+  // The dead letter of a topic's subscription has never been in another SQS queue.
+  const bool has_source =
+      m.dead_letter && !(m.attributes.topic && queue::looks_like_delivery_queue(m.dead_letter->queue));
+  add("ApproximateReceiveCount", std::to_string(has_source ? m.claims_total : m.claims));
+  add("ApproximateFirstReceiveTimestamp", std::to_string((m.first_claimed == no_instant ? now : m.first_claimed).ms));
+  add("AWSTraceHeader", trace);
+  const bool is_from_fifo_topic = m.attributes.topic && m.attributes.topic->has(queue::topic_flag::sequenced);
+  if (is_fifo(r.name) || !is_from_fifo_topic) add("MessageGroupId", m.attributes.group);
+  if (is_fifo(r.name)) {
+    add("MessageDeduplicationId", m.attributes.producer);
+    add("SequenceNumber", aws::sequence_number(m.place));
+  }
+  if (has_source) add("DeadLetterQueueSourceArn", r.by.names.arn_of(m.dead_letter->queue));
+  return out;
+}
+
+void write_message(const request& r, reply& to, const queue::message& m, shard_id shard, std::string_view stored, instant now) {
+  auto kept = attributes_of(m.attributes, stored);
+  auto body = m.client_body(stored);
+  std::string published, coded;
+  if (const auto& origin = m.attributes.topic; origin && render_copy(r, *origin, body, kept.sent, published))
+    body = published;
+  if (!is_text(body)) { // sent natively, or published with raw delivery
+    base64_append(coded, body);
+    body = coded;
+    if (std::ranges::find(kept.sent, "body-encoding", &typed_value::name) == kept.sent.end()) {
+      kept.sent.push_back({"body-encoding", "String", "base64", true});
+      std::ranges::sort(kept.sent, {}, &typed_value::name);
     }
-    if (from.has_group && !is_fifo_id(from.group))
-      return bad("MessageGroupId must be 1 to 128 letters, digits or ASCII punctuation characters.");
-    if (from.has_deduplication && from.deduplication.empty())
-      return bad("MessageDeduplicationId must be 1 to 128 letters, digits or ASCII punctuation characters.");
-    if (!from.deduplication.empty() && !is_fifo(queue_))
-      return bad("The request includes a parameter that is not valid for this queue type: MessageDeduplicationId.");
-    queue::insert_item out;
-    out.attributes.content_type = "text/plain; charset=utf-8";
-    out.attributes.group = from.group;
-    out.attributes.sender = by_.sender;
-    if (from.delay) out.hide = std::chrono::seconds(*from.delay);
-    if (is_fifo(queue_))
-      if (auto why = set_group_and_id(from, known.value, out)) return *why;
-    return out;
   }
+  to.text("MessageId", uuid_of(m.id.high, m.id.low));
+  const receipt held{m.claim, m.claims, m.place, shard};
+  to.text("ReceiptHandle", r.with.seals.seal(r.ref(), held) + "." + std::to_string(now.ms / 1000));
+  to.text("MD5OfBody", r.with.digests.of(body));
+  to.text("Body", body);
+  to.map("Attributes", "Attribute", "Name", system_attributes(r, m, kept.trace_header, now));
+  keep_wanted(kept.sent, r.in.message_attribute_names);
+  if (kept.sent.empty()) return;
+  to.text("MD5OfMessageAttributes", r.with.digests.of(kept.sent));
+  if (!to.is_xml()) to.begin_object("MessageAttributes");
+  for (const auto& x : kept.sent) answer_attribute(to, x);
+  if (!to.is_xml()) to.end_object("MessageAttributes");
+}
 
-  void answer_one(reply& to, std::size_t n) const {
-    const auto& from = in_.entries[sent_[n].entry];
-    const auto& id = came_.items[n].id;
-    to.text("MessageId", uuid_of(id.high, id.low));
-    to.text("MD5OfMessageBody", sent_[n].digest);
-    if (!from.attributes.empty()) to.text("MD5OfMessageAttributes", with_.digests.of(from.attributes));
-    if (!from.system.empty()) to.text("MD5OfMessageSystemAttributes", with_.digests.of(from.system));
-    if (is_fifo(queue_)) to.text("SequenceNumber", aws::sequence_number(came_.items[n].place));
+http_response receive_response(const request& r, const queue::take_reply& taken, const operation_result& outcome) {
+  reply out{r.in};
+  out.begin_list("Messages");
+  for (std::size_t i = 0; i < taken.items.size(); ++i) {
+    out.begin_item("Message");
+    const auto stored = i < outcome.bodies.size() ? outcome.bodies[i].view() : std::string_view{};
+    write_message(r, out, taken.items[i], outcome.shard_of(i), stored, taken.now);
+    out.end_item("Message");
   }
+  out.end_list();
+  return out.done(r.http.request_id);
+}
 
-  const bool batch_;
-  std::vector<sent_entry> sent_; ///< for each item of the operation
-  std::vector<failed_entry> failed_;
-  queue::insert_reply came_;
-};
+duration wait_of(const request& r, const queue::settings& settings) {
+  return std::chrono::seconds(r.in.wait ? *r.in.wait : seconds_in(settings, "ReceiveMessageWaitTimeSeconds"));
+}
 
-class receive_messages final : public message_conversation {
- public:
-  receive_messages(const tools& with, const caller& by, input& given)
-      : message_conversation(with, by, std::move(given)) {}
+step receive_with(request& r, const queue::settings_answer& settings, settings_from source);
 
-  operation_ptr build() override {
-    const std::chrono::seconds wait{in_.wait.value_or(seconds_in(known.value, "ReceiveMessageWaitTimeSeconds"))};
-    if (found_nothing_ && wait.count() == 0) return nullptr;
-    found_nothing_ = false;
-    const auto wanted = in_.entries.front().visibility;
-    if (auto why = check_range("MaxNumberOfMessages", in_.messages_max, 1, messages_max)) return refuse(*why);
-    if (auto why = check_range("WaitTimeSeconds", in_.wait, 0, wait_max)) return refuse(*why);
-    if (auto why = check_range("VisibilityTimeout", wanted, 0, visibility_max)) return refuse(*why);
-    const auto hide = wanted.value_or(seconds_in(known.value, "VisibilityTimeout"));
-    queue::take take;
-    take.action = queue::take_action::claim;
-    take.limit = static_cast<std::uint32_t>(in_.messages_max.value_or(1));
-    take.bytes_max = limits::list_bytes_max;
-    // Received and visible again at once: without any hide it would not count as received.
-    take.hide = hide == 0 ? duration{1} : duration{std::chrono::seconds(hide)};
-    take.fallback = with_.defaults;
-    take.request_hash = guard();
-    if (!in_.attempt.empty() && is_fifo(queue_)) {
-      if (!is_fifo_id(in_.attempt))
-        return refuse(fault::invalid_parameter, "ReceiveRequestAttemptId can only include alphanumeric and punctuation "
-                                                "characters. 1 to 128 in length.");
-      set_attempt(in_.attempt, take);
+/// A take that finds nothing is not logged, so its guard was not checked.
+step after_empty_take(request& r) {
+  step read = read_queue(r, [&r](const queue::settings_answer& found) -> step {
+    if (wait_of(r, found.value) == duration{0}) return r.no_result();
+    return receive_with(r, found, settings_from::leader);
+  });
+  read.then = [&r, next = std::move(read.then)](const operation_result& outcome) -> step {
+    if (outcome.failed() != nullptr) return r.no_result(); // the take itself has succeeded
+    return next(outcome);
+  };
+  return read;
+}
+
+step receive_with(request& r, const queue::settings_answer& settings, settings_from source) {
+  const bool is_cached = source == settings_from::cache;
+  const auto visibility = r.in.entries.front().visibility;
+  if (auto why = check_range("MaxNumberOfMessages", r.in.messages_max, 1, messages_max)) return std::move(*why);
+  if (auto why = check_range("WaitTimeSeconds", r.in.wait, 0, wait_max)) return std::move(*why);
+  if (auto why = check_range("VisibilityTimeout", visibility, 0, visibility_max)) return std::move(*why);
+  const auto hide = visibility ? *visibility : seconds_in(settings.value, "VisibilityTimeout");
+  queue::take take;
+  take.limit = static_cast<std::uint32_t>(r.in.messages_max.value_or(1));
+  take.bytes_max = limits::list_bytes_max;
+  take.hide = hide == 0 ? duration{1} : duration{std::chrono::seconds(hide)}; // with 0 it would not count as received
+  take.fallback = r.with.defaults;
+  take.request_hash = guard_for_settings(settings.revision, is_cached);
+  if (!r.in.attempt.empty() && is_fifo(r.name)) {
+    if (!is_fifo_id(r.in.attempt))
+      return refusal{fault::invalid_parameter, "ReceiveRequestAttemptId can only include alphanumeric and punctuation "
+                                               "characters. 1 to 128 in length."};
+    set_attempt(r.in.attempt, take);
+  }
+  // A long poll waits only on a queue that is known to exist.
+  const duration wait = is_cached ? duration{0} : wait_of(r, settings.value);
+  const bool waits = wait > duration{0};
+  const auto respond = [&r, is_cached, waits](const queue::take_reply& taken, message_bodies bodies) -> step {
+    if (taken.problem == errc::queue_not_found) {
+      if (is_cached) return with_leader_settings<receive_with>(r);
+      // A poll whose queue is deleted while it waits ends empty. An error would stop workers of a queue created since.
+      return waits ? step{r.no_result()} : step{queue_missing()};
     }
-    auto out = on_queue(std::move(take));
-    out->want_bodies = true;
-    if (is_current()) out->wait = wait; // a long poll waits only on a queue that is known to exist
-    waits_ = out->wait > duration{0};
-    out->client = std::make_shared<client_presence>();
-    return out;
-  }
-
-  operation_ptr go_on(operation_result& last) override {
-    const auto& came = std::get<queue::take_reply>(last.what);
-    // A poll whose queue is deleted while it waits ends empty. An error would stop workers of a queue created since.
-    const bool deleted = came.problem == errc::queue_not_found;
-    if (deleted && !waits_) return settings_differ();
-    if (!deleted && came.problem != errc::ok) return refuse(refusal_of(error{came.problem}));
-    // A poll that finds nothing is not logged, so its guard was not checked.
-    found_nothing_ = came.items.empty();
-    return found_nothing_ && !is_current() ? read_current() : nullptr;
-  }
-  [[nodiscard]] bool needs_outcome() const override { return !found_nothing_; }
-
-  void answer(reply& to, operation_result* last) override {
-    if (found_nothing_) return;
-    const auto& came = std::get<queue::take_reply>(last->what);
-    to.begin_list("Messages");
-    for (std::size_t i = 0; i < came.items.size(); ++i) {
-      to.begin_item("Message");
-      const auto stored = i < last->bodies.size() ? last->bodies[i].view() : std::string_view{};
-      answer_one(to, came.items[i], last->shard_of(i), stored, came.now);
-      to.end_item("Message");
-    }
-    to.end_list();
-  }
-
- private:
-  void answer_one(reply& to, const queue::message& m, shard_id shard, std::string_view stored, instant now) const {
-    auto kept = attributes_of(m.attributes, stored);
-    auto body = m.client_body(stored);
-    std::string published, coded;
-    if (const auto& origin = m.attributes.topic; origin && render_copy(*origin, body, kept.sent, published))
-      body = published;
-    if (!is_text(body)) { // sent natively, or published with raw delivery
-      base64_append(coded, body);
-      body = coded;
-      if (std::ranges::find(kept.sent, "body-encoding", &typed_value::name) == kept.sent.end()) {
-        kept.sent.push_back({"body-encoding", "String", "base64", true});
-        std::ranges::sort(kept.sent, {}, &typed_value::name);
-      }
-    }
-    to.text("MessageId", uuid_of(m.id.high, m.id.low));
-    const receipt held{m.claim, m.claims, m.place, shard};
-    to.text("ReceiptHandle", with_.seals.seal(queue_called(queue_), held) + "." + std::to_string(now.ms / 1000));
-    to.text("MD5OfBody", with_.digests.of(body));
-    to.text("Body", body);
-    to.map("Attributes", "Attribute", "Name", system_attributes(m, kept.trace_header, now));
-    keep_wanted(kept.sent, in_.message_attribute_names);
-    if (kept.sent.empty()) return;
-    to.text("MD5OfMessageAttributes", with_.digests.of(kept.sent));
-    if (!to.is_xml()) to.begin_object("MessageAttributes");
-    for (const auto& x : kept.sent) answer_attribute(to, x);
-    if (!to.is_xml()) to.end_object("MessageAttributes");
-  }
-
-  /// Writes the body that a copy from an SNS topic has in a queue. An envelope takes over the attributes. False: the
-  /// body is the stored one.
-  bool render_copy(const queue::topic_origin& origin, std::string_view body, std::vector<typed_value>& attributes,
-                   std::string& out) const {
-    auto chosen = origin.has(queue::topic_flag::structured) ? aws::structured_text(body, "sqs") : std::nullopt;
-    // An import can give any body the record of a topic.
-    if (origin.has(queue::topic_flag::enveloped) && utf8_is_valid(body)) {
-      const auto fields = aws::notification_of(origin, chosen ? std::string_view{*chosen} : body,
-                                               {by_.names.region, by_.names.account}, by_.base_url);
-      out = aws::render_envelope(fields, std::exchange(attributes, {}));
-      return true;
-    }
-    if (chosen) out = std::move(*chosen);
-    return chosen.has_value();
-  }
-
-  static void answer_attribute(reply& to, const typed_value& x) {
-    if (to.is_xml()) {
-      to.begin_item("MessageAttribute");
-      to.text("Name", x.name);
-    }
-    to.begin_object(to.is_xml() ? "Value" : std::string_view{x.name});
-    std::string coded;
-    if (x.has_bytes) base64_append(coded, x.value);
-    to.text(x.has_bytes ? "BinaryValue" : "StringValue", x.has_bytes ? coded : x.value);
-    to.text("DataType", x.type);
-    to.end_object("Value");
-    if (to.is_xml()) to.end_item("MessageAttribute");
-  }
-
-  [[nodiscard]] pairs system_attributes(const queue::message& m, const std::string& trace, instant now) const {
-    pairs out;
-    const auto add = [&](std::string_view name, std::string value) {
-      const bool asked = std::ranges::any_of(in_.attribute_names, [&](const std::string& wanted) {
-        return wanted == name || equal_ignoring_case(wanted, "all");
-      });
-      if (asked && !value.empty()) out.emplace_back(std::string{name}, std::move(value));
-    };
-    if (in_.attribute_names.empty()) return out;
-    add("SenderId", m.attributes.sender.empty() ? by_.names.account : m.attributes.sender);
-    add("SentTimestamp", std::to_string(m.created.ms));
-    // A dead letter goes on counting where its queue left off.
-    // The dead letter of a topic's subscription has never been in another SQS queue.
-    const bool has_source =
-        m.dead_letter && !(m.attributes.topic && queue::looks_like_delivery_queue(m.dead_letter->queue));
-    add("ApproximateReceiveCount", std::to_string(has_source ? m.claims_total : m.claims));
-    add("ApproximateFirstReceiveTimestamp", std::to_string((m.first_claimed == no_instant ? now : m.first_claimed).ms));
-    add("AWSTraceHeader", trace);
-    const bool is_from_fifo_topic = m.attributes.topic && m.attributes.topic->has(queue::topic_flag::sequenced);
-    if (is_fifo(queue_) || !is_from_fifo_topic) add("MessageGroupId", m.attributes.group);
-    if (is_fifo(queue_)) {
-      add("MessageDeduplicationId", m.attributes.producer);
-      add("SequenceNumber", aws::sequence_number(m.place));
-    }
-    if (has_source) add("DeadLetterQueueSourceArn", by_.names.arn_of(m.dead_letter->queue));
-    return out;
-  }
-
-  bool found_nothing_ = false, waits_ = false;
-};
+    if (taken.problem != errc::ok) return error{taken.problem};
+    if (taken.items.empty()) return is_cached ? after_empty_take(r) : step{r.no_result()};
+    return receive_response(r, taken, bodies.outcome);
+  };
+  step claim = perform<queue::take_reply>(r.ref(), std::move(take), respond);
+  claim.what->wait = wait;
+  return claim;
+}
 
 } // namespace
 
-conversation_ptr talk_of_messages(const tools& with, const caller& by, input& given) {
-  switch (given.what) {
-  case action::send_message:
-  case action::send_message_batch: return std::make_unique<send_messages>(with, by, given);
-  case action::receive_message: return std::make_unique<receive_messages>(with, by, given);
-  default: return nullptr;
-  }
-}
+step send_messages(request& r) { return with_cached_settings<send_with>(r); }
+step receive_messages(request& r) { return with_cached_settings<receive_with>(r); }
 
 } // namespace burrow::sqs

@@ -1,5 +1,5 @@
-// Making, reading, changing and ending queues (proto/api/sqs.md section 4).
-#include "actors/gateway/aws/sqs/request.hpp"
+// Creating, reading, changing and deleting queues (proto/api/sqs.md section 4).
+#include "actors/gateway/aws/sqs/actions/actions.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
 
 #include <algorithm>
@@ -7,245 +7,189 @@
 namespace burrow::sqs {
 namespace {
 
-/// What a standard queue is made with: no group of messages waits behind a larger one.
-void take_turns(queue::settings_change& out) {
-  out.named |= bit_of(queue::setting::groups);
-  out.values.rules.groups = queue::group_mode::fair;
+/// Computes a change from the current settings. It is called again if another request changes them first.
+using settings_edit = std::optional<refusal> (*)(const request&, const queue::settings&, queue::settings_change&);
+
+step edit_settings(const request& r, settings_edit edit, unsigned attempt = 1);
+
+http_response edit_response(const request& r) {
+  return r.in.what == action::create_queue ? r.text_result("QueueUrl", r.url_of(r.name)) : r.no_result();
 }
 
-/// CreateQueue and the actions that change attributes, tags or permissions read the settings and then change them. The
-/// settings of a new dead-letter target are read in between.
-class change_queue final : public conversation {
- public:
-  change_queue(const tools& with, const caller& by, input& given)
-      : conversation(with, by, std::move(given)) {
-    // Whoever works with a queue may begin with this, as long as it is there and the same.
-    if (creates()) need_ = identity::right::known;
+/// CreateQueue succeeds for an existing queue if all attributes of the request have their current values.
+step compare_with_existing(const request& r, const queue::settings& current, const queue::settings_change& change) {
+  const auto wanted = after_change(current, change);
+  for (const auto& [name, value] : r.in.attributes)
+    if (value_of(name, wanted, r.by.names) != value_of(name, current, r.by.names))
+      return refusal{fault::queue_exists, "A queue already exists with the same name and a different value for attribute " + name};
+  return edit_response(r);
+}
+
+queue::configure configure_command(const request& r, const queue::settings_answer& current, queue::settings_change change) {
+  const bool exists = current.revision != 0;
+  if (!exists && !is_fifo(r.name)) { // so that no group of messages waits behind a larger one
+    change.named |= bit_of(queue::setting::groups);
+    change.values.rules.groups = queue::group_mode::fair;
   }
+  if (r.in.what != action::tag_queue && r.in.what != action::untag_queue) note_times(current.value, r.by.now, change);
+  fit_into_labels(current.value, change);
+  queue::configure command;
+  command.action = queue::configure_action::merge;
+  if (exists) command.guard.if_match = {current.revision};
+  command.guard.if_none_match = !exists;
+  command.fallback = r.with.defaults;
+  command.applies_retention = exists && (change.named & bit_of(queue::setting::default_ttl)) != 0;
+  command.to = std::move(change);
+  return command;
+}
 
-  operation_ptr next(operation_result* last) override {
-    if (last == nullptr) return start();
-    switch (step_) {
-    case step::own: now_ = std::get<queue::settings_answer>(last->what); return plan_change();
-    case step::target: return judge_target(std::get<queue::settings_answer>(last->what));
-    case step::change: return judge(std::get<queue::settings_reply>(last->what));
-    }
-    return nullptr;
+step check_dead_letter_target(const request& r, const std::string& target, const step& then) {
+  if (target == r.name) return refusal{fault::invalid_parameter, "A queue cannot be its own dead-letter queue."};
+  if (is_fifo(target) != is_fifo(r.name))
+    return refusal{fault::invalid_parameter, "A queue and its dead-letter queue must both be FIFO queues or both be standard queues."};
+  const auto check = [&r, then](const queue::settings_answer& found) -> step {
+    if (found.revision == 0) return refusal{fault::queue_missing, "The dead-letter target queue does not exist."};
+    if (!allows_source(found.value, r.name, r.by.names))
+      return refusal{fault::invalid_parameter, "The dead-letter queue does not allow this queue as a source."};
+    return then;
+  };
+  return perform<queue::settings_answer>(r.ref_of(target), queue::get_settings{}, check);
+}
+
+step store_edit(const request& r, const queue::configure& command, settings_edit edit, unsigned attempt) {
+  step store = perform<queue::settings_reply>(r.ref(), command, [=, &r](const queue::settings_reply& stored) -> step {
+    const bool is_overtaken = stored.problem == errc::etag_mismatch || stored.problem == errc::already_exists;
+    if (is_overtaken && attempt < step_attempts_max) return edit_settings(r, edit, attempt + 1);
+    if (stored.problem == errc::invalid_settings)
+      return refusal{fault::invalid_parameter, "The attributes conflict with the queue's native settings."};
+    if (stored.problem != errc::ok) return error{stored.problem};
+    return edit_response(r);
+  });
+  store.needs = identity::demand{identity::right::manage, r.by.names.tenant, r.name};
+  const auto& rule = command.to.values.rules.dead_letter;
+  return rule ? check_dead_letter_target(r, rule->queue, store) : store;
+}
+
+step edit_settings(const request& r, settings_edit edit, unsigned attempt) {
+  const auto decide = [=, &r](const queue::settings_answer& current) -> step {
+    const bool exists = current.revision != 0, creates = r.in.what == action::create_queue;
+    if (!exists && !creates) return queue_missing();
+    queue::settings_change change;
+    if (auto why = edit(r, current.value, change)) return std::move(*why);
+    if (exists && creates) return compare_with_existing(r, current.value, change);
+    return store_edit(r, configure_command(r, current, std::move(change)), edit, attempt);
+  };
+  return perform<queue::settings_answer>(r.ref(), queue::get_settings{}, decide);
+}
+
+std::optional<refusal> edit_values(const request& r, const queue::settings& current, queue::settings_change& change) {
+  if (r.in.what == action::tag_queue && r.in.tags.empty()) return parameter_missing("Tags");
+  if (r.in.what == action::set_queue_attributes && r.in.attributes.empty()) return parameter_missing("Attributes");
+  // CreateQueue never adds its tags to those of an existing queue.
+  if (auto why = add_tags(r.in.tags, r.in.what == action::create_queue ? queue::settings{} : current, change)) return why;
+  return change_attributes(r.in.attributes, r.name, current, r.by.names, change);
+}
+
+std::optional<refusal> erase_tags(const request& r, const queue::settings&, queue::settings_change& change) {
+  if (r.in.tag_keys.empty()) return parameter_missing("TagKeys");
+  remove_tags(r.in.tag_keys, change);
+  return std::nullopt;
+}
+
+std::optional<refusal> edit_statements(const request& r, const queue::settings& current, queue::settings_change& change) {
+  const auto policy = policy_after(r.in, value_of("Policy", current, r.by.names).value_or(""), r.by.names.arn_of(r.name));
+  if (const auto* why = std::get_if<refusal>(&policy)) return *why;
+  return change_attributes({{"Policy", std::get<std::string>(policy)}}, r.name, current, r.by.names, change);
+}
+
+std::string counter_value(std::string_view name, const queue::queue_summary& from) {
+  if (name.ends_with("NotVisible")) return std::to_string(from.claimed);
+  return std::to_string(name.ends_with("Delayed") ? from.delayed : from.visible);
+}
+
+http_response attributes_response(const request& r, const std::vector<std::string_view>& wanted,
+                                  const queue::settings& stored, const queue::queue_summary& counts) {
+  pairs attributes;
+  for (const auto name : wanted) {
+    auto value = is_counter(name)     ? std::optional{counter_value(name, counts)}
+                 : name == "QueueArn" ? std::optional{r.by.names.arn_of(r.name)}
+                                      : value_of(name, stored, r.by.names);
+    if (value) attributes.emplace_back(name, std::move(*value));
   }
+  reply out{r.in};
+  out.map("Attributes", "Attribute", "Name", attributes);
+  return out.done(r.http.request_id);
+}
 
-  void answer(reply& to, operation_result*) override {
-    if (creates()) to.text("QueueUrl", url_of(queue_));
-  }
-
- private:
-  enum class step : std::uint8_t { own, target, change };
-  static constexpr unsigned tries_max = 8;
-
-  [[nodiscard]] bool creates() const { return in_.what == action::create_queue; }
-  [[nodiscard]] bool edits_policy() const {
-    return in_.what == action::add_permission || in_.what == action::remove_permission;
-  }
-
-  operation_ptr start() {
-    if (!creates()) {
-      if (!find_queue()) return nullptr;
-    } else if (auto why = check_new_name(in_.queue_name, in_.attributes)) {
-      return refuse(std::move(*why));
-    }
-    if (creates()) queue_ = in_.queue_name;
-    return read();
-  }
-
-  operation_ptr read() {
-    step_ = step::own;
-    return on_queue(queue::get_settings{});
-  }
-
-  operation_ptr plan_change() {
-    const bool there = now_.revision != 0;
-    if (!there && !creates()) return refuse_missing_queue();
-    change_ = {};
-    if (auto why = read_change()) return refuse(std::move(*why));
-    if (there && creates()) return compare();
-    if (creates() && !is_fifo(queue_)) take_turns(change_.to);
-    if (creates() || in_.what == action::set_queue_attributes || edits_policy())
-      note_times(now_.value, by_.now, change_.to);
-    fit_into_labels(now_.value, change_.to);
-    change_.action = queue::configure_action::merge;
-    if (there)
-      change_.guard.if_match = {now_.revision};
-    else
-      change_.guard.if_none_match = true;
-    change_.fallback = with_.defaults;
-    change_.applies_retention = there && (change_.to.named & bit_of(queue::setting::default_ttl)) != 0;
-    const auto& rule = change_.to.values.rules.dead_letter;
-    if (!rule) return carry_out();
-    if (rule->queue == queue_) return refuse(fault::invalid_parameter, "A queue cannot be its own dead-letter queue.");
-    if (is_fifo(rule->queue) != is_fifo(queue_))
-      return refuse(fault::invalid_parameter,
-                    "A queue and its dead-letter queue must both be FIFO queues or both be standard queues.");
-    step_ = step::target;
-    return on(rule->queue, queue::get_settings{});
-  }
-
-  std::optional<refusal> read_change() {
-    auto& to = change_.to;
-    if (in_.what == action::untag_queue) {
-      if (in_.tag_keys.empty()) return missing("TagKeys");
-      remove_tags(in_.tag_keys, to);
-      return std::nullopt;
-    }
-    if (edits_policy()) return change_policy();
-    if (in_.what == action::tag_queue && in_.tags.empty()) return missing("Tags");
-    if (in_.what == action::set_queue_attributes && in_.attributes.empty()) return missing("Attributes");
-    // CreateQueue never adds its tags to those of an existing queue.
-    if (auto why = add_tags(in_.tags, creates() ? queue::settings{} : now_.value, to)) return why;
-    return change_attributes(in_.attributes, queue_, now_.value, by_.names, to);
-  }
-
-  std::optional<refusal> change_policy() {
-    const auto current = value_of("Policy", now_.value, by_.names).value_or("");
-    const auto policy = policy_after(in_, current, by_.names.arn_of(queue_));
-    if (const auto* why = std::get_if<refusal>(&policy)) return *why;
-    return change_attributes({{"Policy", std::get<std::string>(policy)}}, queue_, now_.value, by_.names, change_.to);
-  }
-
-  static refusal missing(std::string_view parameter) {
-    return {fault::missing_parameter, "The request must contain the parameter " + std::string{parameter} + "."};
-  }
-
-  /// A queue of that name is there: it is the one that is asked for if all attributes given are as they are.
-  operation_ptr compare() {
-    const auto wanted = after_change(now_.value, change_.to);
-    for (const auto& [name, value] : in_.attributes) {
-      if (value_of(name, wanted, by_.names) == value_of(name, now_.value, by_.names)) continue;
-      return refuse(fault::queue_exists,
-                    "A queue already exists with the same name and a different value for attribute " + name);
-    }
-    return nullptr;
-  }
-
-  operation_ptr judge_target(const queue::settings_answer& target) {
-    if (target.revision == 0) return refuse(fault::queue_missing, "The dead-letter target queue does not exist.");
-    if (!allows_source(target.value, queue_, by_.names))
-      return refuse(fault::invalid_parameter, "The dead-letter queue does not allow this queue as a source.");
-    return carry_out();
-  }
-
-  operation_ptr carry_out() {
-    step_ = step::change;
-    need_ = identity::right::manage;
-    return on_queue(change_);
-  }
-
-  operation_ptr judge(const queue::settings_reply& came) {
-    const bool overtaken = came.problem == errc::etag_mismatch || came.problem == errc::already_exists;
-    if (overtaken && ++tries_ < tries_max) return read();
-    if (came.problem == errc::invalid_settings)
-      return refuse(fault::invalid_parameter, "The attributes conflict with the queue's native settings.");
-    return came.problem == errc::ok ? nullptr : refuse(refusal_of(error{came.problem}));
-  }
-
-  queue::settings_answer now_;
-  queue::configure change_;
-  unsigned tries_ = 0;
-  step step_ = step::own;
-};
-
-/// GetQueueUrl, ListQueueTags, GetQueueAttributes.
-class read_queue final : public queue_conversation {
- public:
-  read_queue(const tools& with, const caller& by, input& given)
-      : queue_conversation(with, by, std::move(given)) {
-    if (in_.what != action::get_queue_url) return;
-    const bool foreign = !in_.owner.empty() && in_.owner != by_.names.account;
-    in_.queue_url = foreign ? "/" + in_.owner + "/" + in_.queue_name : in_.queue_name;
-  }
-
-  operation_ptr begin() override {
-    if (in_.what != action::get_queue_attributes) return nullptr;
-    for (const auto& name : in_.attribute_names) {
-      if (equal_ignoring_case(name, "all"))
-        wanted_ = attribute_names();
-      else if (std::ranges::find(attribute_names(), name) != attribute_names().end())
-        wanted_.push_back(name);
-      else
-        return refuse(fault::invalid_attribute_name, "Unknown Attribute " + name.substr(0, 200) + ".");
-    }
-    return std::ranges::any_of(wanted_, is_counter) ? on_queue(queue::queue_stats{}) : nullptr;
-  }
-
-  void answer(reply& to, operation_result* last) override {
-    if (in_.what == action::get_queue_url) return to.text("QueueUrl", url_of(queue_));
-    if (in_.what == action::list_queue_tags) return to.map("Tags", "Tag", "Key", tags_of(known.value));
-    const auto* counted = std::get_if<queue::stats_answer>(&last->what);
-    pairs out;
-    for (const auto name : wanted_) {
-      auto value = is_counter(name) && counted != nullptr ? std::optional{count_of(name, counted->summary)}
-                   : name == "QueueArn"                   ? std::optional{by_.names.arn_of(queue_)}
-                                                          : value_of(name, known.value, by_.names);
-      const bool again =
-          std::ranges::find(out, name, [](const auto& pair) { return std::string_view{pair.first}; }) != out.end();
-      if (value && !again) out.emplace_back(std::string{name}, std::move(*value));
-    }
-    to.map("Attributes", "Attribute", "Name", out);
-  }
-
- private:
-  static std::string count_of(std::string_view name, const queue::queue_summary& from) {
-    if (name.ends_with("NotVisible")) return std::to_string(from.claimed);
-    return std::to_string(name.ends_with("Delayed") ? from.delayed : from.visible);
-  }
-
-  std::vector<std::string_view> wanted_;
-};
-
-/// PurgeQueue and DeleteQueue. From machine version 5, one command deletes the settings and the messages. Earlier
-/// versions need a purge before it, so that an interrupted request can be retried, and one after it for messages sent
-/// meanwhile.
-class end_queue final : public queue_conversation {
- public:
-  end_queue(const tools& with, const caller& by, input& given)
-      : queue_conversation(with, by, std::move(given)) {}
-
-  operation_ptr begin() override { return on_queue(queue::purge{is_fifo(queue_)}); }
-  operation_ptr go_on(operation_result& last) override {
-    if (in_.what == action::purge_queue || forgotten_) return nullptr;
-    if (const auto* const deleted = std::get_if<queue::settings_reply>(&last.what)) {
-      if (deleted->problem != errc::ok) return refuse(refusal_of(error{deleted->problem}));
-      forgotten_ = true;
-      return on_queue(queue::purge{.forget_ids = is_fifo(queue_), .unless_configured = true});
-    }
-    queue::configure change;
-    change.action = queue::configure_action::forget;
-    change.deletes_queue = true;
-    change.hold_copies(); // a queue that a copy created would be invisible to SQS
-    change.fallback = with_.defaults;
-    return on_queue(std::move(change));
-  }
-  void answer(reply&, operation_result*) override {}
-
- private:
-  bool forgotten_ = false;
-};
+step purge_then(const request& r, bool unless_configured, step then) {
+  return perform<queue::purge_reply>(r.ref(), queue::purge{.forget_ids = is_fifo(r.name), .unless_configured = unless_configured},
+                                     [next = std::move(then)](const queue::purge_reply&) { return next; });
+}
 
 } // namespace
 
-conversation_ptr talk_of_queues(const tools& with, const caller& by, input& given) {
-  switch (given.what) {
-  case action::create_queue:
-  case action::set_queue_attributes:
-  case action::add_permission:
-  case action::remove_permission:
-  case action::tag_queue:
-  case action::untag_queue: return std::make_unique<change_queue>(with, by, given);
-  case action::get_queue_url:
-  case action::get_queue_attributes:
-  case action::list_queue_tags: return std::make_unique<read_queue>(with, by, given);
-  case action::delete_queue:
-  case action::purge_queue: return std::make_unique<end_queue>(with, by, given);
-  default: return nullptr;
-  }
+step create_queue(request& r) {
+  if (auto why = check_new_name(r.in.queue_name, r.in.attributes)) return std::move(*why);
+  r.name = r.in.queue_name;
+  r.need = identity::right::known; // any client of an existing queue may begin with this
+  return edit_settings(r, edit_values);
+}
+
+step set_queue_attributes(request& r) { return edit_settings(r, edit_values); }
+step tag_queue(request& r) { return edit_settings(r, edit_values); }
+step untag_queue(request& r) { return edit_settings(r, erase_tags); }
+step change_permission(request& r) { return edit_settings(r, edit_statements); }
+
+step get_queue_url(request& r) {
+  const bool is_foreign = !r.in.owner.empty() && r.in.owner != r.by.names.account;
+  r.in.queue_url = is_foreign ? "/" + r.in.owner + "/" + r.in.queue_name : r.in.queue_name;
+  if (auto why = find_queue(r)) return std::move(*why);
+  return read_queue(r, [&r](const queue::settings_answer&) { return r.text_result("QueueUrl", r.url_of(r.name)); });
+}
+
+step list_queue_tags(request& r) {
+  return read_queue(r, [&r](const queue::settings_answer& found) {
+    reply out{r.in};
+    out.map("Tags", "Tag", "Key", tags_of(found.value));
+    return out.done(r.http.request_id);
+  });
+}
+
+step get_queue_attributes(request& r) {
+  return read_queue(r, [&r](const queue::settings_answer& found) -> step {
+    std::vector<std::string_view> wanted;
+    for (const auto& name : r.in.attribute_names) {
+      if (equal_ignoring_case(name, "all"))
+        wanted = attribute_names();
+      else if (std::ranges::count(attribute_names(), name) == 0)
+        return refusal{fault::invalid_attribute_name, "Unknown Attribute " + name.substr(0, 200) + "."};
+      else if (std::ranges::count(wanted, name) == 0)
+        wanted.push_back(name);
+    }
+    if (std::ranges::none_of(wanted, is_counter)) return attributes_response(r, wanted, found.value, {});
+    return perform<queue::stats_answer>(r.ref(), queue::queue_stats{}, [=, &r](const queue::stats_answer& stats) {
+      return attributes_response(r, wanted, found.value, stats.summary);
+    });
+  });
+}
+
+step purge_queue(request& r) {
+  return read_queue(r, [&r](const queue::settings_answer&) { return purge_then(r, false, r.no_result()); });
+}
+
+/// From machine version 5, one command deletes the settings and the messages. Earlier versions need a purge before it,
+/// so that an interrupted request can be retried, and one after it for messages sent meanwhile.
+step delete_queue(request& r) {
+  queue::configure command;
+  command.action = queue::configure_action::forget;
+  command.deletes_queue = true;
+  command.hold_copies(); // a queue that a copy created would be invisible to SQS
+  command.fallback = r.with.defaults;
+  const step erase = perform<queue::settings_reply>(r.ref(), command, [&r](const queue::settings_reply& done) -> step {
+    if (done.problem != errc::ok) return error{done.problem};
+    return purge_then(r, true, r.no_result());
+  });
+  return read_queue(r, [&r, erase](const queue::settings_answer&) { return purge_then(r, false, erase); });
 }
 
 } // namespace burrow::sqs

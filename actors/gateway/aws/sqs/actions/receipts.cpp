@@ -1,6 +1,6 @@
 // What is done by a receipt handle: deleting, and changing how long a message stays hidden (proto/api/sqs.md section
 // 5.3).
-#include "actors/gateway/aws/sqs/request.hpp"
+#include "actors/gateway/aws/sqs/actions/actions.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
 
 #include <algorithm>
@@ -29,138 +29,111 @@ std::optional<handle_parts> read_handle(const sealer& seals, const queue_ref& qu
   return out;
 }
 
-/// The four actions. The queue is not looked up unless nothing is found: a good handle says that it was there.
-class by_handles final : public conversation {
- public:
-  by_handles(const tools& with, const caller& by, input& given)
-      : conversation(with, by, std::move(given))
-      , batch_(facts_of(in_.what).is_batch)
-      , deletes_(in_.what == action::delete_message || in_.what == action::delete_message_batch) {}
-
-  operation_ptr next(operation_result* last) override {
-    if (last == nullptr) {
-      if (!find_queue()) return nullptr;
-      if (auto why = check_batch(in_)) return refuse(std::move(*why));
-      for (std::size_t i = 0; i < in_.entries.size(); ++i) read_entry(i);
-      if (targets_.empty()) return look();
-      return next_step();
-    }
-    if (const auto* settings = std::get_if<queue::settings_answer>(&last->what)) {
-      if (settings->revision == 0) return refuse_missing_queue();
-      return finish();
-    }
-    take_results(std::get<queue::targets_reply>(last->what));
-    if (done_ < targets_.size()) return next_step();
-    return found_ ? finish() : look();
-  }
-
-  void answer(reply& to, operation_result*) override {
-    if (!batch_) return;
-    const std::string item = std::string{facts_of(in_.what).name} + "ResultEntry";
-    to.begin_list("Successful");
-    for (const auto& id : successful_) {
-      to.begin_item(item);
-      to.text("Id", id);
-      to.end_item(item);
-    }
-    to.end_list();
-    answer_failed(to, failed_);
-  }
-
- private:
-  struct target {
-    std::size_t entry;
-    receipt what;
-    duration hide{0};
-  };
-
-  operation_ptr look() { return on_queue(queue::get_settings{}); }
-  operation_ptr finish() { return batch_ || failed_.empty() ? nullptr : refuse(failed_.front().why); }
-
-  void fail(std::size_t i, fault why, std::string text) {
-    failed_.push_back({in_.entries[i].id, {why, std::move(text)}});
-  }
-
-  void read_entry(std::size_t i) {
-    const auto& one = in_.entries[i];
-    const auto missing = [&](const char* name) {
-      fail(i, fault::missing_parameter, std::string{"The request must contain the parameter "} + name + ".");
-    };
-    if (one.handle.empty()) return missing("ReceiptHandle");
-    if (!deletes_ && !batch_ && !one.visibility) return missing("VisibilityTimeout");
-    const auto handle = read_handle(with_.seals, queue_called(queue_), one.handle);
-    if (!handle)
-      return fail(i, fault::receipt_invalid,
-                  "The input receipt handle \"" + one.handle.substr(0, 1024) + "\" is not a valid receipt handle.");
-    if (deletes_) return targets_.push_back({i, handle->what});
-    const auto value = one.visibility.value_or(0); // some versions of the Go SDK omit a 0 from a batch entry
-    const auto said = "Value " + std::to_string(value) + " for parameter VisibilityTimeout is invalid. Reason: ";
-    if (value < 0 || value > hidden_max)
-      return fail(i, fault::invalid_parameter, said + "Must be between 0 and 43200, if provided.");
-    if (by_.now.ms / 1000 - handle->received_s + value > hidden_max)
-      return fail(i, fault::invalid_parameter,
-                  said + "Total VisibilityTimeout for the message is beyond the limit [43200 seconds]");
-    // Released at once its handle would end, too; but it deletes the message as long as nobody else has received it.
-    targets_.push_back({i, handle->what, value == 0 ? duration{1} : duration{std::chrono::seconds(value)}});
-  }
-
-  /// Those that follow and are hidden for as long.
-  operation_ptr next_step() {
-    std::vector<queue::target> targets;
-    const auto hide = targets_[done_].hide;
-    for (auto i = done_; i < targets_.size() && targets_[i].hide == hide; ++i) {
-      queue::target one;
-      targets_[i].what.add_to(one.guard);
-      one.guard.held = is_fifo(queue_); // who comes too late may meet another who works on the group
-      targets.push_back(std::move(one));
-    }
-    if (deletes_) return on_queue(queue::remove{std::move(targets)});
-    return on_queue(queue::change{std::move(targets), {}, hide});
-  }
-
-  void take_results(const queue::targets_reply& came) {
-    for (const auto& item : came.items) {
-      const auto entry = targets_[done_++].entry;
-      const bool gone = item.problem == errc::message_not_found || item.problem == errc::queue_not_found;
-      const bool moved_on = gone || item.problem == errc::receipt_stale;
-      found_ = found_ || !gone;
-      if (deletes_ && item.problem == errc::receipt_stale && is_fifo(queue_)) {
-        fail(entry, fault::invalid_parameter,
-             "Value " + in_.entries[entry].handle +
-                 " for parameter ReceiptHandle is "
-                 "invalid. Reason: The receipt handle has expired.");
-      } else if (item.problem == errc::ok || (deletes_ && moved_on)) {
-        successful_.push_back(in_.entries[entry].id);
-      } else if (moved_on) {
-        fail(entry, fault::invalid_parameter,
-             "Value " + in_.entries[entry].handle +
-                 " for parameter ReceiptHandle is invalid. Reason: Message does not exist or is not available for "
-                 "visibility timeout change.");
-      } else {
-        const auto why = refusal_of(error{item.problem});
-        fail(entry, why.why, why.text);
-      }
-    }
-  }
-
-  const bool batch_, deletes_;
-  std::vector<target> targets_;
-  std::size_t done_ = 0; ///< of targets_
-  bool found_ = false;
-  std::vector<std::string> successful_;
-  std::vector<failed_entry> failed_;
+struct handle_target {
+  const entry* source = nullptr;
+  receipt claim;
+  duration hide{0};
 };
+
+struct handle_progress {
+  std::vector<handle_target> targets;
+  std::size_t done = 0; ///< of `targets`
+  bool found_any = false;
+  std::vector<std::string_view> successful;
+  std::vector<failed_entry> failed;
+};
+
+bool is_deletion(const request& r) {
+  return r.in.what == action::delete_message || r.in.what == action::delete_message_batch;
+}
+
+std::optional<refusal> add_target(const request& r, const entry& one, std::vector<handle_target>& targets) {
+  if (one.handle.empty()) return parameter_missing("ReceiptHandle");
+  if (r.in.what == action::change_message_visibility && !one.visibility) return parameter_missing("VisibilityTimeout");
+  const auto handle = read_handle(r.with.seals, r.ref(), one.handle);
+  if (!handle)
+    return refusal{fault::receipt_invalid, "The input receipt handle \"" + one.handle.substr(0, 1024) + "\" is not a valid receipt handle."};
+  duration hide{0};
+  if (!is_deletion(r)) {
+    const auto value = one.visibility.value_or(0); // some versions of the Go SDK omit a 0 from a batch entry
+    const auto invalid = [value](const char* reason) {
+      return refusal{fault::invalid_parameter, "Value " + std::to_string(value) + " for parameter VisibilityTimeout is invalid. Reason: " + reason};
+    };
+    if (value < 0 || value > hidden_max) return invalid("Must be between 0 and 43200, if provided.");
+    if (r.by.now.ms / 1000 - handle->received_s + value > hidden_max)
+      return invalid("Total VisibilityTimeout for the message is beyond the limit [43200 seconds]");
+    // A release would invalidate the handle, which must still delete the message until it is received again.
+    hide = value == 0 ? duration{1} : duration{std::chrono::seconds(value)};
+  }
+  targets.push_back({&one, handle->what, hide});
+  return std::nullopt;
+}
+
+bool is_message_gone(errc problem) { return problem == errc::message_not_found || problem == errc::queue_not_found; }
+
+std::optional<refusal> handle_refusal(const request& r, const entry& one, errc problem) {
+  const auto invalid = [&](const char* reason) {
+    return refusal{fault::invalid_parameter, "Value " + one.handle + " for parameter ReceiptHandle is invalid. Reason: " + reason};
+  };
+  if (problem == errc::ok) return std::nullopt;
+  if (!is_message_gone(problem) && problem != errc::receipt_stale) return refusal_of(error{problem});
+  if (!is_deletion(r)) return invalid("Message does not exist or is not available for visibility timeout change.");
+  if (problem == errc::receipt_stale && is_fifo(r.name)) return invalid("The receipt handle has expired.");
+  return std::nullopt;
+}
+
+step handles_response(const request& r, const handle_progress& progress) {
+  if (!r.is_batch()) return progress.failed.empty() ? step{r.no_result()} : step{progress.failed.front().why};
+  const std::string item = std::string{facts_of(r.in.what).name} + "ResultEntry";
+  reply out{r.in};
+  out.begin_list("Successful");
+  for (const auto id : progress.successful) {
+    out.begin_item(item);
+    out.text("Id", id);
+    out.end_item(item);
+  }
+  out.end_list();
+  answer_failed(out, progress.failed);
+  return out.done(r.http.request_id);
+}
+
+/// One command has the next targets that get the same timeout.
+step settle_next(const request& r, const std::shared_ptr<handle_progress>& progress) {
+  const auto& all = progress->targets;
+  if (progress->done == all.size()) {
+    if (progress->found_any) return handles_response(r, *progress); // so the queue exists
+    return read_queue(r, [&r, progress](const queue::settings_answer&) { return handles_response(r, *progress); });
+  }
+  std::vector<queue::target> targets;
+  const duration hide = all[progress->done].hide;
+  for (auto i = progress->done; i < all.size() && all[i].hide == hide; ++i) {
+    auto& guard = targets.emplace_back().guard;
+    all[i].claim.add_to(guard);
+    guard.held = is_fifo(r.name); // after the timeout, another worker may have the group
+  }
+  auto record = [&r, progress](const queue::targets_reply& results) {
+    for (const auto& item : results.items) {
+      const entry& one = *progress->targets.at(progress->done++).source;
+      if (!is_message_gone(item.problem)) progress->found_any = true;
+      if (auto why = handle_refusal(r, one, item.problem))
+        progress->failed.push_back({one.id, std::move(*why)});
+      else
+        progress->successful.push_back(one.id);
+    }
+    return settle_next(r, progress);
+  };
+  if (is_deletion(r)) return perform<queue::targets_reply>(r.ref(), queue::remove{std::move(targets)}, std::move(record));
+  return perform<queue::targets_reply>(r.ref(), queue::change{std::move(targets), {}, hide}, std::move(record));
+}
 
 } // namespace
 
-conversation_ptr talk_of_receipts(const tools& with, const caller& by, input& given) {
-  switch (given.what) {
-  case action::delete_message:
-  case action::delete_message_batch:
-  case action::change_message_visibility:
-  case action::change_message_visibility_batch: return std::make_unique<by_handles>(with, by, given);
-  default: return nullptr;
-  }
+step settle_by_handles(request& r) {
+  if (auto why = check_batch(r.in)) return std::move(*why);
+  const auto progress = std::make_shared<handle_progress>();
+  for (const auto& one : r.in.entries)
+    if (auto why = add_target(r, one, progress->targets)) progress->failed.push_back({one.id, std::move(*why)});
+  return settle_next(r, progress);
 }
 
 } // namespace burrow::sqs

@@ -1,8 +1,8 @@
 // Move tasks: redrives of the native API under other names (proto/api/sqs.md section 6.2).
 #include "actors/text/base64.hpp"
-#include "actors/gateway/aws/sqs/request.hpp"
+#include "actors/gateway/aws/sqs/actions/actions.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
-#include "actors/gateway/aws/sqs/queue_walk.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 
@@ -27,130 +27,106 @@ std::string_view state_of(queue::task_state s) {
   return "";
 }
 
-/// The three actions. Source and destination have to be there.
-class move_tasks final : public conversation {
- public:
-  move_tasks(const tools& with, const caller& by, input& given)
-      : conversation(with, by, std::move(given)) {}
+void write_task(const request& r, reply& to, const queue::task_view& task) {
+  if (task.state == queue::task_state::running) to.text("TaskHandle", handle_of(r.name, task.id));
+  to.text("Status", state_of(task.state));
+  to.text("SourceArn", r.by.names.arn_of(r.name));
+  if (task.to) to.text("DestinationArn", r.by.names.arn_of(*task.to));
+  if (task.max_per_second > 0 && task.max_per_second <= rate_max)
+    to.number("MaxNumberOfMessagesPerSecond", task.max_per_second);
+  to.number("ApproximateNumberOfMessagesMoved", static_cast<std::int64_t>(task.moved));
+  to.number("ApproximateNumberOfMessagesToMove",
+            static_cast<std::int64_t>(task.moved + task.failed + task.remaining));
+  if (task.interrupted)
+    to.text("FailureReason", "The node that ran the task stopped. Start the task again.");
+  else if (task.state == queue::task_state::failed && task.failed > 0)
+    to.text("FailureReason", names_of(fault::queue_missing).code);
+  to.number("StartedTimestamp", task.started.ms);
+}
 
-  operation_ptr next(operation_result* last) override {
-    if (last == nullptr) return in_.what == action::cancel_message_move_task ? cancel() : start();
-    if (sources_ && sources_->names().empty()) return look_for_source(last);
-    if (const auto* settings = std::get_if<queue::settings_answer>(&last->what)) {
-      if (settings->revision == 0) return refuse_missing();
-      if (in_.what == action::list_message_move_tasks) return on_queue(queue::list_tasks{});
-      if (sources_) return begin();
-      sources_.emplace(queue_walk::range{by_.names.tenant, {}, {}, 1, queue_});
-      return look_for_source(nullptr);
-    }
-    const auto* task = std::get_if<queue::task_reply>(&last->what);
-    if (task == nullptr || task->problem == errc::ok) return nullptr;
-    if (task->problem == errc::invalid_parameter)
-      return refuse(fault::invalid_parameter, "No message in the source queue came from another queue. Specify a "
-                                              "DestinationArn.");
-    return refuse(refusal_of(error{task->problem}));
-  }
+refusal task_queue_missing() {
+  return {fault::not_found, "The resource that you specified for the SourceArn or DestinationArn parameter doesn't exist."};
+}
 
-  void answer(reply& to, operation_result* last) override {
-    if (const auto* task = std::get_if<queue::task_reply>(&last->what)) {
-      if (in_.what == action::start_message_move_task) return to.text("TaskHandle", handle_of(queue_, task->task.id));
-      return to.number("ApproximateNumberOfMessagesMoved", static_cast<std::int64_t>(task->task.moved));
-    }
-    const auto& items = std::get<queue::tasks_answer>(last->what).items;
-    const auto most = static_cast<std::size_t>(in_.results_max.value_or(1));
-    to.begin_list("Results");
-    for (std::size_t i = 0; i < std::min(items.size(), most); ++i) {
-      to.begin_item("ListMessageMoveTasksResultEntry");
-      answer_one(to, items[i]);
-      to.end_item("ListMessageMoveTasksResultEntry");
-    }
-    to.end_list();
-  }
+refusal task_refusal(errc problem) {
+  if (problem != errc::invalid_parameter) return refusal_of(error{problem});
+  return {fault::invalid_parameter, "No message in the source queue came from another queue. Specify a DestinationArn."};
+}
 
- private:
-  operation_ptr refuse_missing() {
-    return refuse(fault::not_found, "The resource that you specified for the SourceArn or DestinationArn parameter "
-                                    "doesn't exist.");
-  }
+step require_task_queue(const request& r, const std::optional<std::string>& name, const std::function<step()>& then) {
+  if (!name) return task_queue_missing();
+  return perform<queue::settings_answer>(r.ref_of(*name), queue::get_settings{}, [then](const queue::settings_answer& found) -> step {
+    if (found.revision == 0) return task_queue_missing();
+    return then();
+  });
+}
 
-  operation_ptr cancel() {
-    const auto text = base64url_decoded(in_.task_handle).value_or(std::string{});
-    const auto space = text.find(' ');
-    const auto task = space == text.npos ? std::nullopt : queue::parse_task(text.substr(space + 1));
-    if (!task || !is_queue_name(text.substr(0, space)))
-      return refuse(fault::invalid_parameter, "Value for parameter TaskHandle is invalid.");
-    queue_ = text.substr(0, space);
-    return on_queue(queue::cancel_task{*task});
-  }
+step require_source(request& r, const std::function<step()>& then) {
+  const auto source = r.by.names.queue_in(r.in.source_arn);
+  r.name = source.value_or("");
+  return require_task_queue(r, source, then);
+}
 
-  operation_ptr start() {
-    if (in_.source_arn.empty())
-      return refuse(fault::missing_parameter, "The request must contain the parameter SourceArn.");
-    const auto most = in_.what == action::list_message_move_tasks ? tasks_shown_max : rate_max;
-    const auto given = in_.what == action::list_message_move_tasks ? in_.results_max : in_.per_second_max;
-    if (given && (*given < 1 || *given > most))
-      return refuse(fault::invalid_parameter,
-                    std::string{most == rate_max ? "MaxNumberOfMessagesPerSecond" : "MaxResults"} +
-                        " must be between 1 and " + std::to_string(most) + ".");
-    const auto source = by_.names.queue_in(in_.source_arn);
-    if (!source) return refuse_missing();
-    queue_ = *source;
-    return on_queue(queue::get_settings{});
-  }
-
-  /// Only what some queue sends its dead letters to may be emptied so.
-  operation_ptr look_for_source(const operation_result* last) {
-    if (auto step = sources_->next(last)) return on(std::move(step->queue), std::move(step->what));
-    if (!sources_->names().empty()) return begin();
-    return refuse(fault::invalid_parameter, "Source queue must be configured as a Dead Letter Queue.");
-  }
-
-  operation_ptr begin() {
-    queue::redrive what;
-    if (!in_.destination_arn.empty()) {
-      what.to = by_.names.queue_in(in_.destination_arn);
-      if (!what.to) return refuse_missing();
-      if (is_fifo(*what.to) != is_fifo(queue_))
-        return refuse(fault::invalid_parameter,
-                      "The source and the destination must both be FIFO queues or both be standard queues.");
-      if (!std::exchange(looked_at_target_, true)) return on(*what.to, queue::get_settings{});
-    }
-    what.max_per_second = static_cast<std::uint32_t>(in_.per_second_max.value_or(limits::redrive_rate_max));
-    what.fallback = with_.defaults;
-    what.needs_queue = true;
-    return on_queue(std::move(what));
-  }
-
-  void answer_one(reply& to, const queue::task_view& task) const {
-    if (task.state == queue::task_state::running) to.text("TaskHandle", handle_of(queue_, task.id));
-    to.text("Status", state_of(task.state));
-    to.text("SourceArn", by_.names.arn_of(queue_));
-    if (task.to) to.text("DestinationArn", by_.names.arn_of(*task.to));
-    if (task.max_per_second > 0 && task.max_per_second <= rate_max)
-      to.number("MaxNumberOfMessagesPerSecond", task.max_per_second);
-    to.number("ApproximateNumberOfMessagesMoved", static_cast<std::int64_t>(task.moved));
-    to.number("ApproximateNumberOfMessagesToMove",
-              static_cast<std::int64_t>(task.moved + task.failed + task.remaining));
-    if (task.interrupted)
-      to.text("FailureReason", "The node that ran the task stopped. Start the task again.");
-    else if (task.state == queue::task_state::failed && task.failed > 0)
-      to.text("FailureReason", names_of(fault::queue_missing).code);
-    to.number("StartedTimestamp", task.started.ms);
-  }
-
-  bool looked_at_target_ = false;
-  std::optional<queue_walk> sources_; ///< once the source is known to be there
-};
+step submit_redrive(const request& r, std::optional<std::string> destination) {
+  queue::redrive command;
+  command.to = std::move(destination);
+  command.max_per_second = static_cast<std::uint32_t>(r.in.per_second_max.value_or(limits::redrive_rate_max));
+  command.fallback = r.with.defaults;
+  command.needs_queue = true;
+  return perform<queue::task_reply>(r.ref(), std::move(command), [&r](const queue::task_reply& started) -> step {
+    if (started.problem != errc::ok) return task_refusal(started.problem);
+    return r.text_result("TaskHandle", handle_of(r.name, started.task.id));
+  });
+}
 
 } // namespace
 
-conversation_ptr talk_of_tasks(const tools& with, const caller& by, input& given) {
-  switch (given.what) {
-  case action::start_message_move_task:
-  case action::cancel_message_move_task:
-  case action::list_message_move_tasks: return std::make_unique<move_tasks>(with, by, given);
-  default: return nullptr;
-  }
+step start_move_task(request& r) {
+  if (r.in.source_arn.empty()) return parameter_missing("SourceArn");
+  if (const auto rate = r.in.per_second_max.value_or(1); rate < 1 || rate > rate_max)
+    return refusal{fault::invalid_parameter, "MaxNumberOfMessagesPerSecond must be between 1 and 500."};
+  const auto start = [&r](const std::vector<std::string>& origins) -> step {
+    if (origins.empty()) return refusal{fault::invalid_parameter, "Source queue must be configured as a Dead Letter Queue."};
+    if (r.in.destination_arn.empty()) return submit_redrive(r, std::nullopt);
+    const auto destination = r.by.names.queue_in(r.in.destination_arn);
+    if (destination && is_fifo(*destination) != is_fifo(r.name))
+      return refusal{fault::invalid_parameter, "The source and the destination must both be FIFO queues or both be standard queues."};
+    return require_task_queue(r, destination, [&r, destination] { return submit_redrive(r, destination); });
+  };
+  return require_source(r, [&r, start] { return search_queues(r, {.dead_letters_to = r.name, .then = start}); });
+}
+
+step list_move_tasks(request& r) {
+  if (r.in.source_arn.empty()) return parameter_missing("SourceArn");
+  const auto limit = r.in.results_max.value_or(1);
+  if (limit < 1 || limit > tasks_shown_max) return refusal{fault::invalid_parameter, "MaxResults must be between 1 and 10."};
+  const auto respond = [&r, limit](const queue::tasks_answer& tasks) {
+    reply out{r.in};
+    out.begin_list("Results");
+    for (std::size_t i = 0; i < std::min(tasks.items.size(), static_cast<std::size_t>(limit)); ++i) {
+      out.begin_item("ListMessageMoveTasksResultEntry");
+      write_task(r, out, tasks.items[i]);
+      out.end_item("ListMessageMoveTasksResultEntry");
+    }
+    out.end_list();
+    return out.done(r.http.request_id);
+  };
+  return require_source(r, [&r, respond] { return perform<queue::tasks_answer>(r.ref(), queue::list_tasks{}, respond); });
+}
+
+step cancel_move_task(request& r) {
+  const auto text = base64url_decoded(r.in.task_handle).value_or(std::string{});
+  const auto space = text.find(' ');
+  const auto task = space == text.npos ? std::nullopt : queue::parse_task(text.substr(space + 1));
+  if (!task || !is_queue_name(text.substr(0, space)))
+    return refusal{fault::invalid_parameter, "Value for parameter TaskHandle is invalid."};
+  r.name = text.substr(0, space);
+  return perform<queue::task_reply>(r.ref(), queue::cancel_task{*task}, [&r](const queue::task_reply& ended) -> step {
+    if (ended.problem != errc::ok) return task_refusal(ended.problem);
+    reply out{r.in};
+    out.number("ApproximateNumberOfMessagesMoved", static_cast<std::int64_t>(ended.task.moved));
+    return out.done(r.http.request_id);
+  });
 }
 
 } // namespace burrow::sqs
