@@ -25,6 +25,7 @@ bool step_sequence::advance(step next, const http_request& request, plan& out) {
   if (!next.what) return false;
   out.what = std::move(next.what);
   out.options.allow_cached_settings = next.allow_cached_settings;
+  out.tested = std::move(next.tested);
   if (next.needs) out.needs = std::move(next.needs);
   then_ = std::move(next.then);
   return true;

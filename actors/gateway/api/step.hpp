@@ -44,6 +44,7 @@ struct step {
 
   std::function<step(const operation_result&)> then;
   bool allow_cached_settings = false;
+  std::shared_ptr<const queue::subscription_view> tested; ///< as in plan
   /// What this operation and the later ones need of the sender. For an unsigned request, not in the first step.
   std::optional<identity::demand> needs;
 };

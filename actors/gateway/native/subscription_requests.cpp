@@ -1,5 +1,6 @@
 #include "actors/gateway/native/subscription_requests.hpp"
 
+#include "actors/gateway/api/step.hpp"
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/subscription_json.hpp"
 #include "actors/webhooks/rules/signature.hpp"
@@ -9,14 +10,24 @@ namespace {
 
 enum class subscription_verb : std::uint8_t { list, create, show, change, rotate, erase, retry, test };
 
-struct subscription_context final : native_context {
+/// It lives until the response, so steps may refer to it.
+struct subscription_context final : step_sequence {
+  subscription_context(const subscription_rules& node_rules, const http_request& request)
+      : rules(node_rules)
+      , http(request) {}
+
+  [[nodiscard]] http_response refuse(const problem& why) const { return problem_response(http, why); }
+  [[nodiscard]] http_response failure_response(const error& why, const http_request&) const override {
+    return refuse(problem_from(why));
+  }
+
+  const subscription_rules& rules;
+  const http_request& http;
   subscription_verb verb = subscription_verb::list;
   queue_ref source;
   std::string id;
   subscription_fields fields;
-  std::string secret;             ///< a new one, to be shown once
-  std::optional<problem> refusal; ///< found after the subscription was read
-  unsigned attempts = 0;          ///< commands that were sent after a read
+  std::string secret; ///< a new one, to be shown once
 };
 
 using command_or_problem = std::variant<queue::subscribe, problem>;
@@ -123,113 +134,103 @@ command_or_problem command_after_read(const subscription_rules& rules, subscript
   return with_rate(with_ttl_and_pause(rules.change(read, std::move(options)), context.fields), context.fields, read);
 }
 
-void set_subscription_operation(plan& made, const queue_ref& source, operation_body body) {
-  made.what = std::make_shared<operation>();
-  made.what->queue = source;
-  made.what->what = std::move(body);
-}
-
 http_response uncached_json(int status, std::string body) {
   return {status, {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}}, std::move(body), false};
 }
 
-http_response subscription_change_response(const subscription_rules& rules, const http_request& request,
-                                           const subscription_context& context,
-                                           const queue::subscription_reply& reply) {
+http_response subscription_change_response(const subscription_context& context, const queue::subscription_reply& reply) {
+  if (reply.problem != errc::ok) return context.refuse(context.rules.refusal(reply));
   http_response out;
   out.status = 204;
-  if (context.verb == subscription_verb::test) {
-    out = uncached_json(200, {});
-    append_attempt(out.body, reply.item.value().record.last_attempt.value());
-    return out;
-  }
   if (reply.item && context.verb != subscription_verb::erase) {
     const bool creates = context.verb == subscription_verb::create;
     out = uncached_json(creates ? 201 : 200, {});
-    append_subscription(out.body, rules.shown(*reply.item), request.received, context.secret);
-    if (creates) out.fields.emplace_back("Location", request.public_path() + '/' + reply.item->record.id);
+    append_subscription(out.body, context.rules.shown(*reply.item), context.http.received, context.secret);
+    if (creates) out.fields.emplace_back("Location", context.http.public_path() + '/' + reply.item->record.id);
   }
   change_fields(out);
   return out;
+}
+
+/// `retry` is called if the subscription has changed since it was read.
+step submit_subscribe(const subscription_context& context, command_or_problem command, const std::function<step()>& retry = {}) {
+  if (const auto* const why = std::get_if<problem>(&command)) return context.refuse(*why);
+  const auto respond = [&context, retry](const queue::subscription_reply& reply) -> step {
+    if (reply.problem == errc::etag_mismatch && retry) return retry();
+    return subscription_change_response(context, reply);
+  };
+  return perform<queue::subscription_reply>(context.source, std::get<queue::subscribe>(std::move(command)), respond);
+}
+
+step send_sample(const subscription_context& context, const queue::subscription_view& view) {
+  const auto respond = [](const queue::subscription_reply& reply) {
+    http_response out = uncached_json(200, {});
+    append_attempt(out.body, reply.item.value().record.last_attempt.value());
+    return out;
+  };
+  step sample = perform<queue::subscription_reply>(context.source, queue::list_subscriptions{context.id}, respond);
+  sample.tested = std::make_shared<queue::subscription_view>(view);
+  return sample;
+}
+
+step read_and_change(subscription_context& context, unsigned attempt = 1) {
+  const auto decide = [&context, attempt](const queue::subscriptions_answer& found) -> step {
+    if (found.items.empty()) return context.refuse({problem_type::subscription_not_found, {}, {}});
+    const auto& view = found.items.front();
+    const bool tests = context.verb == subscription_verb::test;
+    if ((tests || context.verb == subscription_verb::retry) && view.record.options.url.empty())
+      return context.refuse({problem_type::invalid_parameter, "Only a subscription to a URL can be tested or retried.", {}});
+    if (tests) return send_sample(context, view);
+    auto command = command_after_read(context.rules, context, view);
+    if (attempt == subscription_change_attempts_max) return submit_subscribe(context, std::move(command));
+    return submit_subscribe(context, std::move(command), [&context, attempt] { return read_and_change(context, attempt + 1); });
+  };
+  return perform<queue::subscriptions_answer>(context.source, queue::list_subscriptions{context.id}, decide);
+}
+
+step show_subscriptions(const subscription_context& context) {
+  auto read = std::make_shared<operation>();
+  read->queue = context.source;
+  read->what = queue::list_subscriptions{context.id};
+  const auto respond = [&context](const operation_result& outcome) -> step {
+    const auto* const found = subscriptions_in(outcome);
+    if (found == nullptr) return outcome.failed() != nullptr ? *outcome.failed() : error{errc::corrupt};
+    const bool lists = context.verb == subscription_verb::list;
+    if (!lists && found->items.empty()) return context.refuse({problem_type::subscription_not_found, {}, {}});
+    std::string items;
+    for (const auto& one : found->items)
+      append_subscription(items.append(items.empty() ? "" : ", "), context.rules.shown(one), found->now);
+    return uncached_json(200, lists ? '[' + items + ']' : std::move(items));
+  };
+  return {std::move(read), respond};
+}
+
+step first_subscription_step(subscription_context& context) {
+  using enum subscription_verb;
+  const auto& fields = context.fields;
+  if (context.verb == list || context.verb == show) return show_subscriptions(context);
+  if (context.verb == create) return submit_subscribe(context, creation_command(context.rules, context));
+  if (context.verb == erase) return submit_subscribe(context, subscription_deletion(context.id));
+  if (context.verb == change && !fields.sets_options() && !fields.rate && !fields.rate_period_s)
+    return submit_subscribe(context, with_ttl_and_pause(context.rules.change(context.id), fields));
+  return read_and_change(context);
 }
 
 } // namespace
 
 plan begin_subscription_request(const subscription_rules& rules, const http_request& request, place_kind kind,
                                 const queue_ref& source, std::string id) {
-  auto context = std::make_unique<subscription_context>();
+  auto context = std::make_unique<subscription_context>(rules, request);
   context->verb = verb_of(kind, request.method);
   context->source = source;
   context->id = std::move(id);
   if (auto why = read_subscription_body(request, *context)) return at_once(request, std::move(*why));
   if (kind != place_kind::subscriptions && !is_subscription_id(context->id))
     return at_once(request, {problem_type::subscription_not_found, {}, {}});
-  operation_body first = queue::list_subscriptions{context->id};
-  if (context->verb == subscription_verb::create) {
-    auto command = creation_command(rules, *context);
-    if (auto* const why = std::get_if<problem>(&command)) return at_once(request, std::move(*why));
-    first = std::move(std::get<queue::subscribe>(command));
-  } else if (context->verb == subscription_verb::erase) {
-    first = subscription_deletion(context->id);
-  } else if (context->verb == subscription_verb::change && !context->fields.sets_options() && !context->fields.rate &&
-             !context->fields.rate_period_s) {
-    first = with_ttl_and_pause(rules.change(context->id), context->fields);
-  }
+  step first = first_subscription_step(*context);
   plan out;
-  set_subscription_operation(out, source, std::move(first));
-  out.context = std::move(context);
+  step_sequence::start(std::move(context), std::move(first), request, out);
   return out;
-}
-
-bool continue_subscription_request(const subscription_rules& rules, plan& made, const operation_result& outcome) {
-  auto& context = static_cast<subscription_context&>(*made.context);
-  using enum subscription_verb;
-  if (context.verb != change && context.verb != rotate && context.verb != retry && context.verb != test) return false;
-  if (const auto* const reply = std::get_if<queue::subscription_reply>(&outcome.what)) {
-    if (reply->problem != errc::etag_mismatch || context.attempts >= subscription_change_attempts_max) return false;
-    set_subscription_operation(made, context.source, queue::list_subscriptions{context.id});
-    return true;
-  }
-  const auto* const found = std::get_if<queue::subscriptions_answer>(&outcome.what);
-  if (found == nullptr || found->items.empty()) return false;
-  if ((context.verb == test || context.verb == retry) && found->items.front().record.options.url.empty()) {
-    context.refusal =
-        problem{problem_type::invalid_parameter, "Only a subscription to a URL can be tested or retried.", {}};
-    return false;
-  }
-  if (context.verb == test) {
-    made.tested = std::make_shared<queue::subscription_view>(found->items.front());
-    return true;
-  }
-  auto command = command_after_read(rules, context, found->items.front());
-  if (auto* const why = std::get_if<problem>(&command)) {
-    context.refusal = std::move(*why);
-    return false;
-  }
-  ++context.attempts;
-  set_subscription_operation(made, context.source, std::move(std::get<queue::subscribe>(command)));
-  return true;
-}
-
-http_response subscription_response(const subscription_rules& rules, const http_request& request, const plan& made,
-                                    const operation_result& outcome) {
-  const auto& context = static_cast<const subscription_context&>(*made.context);
-  if (context.refusal) return problem_response(request, *context.refusal);
-  if (const auto* const reply = std::get_if<queue::subscription_reply>(&outcome.what)) {
-    if (reply->problem != errc::ok) return problem_response(request, rules.refusal(*reply));
-    return subscription_change_response(rules, request, context, *reply);
-  }
-  const auto* const found = is_safe(request.method) || !outcome.failed() ? subscriptions_in(outcome) : nullptr;
-  if (found == nullptr) {
-    const auto why = outcome.failed() != nullptr ? *outcome.failed() : error{errc::corrupt};
-    return problem_response(request, problem_from(why));
-  }
-  const bool lists = context.verb == subscription_verb::list;
-  if (!lists && found->items.empty()) return problem_response(request, {problem_type::subscription_not_found, {}, {}});
-  std::string items;
-  for (const auto& one : found->items)
-    append_subscription(items.append(items.empty() ? "" : ", "), rules.shown(one), found->now);
-  return uncached_json(200, lists ? '[' + items + ']' : std::move(items));
 }
 
 } // namespace burrow

@@ -2,7 +2,7 @@
 // and `paused` first read the subscription.
 #pragma once
 
-#include "actors/gateway/api/dialect.hpp"
+#include "actors/gateway/api/step.hpp"
 #include "actors/gateway/api/subscription_rules.hpp"
 #include "actors/gateway/native/native_routes.hpp"
 
@@ -13,15 +13,10 @@ namespace burrow {
 /// `id` is empty for place_kind::subscriptions.
 [[nodiscard]] plan begin_subscription_request(const subscription_rules& rules, const http_request& request,
                                               place_kind kind, const queue_ref& source, std::string id);
-/// Whether begin_subscription_request() returned this plan.
+/// Whether begin_subscription_request() returned this plan. Its context is then a step_sequence.
 [[nodiscard]] inline bool is_subscription_plan(const plan& made) {
   return made.what && (std::holds_alternative<queue::subscribe>(made.what->what) ||
                        std::holds_alternative<queue::list_subscriptions>(made.what->what));
 }
-/// As dialect::goes_on() and dialect::finish().
-[[nodiscard]] bool continue_subscription_request(const subscription_rules& rules, plan& made,
-                                                 const operation_result& outcome);
-[[nodiscard]] http_response subscription_response(const subscription_rules& rules, const http_request& request,
-                                                  const plan& made, const operation_result& outcome);
 
 } // namespace burrow

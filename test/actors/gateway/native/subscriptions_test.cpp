@@ -48,10 +48,17 @@ TEST_CASE("subscriptions: a change that loses a race keeps the winner's options,
 TEST_CASE("subscriptions: a leader of 0.1.0 has none, and a change gets 503 with the reason") {
   native n;
   const operation_result too_old{queue::upgrade_required(queue::version_subscriptions), {}, 0};
-  CHECK(n.answer("GET", "/v1.0/a/q/~subscriptions", too_old).body == "[]");
-  CHECK(n.answer("GET", one_subscription, too_old).status == 404);
-  CHECK(n.answer("GET", "/v1.0/a/q/~subscriptions", {error{errc::unavailable}, {}, 0}).status == 503);
-  const auto refused = n.answer("POST", "/v1.0/a/q/~subscriptions", too_old, {}, R"({"queue": "b"})");
+  const auto respond = [&](std::string_view method, const char* target, operation_result outcome,
+                           const char* body = "") {
+    auto& sent = n.request(method, target, {}, body);
+    auto steps = n.made.begin(sent);
+    REQUIRE_FALSE(n.made.goes_on(sent, steps, outcome));
+    return n.made.finish(sent, steps, outcome);
+  };
+  CHECK(respond("GET", "/v1.0/a/q/~subscriptions", too_old).body == "[]");
+  CHECK(respond("GET", one_subscription, too_old).status == 404);
+  CHECK(respond("GET", "/v1.0/a/q/~subscriptions", {error{errc::unavailable}, {}, 0}).status == 503);
+  const auto refused = respond("POST", "/v1.0/a/q/~subscriptions", too_old, R"({"queue": "b"})");
   CHECK(refused.status == 503);
   CHECK(refused.body.find("burrow upgrade finalize") != std::string::npos);
 }
