@@ -54,20 +54,17 @@ std::vector<insert_share> split_insert(const queue::insert& whole, const item_li
   return shares;
 }
 
+queue::insert without_items(const queue::insert& whole) {
+  // The binding does not compile once the command has another field, so none can be left out.
+  const auto& [items, atomic, key, hash, fallback, bounds, copies, skips_copies, waits, scheduled, audience] = whole;
+  return {{}, atomic, key, hash, fallback, bounds, copies, skips_copies, waits, scheduled, audience};
+}
+
 operation insert_part(const operation& whole, const item_list& items, shard_id shard, const queue::layout& layout) {
   const auto& all = std::get<queue::insert>(whole.what);
   operation part;
   part.client = whole.client;
-  queue::insert some{.items = {},
-                     .atomic = all.atomic,
-                     .idempotency_key = all.idempotency_key,
-                     .request_hash = all.request_hash,
-                     .fallback = all.fallback,
-                     .bounds = all.bounds,
-                     .skips_copies = all.skips_copies,
-                     .waits_for_claim = all.waits_for_claim};
-  some.scheduled = all.scheduled;
-  some.audience = all.audience;
+  queue::insert some = without_items(all);
   some.items.reserve(items.size());
   for (const std::size_t n : items) {
     auto& item = some.items.emplace_back(all.items[n]);

@@ -31,4 +31,7 @@ struct insert_share {
 [[nodiscard]] operation insert_part(const operation& whole, const item_list& items, shard_id shard,
                                     const queue::layout& layout);
 
+/// A copy of everything that applies to the insert as a whole.
+[[nodiscard]] queue::insert without_items(const queue::insert& whole);
+
 } // namespace burrow::partitioning

@@ -2,6 +2,7 @@
 
 #include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/replica/replica_limits.hpp"
+#include "cluster/routing/inserts/keys.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -23,6 +24,13 @@ void move_tail(std::vector<T>& from, std::size_t count, std::vector<T>& to) {
   from.erase(first, from.end());
 }
 
+bool have_same_options(const queue::insert& first, const queue::insert& next) {
+  queue::insert options = partitioning::without_items(next);
+  options.bounds = first.bounds;     // merge_into() keeps those that are needed
+  options.fallback = first.fallback; // the caller compares it after authorization, which sets the quotas
+  return options == partitioning::without_items(first);
+}
+
 } // namespace
 
 bool is_mergeable(const plan& request) {
@@ -41,9 +49,7 @@ std::size_t item_count(const operation& what) {
 bool can_merge(const operation& first, const operation& next) {
   const auto* const one = std::get_if<queue::insert>(&first.what);
   const auto* const other = std::get_if<queue::insert>(&next.what);
-  if (one != nullptr && other != nullptr &&
-      (one->waits_for_claim != other->waits_for_claim || one->skips_copies != other->skips_copies))
-    return false;
+  if (one != nullptr && other != nullptr && !have_same_options(*one, *other)) return false;
   return first.what.index() == next.what.index() && first.queue == next.queue &&
          item_count(first) + item_count(next) <= limits::batch_entries_max &&
          stored_bytes_of(first) + stored_bytes_of(next) <= limits::entry_joined_bytes_max;
