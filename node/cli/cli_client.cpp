@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <chrono>
 #include <set>
+#include <set>
 #include <thread>
 
 namespace burrow {
@@ -20,6 +21,15 @@ namespace {
 bool needs_finalized_upgrade(const cli_json& problem) {
   return text_of(problem, "type") == "/problems/unavailable" &&
          (problem.contains("upgrade_pending") || codec::release_0_2::is_upgrade_pending(text_of(problem, "detail")));
+}
+
+/// Each is printed once, because a command may send thousands of similar requests.
+void print_warnings(const http_reply& reply) {
+  constexpr std::size_t printed_max = 100;
+  thread_local std::set<std::string> printed;
+  for (const auto& [name, value] : reply.fields)
+    if (name == "burrow-warning" && printed.size() < printed_max && printed.insert(value).second)
+      fmt::print(stderr, "warning: {}\n", one_line(value.substr(value.find(' ') + 1), 400));
 }
 
 } // namespace
@@ -113,6 +123,7 @@ std::optional<http_reply> cli_client::call(std::string_view method, const std::s
     code_ = cli_error(gone ? exit_unreachable : exit_failed, reply.error().context + hint);
     return std::nullopt;
   }
+  print_warnings(*reply);
   const bool is_allowed = (allow_403_ && reply->status == 403) || (allow_404_ && reply->status == 404);
   if (reply->status < 400 || is_allowed || (is_expected_ && is_expected_(*reply))) return std::move(*reply);
   const int code = is_upgrade_refusal(*reply) ? exit_refused : exit_code_for_status(reply->status);

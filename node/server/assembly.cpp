@@ -20,6 +20,7 @@
 #include "node/server/check_member.hpp"
 #include "node/server/cluster_services.hpp"
 #include "node/server/damage_watch.hpp"
+#include "node/server/dialects.hpp"
 #include "node/server/node_health.hpp"
 #include "node/server/identities.hpp"
 #include "node/server/join_watch.hpp"
@@ -368,7 +369,8 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
                                                    signed_out_,
                                                    rates_,
                                                    keystone_ ? keystone_->authenticator() : nullptr,
-                                                   cluster_ ? cluster_->join_findings() : nullptr});
+                                                   cluster_ ? cluster_->join_findings() : nullptr,
+                                                   has_deny_policy});
   services_.webhooks.emplace(*system_, with_.values, identities_, metadata, cluster_ ? cluster_->listeners() : nullptr,
                              version_);
   if (auto serving = start_gateway(std::move(*keys), budgets); !serving) return serving;

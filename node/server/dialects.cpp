@@ -2,6 +2,7 @@
 #include "node/server/dialects.hpp"
 
 #include "actors/gateway/aws/sns/webhook_format.hpp"
+#include "actors/gateway/aws/sqs/permissions.hpp"
 #include "actors/gateway/native/dialect_native.hpp"
 #include "actors/gateway/native/export/dialect_data.hpp"
 #include "actors/gateway/native/export/import_options.hpp"
@@ -89,6 +90,8 @@ std::vector<webhooks::message_attribute> attributes_for_webhook(const queue::mes
 }
 
 webhooks::format_factory sns_webhook_format() { return webhooks::create_sns_format; }
+
+bool has_deny_policy(const queue::settings& stored) { return sqs::has_deny_statement(sqs::stored_value(stored, "Policy")); }
 
 result<queue::settings_change> parse_queue_settings(std::string_view json) {
   auto parsed = read_settings(json, false);

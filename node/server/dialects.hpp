@@ -30,6 +30,9 @@ attributes_for_webhook(const queue::message_attributes& attributes, std::string_
 
 [[nodiscard]] webhooks::format_factory sns_webhook_format();
 
+/// Whether the queue or topic has an access policy with a Deny statement.
+[[nodiscard]] bool has_deny_policy(const queue::settings& stored);
+
 // For commands that prepare requests, and must follow the rules of a dialect exactly.
 
 /// What the native API makes of the body of PUT ~settings. Error: invalid_settings, which names the first wrong field.

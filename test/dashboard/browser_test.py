@@ -188,6 +188,15 @@ def settings(b, client):
     b.click('Save 1 change', 'dialog')
     b.until(lambda: client.call('GET', '/v1.0/shop/orders/~settings').json()['max_messages'] == 5000, 'the change')
     check('and can look again and save', client.call('GET', '/v1.0/shop/orders/~settings').json()['priorities'] == 3)
+    b.until(lambda: b.js('return !document.querySelector("dialog[open]")'), 'the end of the dialog')
+    client.call('PUT', '/v1.0/shop/warned/~settings', {'default_ttl': 60})
+    b.open('#queue/shop/warned/settings')
+    b.until(lambda: b.js('return document.querySelector("input[name=default_ttl]")?.value') == '60', 'the form')
+    b.type('input[name=rate_burst]', '5')
+    b.click('Save 1 change')
+    b.click('Save 1 change', 'dialog')
+    check('a warning of the node is shown', b.shows('Warning: rate_burst has no effect', '#warned'))
+    client.call('DELETE', '/v1.0/shop/warned/~settings')
 
 
 def dead_letters(b, client):

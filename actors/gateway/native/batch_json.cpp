@@ -106,6 +106,7 @@ struct raw_message {
   std::string_view dead_letter, last_error, topic; ///< used only with keep_origin
 
   std::string unknown; ///< what is said of the first member that is none of these
+  std::string ignored; ///< the name of that member
 
   std::string_view* member(std::string_view name) {
     const auto found = std::ranges::find(message_members, name);
@@ -125,8 +126,10 @@ bool read_raw(field_scan& scan, raw_message& out) {
     if (name == "last_error") out.last_error = *value;
     if (name == "topic") out.topic = *value;
     if (auto* member = out.member(name)) *member = *value == "null" && name != "body" ? std::string_view{} : *value;
-    else if (out.unknown.empty() && !is_shown(name))
+    else if (out.unknown.empty() && !is_shown(name)) {
       out.unknown = unknown_member(name, message_members);
+      if (out.ignored.empty()) out.ignored = name;
+    }
     return true;
   });
 }
@@ -297,6 +300,7 @@ std::variant<message_batch, problem> read_message_batch(std::string_view text, u
     }
     if (name != "messages") {
       if (unknown.empty()) unknown = unknown_member(name, message_envelope);
+      if (out.ignored.empty()) out.ignored = name;
       return scan.value();
     }
     out.entries.clear();
@@ -313,6 +317,7 @@ std::variant<message_batch, problem> read_message_batch(std::string_view text, u
         entry.refused = problem_type::invalid_parameter;
         entry.why = std::move(raw.unknown);
       }
+      if (!entry.refused && out.ignored.empty()) out.ignored = std::move(raw.ignored);
       return true;
     });
   });
@@ -341,6 +346,7 @@ std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, u
     }
     if (name != "messages") {
       if (unknown.empty()) unknown = unknown_member(name, receipt_envelope);
+      if (out.ignored.empty()) out.ignored = name;
       return scan.value();
     }
     out.entries.clear();
@@ -354,6 +360,7 @@ std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, u
         if (member != "receipt") {
           const bool known = raw_message{}.member(member) != nullptr || is_shown(member) || member == "body_encoding";
           if (strict && !known && entry.unknown.empty()) entry.unknown = unknown_member(member, receipt_members);
+          if (!known && entry.unknown.empty() && out.ignored.empty()) out.ignored = member;
           return true;
         }
         entry.receipt.reset();

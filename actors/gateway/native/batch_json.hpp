@@ -34,6 +34,7 @@ struct batch_message {
 struct message_batch {
   std::vector<batch_message> entries;
   bool atomic = false;
+  std::string ignored; ///< the name of the first unknown field
 };
 /// Errors of the envelope as a whole: invalid_json, batch_too_large.
 [[nodiscard]] std::variant<message_batch, problem>
@@ -47,6 +48,7 @@ struct receipt_entry {
 struct receipt_batch {
   std::vector<receipt_entry> entries;
   std::optional<std::int64_t> hide;
+  std::string ignored; ///< as in message_batch
 };
 [[nodiscard]] std::variant<receipt_batch, problem>
 read_receipt_batch(std::string_view text, unknown_members others = unknown_members::refused, bool may_be_empty = false);

@@ -4,6 +4,7 @@
 #include "actors/common/node_limits.hpp"
 #include "actors/gateway/api/dialect.hpp"
 #include "actors/gateway/api/dialect_description.hpp"
+#include "actors/gateway/api/warning.hpp"
 #include "actors/gateway/native/native_routes.hpp"
 #include "actors/gateway/native/parameters.hpp"
 #include "actors/gateway/api/seal.hpp"
@@ -69,6 +70,7 @@ struct native_context : dialect_context {
   std::size_t entries = 0;           ///< of a batch, refused ones included
   std::optional<std::uint64_t> events_left; ///< of a stream with a limit
   std::vector<refused_entry> refused;
+  std::vector<warning> warnings;
   std::vector<std::string> ids; ///< of ~ack and ~extend: as the entries give them; empty = by receipt alone
 };
 

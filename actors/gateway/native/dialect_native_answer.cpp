@@ -243,6 +243,7 @@ http_response native_dialect::finish(const http_request& request, const plan& ma
   } else {
     out = one(request, made, outcome);
   }
+  for (const auto& [code, text] : context.warnings) add_warning(out, code, text);
   out.fields.emplace_back("Burrow-Zone", zone);
   return out;
 }

@@ -27,6 +27,20 @@ unknown_members unknown_of(const native_options& options) {
   return options.unknown_parameters ? unknown_members::ignored : unknown_members::refused;
 }
 
+/// `ignored` is the name of an unknown field, or empty.
+std::unique_ptr<native_context> batch_context(std::size_t entries, const std::string& ignored) {
+  constexpr std::size_t shown_bytes_max = 64;
+  auto context = std::make_unique<native_context>();
+  context->is_batch = context->is_change = true;
+  context->entries = entries;
+  if (ignored.empty()) return context;
+  // Encoded, because clients split joined headers at commas.
+  std::string text = "Field " + percent_encoded(ignored.substr(0, shown_bytes_max)) + " is unknown, and was ignored";
+  text += begins_ignoring_case(ignored, "delay") ? "; to delay a message, use hide or at." : ".";
+  context->warnings.push_back({warning_code::unknown_field, std::move(text)});
+  return context;
+}
+
 void keep_entry_origin(batch_message& entry, const queue_ref& target, queue::insert_item& item) {
   auto invalid = entry.refused ? std::nullopt : read_dead_letter_origin(entry.dead_letter, target.queue, item);
   if (!invalid && !entry.refused) invalid = read_last_error(entry.last_error, item);
@@ -152,10 +166,8 @@ plan native_dialect::messages(http_request& request, const queue_ref& queue) con
   auto read = read_message_batch(request.body, unknown_of(options_));
   if (auto* p = std::get_if<problem>(&read)) return at_once(request, *p);
   auto& batch = std::get<message_batch>(read);
-  auto context = std::make_unique<native_context>();
-  context->is_batch = context->is_change = true;
+  auto context = batch_context(batch.entries.size(), batch.ignored);
   context->atomic = batch.atomic;
-  context->entries = batch.entries.size();
   auto what = std::make_shared<operation>();
   what->queue = queue;
   queue::insert insert;
@@ -233,6 +245,7 @@ plan native_dialect::acknowledge(const http_request& request, const queue_ref& q
   context.settles = context_of(ack).settles;
   context.entries = context_of(ack).entries;
   context.refused = std::move(context_of(ack).refused);
+  context.warnings = std::move(context_of(ack).warnings);
   context.ids = std::move(context_of(ack).ids);
   claim.preceding = std::move(ack.what);
   return claim;
@@ -247,9 +260,7 @@ plan native_dialect::by_receipts(const http_request& request, const queue_ref& q
   auto& batch = std::get<receipt_batch>(read);
   if (extends && !batch.hide)
     return at_once(request, {problem_type::invalid_parameter, "~extend requires `hide`.", {}});
-  auto context = std::make_unique<native_context>();
-  context->is_batch = context->is_change = true;
-  context->entries = batch.entries.size();
+  auto context = batch_context(batch.entries.size(), batch.ignored);
   std::vector<queue::target> targets;
   targets.reserve(batch.entries.size());
   for (std::size_t i = 0; i < batch.entries.size(); ++i) {

@@ -54,6 +54,18 @@ void ask_version_first(const http_request& request, plan& out) {
   if (!named.tags.empty() && out.options.unless.empty()) out.options.unless.push_back(no_revision);
 }
 
+/// The body is stored as it is, so its readers need to know the encoding. The client's own metadata comes first.
+void keep_content_encoding(const http_request& request, queue::message_attributes& attributes, native_context& context) {
+  constexpr const char* name = "content-encoding";
+  const auto encoding = request.field(name);
+  if (encoding.empty() || equal_ignoring_case(encoding, "identity") || attributes.meta.contains(name)) return;
+  if (add_meta(attributes, name, std::string{encoding})) return;
+  attributes.meta.erase(name);
+  context.warnings.push_back({warning_code::encoding_not_stored,
+                              "Content-Encoding was not stored, because metadata is limited to 16 entries and 4096 "
+                              "bytes of text; readers will not know how to decode the body."});
+}
+
 } // namespace
 
 std::optional<problem> native_dialect::start_from(const queue_ref& queue, const parameters& given,
@@ -221,11 +233,6 @@ std::optional<problem> native_dialect::attributes_of(const http_request& request
   if (!is_content_type(out.content_type)) return bad("Content-Type must be at most 255 ASCII characters.");
   out.priority = given.priority;
   out.persistent = given.persistent;
-  // The body is stored as it is, so its readers need to know the encoding.
-  const auto encoding = request.field("content-encoding");
-  const bool is_encoded = !encoding.empty() && !equal_ignoring_case(encoding, "identity");
-  if (is_encoded && !add_meta(out, "content-encoding", std::string{encoding}))
-    return bad("Content-Encoding must be UTF-8 text of at most 4080 bytes.");
   for (const auto& [name, value] : request.fields) {
     if (!equal_ignoring_case(name.substr(0, 12), "burrow-meta-")) continue;
     std::string lower{name.substr(12)};
@@ -269,6 +276,7 @@ plan native_dialect::put(http_request& request, const queue_ref& queue, std::str
   if (!insert.idempotency_key.empty() || item.sequence > 0) insert.bounds = options_.dedupe;
   auto context = std::make_unique<native_context>();
   context->is_change = true;
+  keep_content_encoding(request, item.attributes, *context);
   auto what = std::make_shared<operation>();
   what->queue = queue;
   what->bodies.emplace_back(std::move(request.body));

@@ -120,9 +120,29 @@ void warn_of_held_pauses(http_response& out, const plan& made, const queue::sett
   if (change == nullptr || change->action != queue::configure_action::replace) return;
   for (const auto& direction : queue::pause_directions)
     if (direction.is_held(stored) && !direction.is_named(change->to))
-      out.fields.emplace_back("Burrow-Warning",
-                              std::string("still-paused An operator has paused the queue. To resume it, set paused.") +
+      add_warning(out, warning_code::still_paused,
+                              std::string("An operator has paused the queue. To resume it, set paused.") +
                                   direction.name + " to false.");
+}
+
+/// Only about settings that the change names. `rules` are those after it.
+void warn_of_idle_settings(http_response& response, const queue::configure& change, const queue::queue_rules& rules) {
+  using queue::setting;
+  const auto warn = [&](setting idle, setting cause, const std::string& text) {
+    if ((change.to.named & (bit_of(idle) | bit_of(cause))) != 0)
+      add_warning(response, warning_code::setting_without_effect, text);
+  };
+  if (rules.max_group_claimed.value_or(0) > 0 && rules.grouping() == queue::group_mode::none)
+    warn(setting::max_group_claimed, setting::groups, "max_group_claimed has no effect while groups is none.");
+  if (rules.rate_burst.value_or(1) > 1 && !rules.has_rate())
+    warn(setting::rate_burst, setting::rate_burst, "rate_burst has no effect without a rate.");
+  if (rules.rate_period_s.value_or(1) > 1 && !rules.has_rate())
+    warn(setting::rate_period, setting::rate_period, "rate_period has no effect without a rate.");
+  const auto delay = rules.retry_delay_s.value_or(0);
+  const auto delay_max = rules.retry_delay_max_s.value_or(queue::retry_delay_max_default_s);
+  if (delay > delay_max)
+    warn(setting::retry_delay, setting::retry_delay_max,
+         "retry_delay is " + std::to_string(delay) + " s, but retry_delay_max limits every back-off to " + std::to_string(delay_max) + " s; raise it too.");
 }
 
 } // namespace
@@ -214,6 +234,8 @@ http_response native_dialect::settings_shown(const http_request& request, const 
     value = &reply->value;
     revision = reply->revision;
     warn_of_held_pauses(out, made, *value);
+    if (const auto* const change = std::get_if<queue::configure>(&made.what->what))
+      warn_of_idle_settings(out, *change, value->rules);
     if (request.method == http_method::put && reply->created) out.status = 201;
     if (request.method == http_method::delete_) out.status = 204;
   } else {

@@ -1,5 +1,7 @@
 #include "actors/gateway/server/gateway_metrics.hpp"
 
+#include "actors/gateway/api/warning.hpp"
+
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
 #include <prometheus/histogram.h>
@@ -36,6 +38,15 @@ prometheus::Histogram& insert_histogram(prometheus::Registry& registry) {
            prometheus::Histogram::BucketBoundaries{0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 2.5, 10});
 }
 
+prometheus::Family<prometheus::Counter>& warning_counters(prometheus::Registry& registry) {
+  auto& family = prometheus::BuildCounter()
+                     .Name("burrow_http_warnings_total")
+                     .Help("Warnings in responses to requests of which a part had no effect.")
+                     .Register(registry);
+  for (const auto code : warning_code_names) family.Add({{"code", std::string{code}}});
+  return family;
+}
+
 /// Each route once. "none" is first, and the dialects' routes precede the server's because they are looked up most.
 std::vector<std::string_view> all_routes(std::span<const std::string_view> dialect_routes) {
   std::vector<std::string_view> out{"none"};
@@ -63,7 +74,8 @@ gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
     : registry_(registry ? std::move(registry) : std::make_shared<prometheus::Registry>())
     , routes_(all_routes(dialect_routes))
     , requests_(routes_.size())
-    , insert_seconds_(&insert_histogram(*registry_)) {
+    , insert_seconds_(&insert_histogram(*registry_))
+    , warnings_(&warning_counters(*registry_)) {
   auto& requests = prometheus::BuildCounter()
                        .Name("burrow_http_requests_total")
                        .Help("Requests answered, by route and class of status.")
@@ -137,6 +149,8 @@ void gateway_metrics::certificate_reload_failed() {
   reload_failing_->Set(1);
 }
 void gateway_metrics::certificate_reloaded() { reload_failing_->Set(0); }
+void gateway_metrics::warned(const std::string& code) { warnings_->Add({{"code", code}}).Increment(); }
+
 void gateway_metrics::insert_answered(double seconds) { insert_seconds_->Observe(seconds); }
 void gateway_metrics::streams(int change) { streams_->Increment(change); }
 void gateway_metrics::events(std::size_t count, std::size_t bytes) {

@@ -14,6 +14,8 @@
 
 namespace prometheus {
 class Counter;
+template <typename T>
+class Family;
 class Gauge;
 class Histogram;
 class Registry;
@@ -32,6 +34,7 @@ class gateway_metrics {
   void answered(std::string_view route, int status, double seconds, std::size_t bytes_in, std::size_t bytes_out);
   /// In addition to answered(), for a request that inserts messages.
   void insert_answered(double seconds);
+  void warned(const std::string& code);
   void connections(std::size_t open);
   void connections_max(std::size_t most);
   void accepted();
@@ -70,6 +73,7 @@ class gateway_metrics {
   prometheus::Gauge* reload_failing_ = nullptr;
   prometheus::Counter *bytes_in_ = nullptr, *bytes_out_ = nullptr, *accepted_ = nullptr, *events_ = nullptr,
                       *closed_for_room_ = nullptr, *refusals_delayed_ = nullptr, *reload_failures_ = nullptr;
+  prometheus::Family<prometheus::Counter>* warnings_ = nullptr;
   prometheus::Counter* pipelined_ = nullptr;
   prometheus::Gauge *connections_ = nullptr, *connections_max_ = nullptr, *streams_ = nullptr, *expires_ = nullptr;
 };

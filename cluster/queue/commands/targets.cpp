@@ -1,3 +1,4 @@
+#include "cluster/queue/commands/arrivals/caveats.hpp"
 #include "cluster/queue/commands/commands.hpp"
 #include "cluster/queue/commands/reschedule.hpp"
 #include "cluster/queue/commands/retries/deduplication.hpp"
@@ -52,9 +53,12 @@ targets_reply each(work& w, queue_state& q, const std::vector<Target>& targets, 
     if (result.problem == errc::ok && !t.guard.receipt && needs_receipt) result.problem = errc::receipt_required;
     if (result.problem == errc::ok) result.problem = refused;
     if (result.problem != errc::ok) continue;
+    const bool has_copies = may_have_delayed_copies(q.record, h->item(), w.now());
     result.problem = act(*h, t, out);
     if (!w.ok()) return out;
-    if (result.problem == errc::ok) result.item = as_seen(q.record, std::move(h->item()), w.now());
+    if (result.problem != errc::ok) continue;
+    if (has_copies) result.caveats |= caveat::copies_remain;
+    result.item = as_seen(q.record, std::move(h->item()), w.now());
   }
   out.visible_left = can_take_now(q.record, w.now());
   return out;
@@ -75,6 +79,7 @@ targets_reply run(work& w, queue_state& q, const change& what) {
                 if (what.due) return reschedule(w, q, h, *what.due, what.ttl);
                 const auto ttl = would_shorten_replacement(h.item(), one, what.ttl, w.now()) ? ttl_choice{} : what.ttl;
                 if (const auto move = change_attributes(w, q, h, ttl, what.hide)) out.moves.push_back(*move);
+                if (expires_while_delayed(h.item(), w.now())) out.items.back().caveats |= caveat::expires_before_due;
                 return errc::ok;
               });
 }

@@ -7,6 +7,7 @@
 #include "actors/identity/rate_keeper.hpp"
 #include "actors/membership/placement_actor.hpp"
 #include "actors/membership/status_server.hpp"
+#include "cluster/queue/types/settings.hpp"
 #include "node/admin/backup/cluster_backups.hpp"
 #include "node/admin/doctor/doctor.hpp"
 #include "node/admin/doctor/recent_counters.hpp"
@@ -55,6 +56,7 @@ struct admin_facts {
   std::shared_ptr<rate_keeper> rates{};                      ///< null: accounts have none
   std::shared_ptr<const keystone::authenticator> keystone{}; ///< null: auth does not include keystone
   std::function<std::vector<finding>()> join_findings{};     ///< null: a lone node
+  bool (*has_deny_policy)(const queue::settings&) = nullptr;
 };
 
 /// Shared by all request threads. The services are thread-safe.

@@ -78,12 +78,24 @@ std::vector<finding> tenants_missing(const admin_context& admin) {
   return admin.facts.identities->read([&](const auto& all) { return without_tenant(all, accounts); });
 }
 
+void add_policy_finding(const queue_list& queues, std::vector<finding>& findings) {
+  const auto has_deny = [](const surveyed_queue& one) { return one.has_settings && one.has_deny_policy; };
+  const auto first = std::ranges::find_if(queues, has_deny);
+  if (first == queues.end()) return;
+  std::string text = "its Policy has a Deny statement, which denies nothing because policies are not evaluated";
+  if (const auto others = std::ranges::count_if(queues, has_deny) - 1; others > 0)
+    text += "; the same applies to " + std::to_string(others) + " more";
+  findings.push_back({severity::warn, "policies", first->account + '/' + first->queue, std::move(text),
+                      "restrict the roles and queue patterns of the keys, then remove the statement"});
+}
+
 /// The survey waits at most two seconds, and keeps its last figures for a shard that does not respond.
 void add_partition_findings(const admin_context& admin, std::vector<finding>& findings) {
   const auto seen = admin.queues->latest_survey();
   if (!seen) return;
   std::ranges::move(diagnose_deliveries(*seen), std::back_inserter(findings));
   std::ranges::move(diagnose_discards(*seen), std::back_inserter(findings));
+  add_policy_finding(*seen->queues, findings);
   std::vector<partitioned_queue> queues;
   for (const auto& one : *seen->queues)
     if (one.partitions > 1) queues.push_back({one.ref(), one.partitions, one.keyed});

@@ -25,6 +25,7 @@ struct queue_api_options {
   std::uint64_t claimed_max = 0; ///< of queues that do not say; 0 = no bound
   bool operators_see_bodies = true;
   std::shared_ptr<const cluster_version> version;
+  bool (*has_deny_policy)(const queue::settings&) = nullptr;
 };
 
 /// What people of an account are told who ask about another: the same whether it is there or not.

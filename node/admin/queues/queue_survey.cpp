@@ -81,6 +81,7 @@ bool keep_details(surveyed_queue& fresh, const surveyed_queue& then) {
   fresh.dead_letters = then.dead_letters;
   fresh.insert_paused = then.insert_paused;
   fresh.take_paused = then.take_paused;
+  fresh.has_deny_policy = then.has_deny_policy;
   fresh.looked_into = then.looked_into;
   return same;
 }
@@ -103,7 +104,7 @@ void take_counts(surveyed_queue& to, const queue::queue_summary& from) {
   to.next_expiry = from.next_expiry;
   to.delivery = from.delivery;
   if (from.has_settings) return;
-  to.insert_paused = to.take_paused = false;
+  to.insert_paused = to.take_paused = to.has_deny_policy = false;
   to.dead_letters.clear();
 }
 
@@ -325,6 +326,7 @@ bool queue_survey::look_into(queue_list& queues, const std::vector<bool>& change
       const auto& rules = set->value.rules;
       q.insert_paused = rules.pause_insert.value_or(false);
       q.take_paused = rules.pause_take.value_or(false);
+      q.has_deny_policy = o_.has_deny_policy != nullptr && o_.has_deny_policy(set->value);
       q.dead_letters = rules.dead_letter ? rules.dead_letter->queue : std::string{};
     }
   });

@@ -6,6 +6,7 @@
 #include "actors/common/shell.hpp"
 #include "cluster/placement/route.hpp"
 #include "cluster/queue/types/effect.hpp"
+#include "cluster/queue/types/settings.hpp"
 #include "cluster/queue/types/subscription.hpp"
 #include "node/admin/common/job_runner.hpp"
 #include "node/admin/common/shard_reach.hpp"
@@ -42,6 +43,7 @@ struct surveyed_queue {
   queue::expiry_forecast next_expiry;
   queue::delivery_health delivery{};
   instant rate_due{}; ///< as in queue::queue_summary; the latest of its partitions
+  bool has_deny_policy = false;
 
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] queue_ref ref() const { return {account, queue}; }
@@ -68,6 +70,7 @@ struct survey_options {
   placement::routing routing;
   caf::actor supervisor;
   clock_source clock;
+  bool (*has_deny_policy)(const queue::settings&) = nullptr;
 };
 
 class queue_survey {

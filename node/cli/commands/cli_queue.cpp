@@ -150,27 +150,6 @@ std::optional<http_reply> send_put(const cli_context& context, cli_client& clien
   return client.send_json("POST", path + "/~messages" + query, batch, fields);
 }
 
-void warn_if_ttl_ends_first(const cli_context& context, cli_client& client, const std::string& path,
-                            const http_reply& reply) {
-  if (context.has("at")) return; // the ttl starts then
-  auto ttl = parse_seconds(context.option("ttl", reply.field("burrow-ttl")));
-  auto hide = parse_seconds(context.option("hide"));
-  // A default ttl starts after a long delay, so it can only end during a short one.
-  const auto outlasts_delay = [&] {
-    const std::uint64_t longest = std::max(ttl.value_or(0), hide.value_or(0));
-    return ttl == 0U || hide == 0U || (!context.has("ttl") && std::chrono::seconds(longest) > limits::short_delay_max);
-  };
-  if (outlasts_delay()) return;
-  const auto settings = (ttl && hide) || context.quiet ? cli_json::object() : client.try_get(path + "/~settings");
-  ttl = ttl.value_or(count_in(settings, "default_ttl"));
-  hide = hide.value_or(count_in(settings, "default_hide"));
-  if (outlasts_delay() || ttl > hide) return;
-  fmt::print(stderr,
-             "warning: the message will expire before it is due, because its ttl of {} s starts now and is not longer "
-             "than its delay of {} s; pass a longer --ttl\n",
-             ttl.value_or(0), hide.value_or(0));
-}
-
 int put(const cli_context& context) {
   int code = exit_usage;
   const auto path = queue_path(context.words[0]);
@@ -194,7 +173,6 @@ int put(const cli_context& context) {
     if (status >= 400) return cli_error(exit_failed, one.dump());
     shown = one.value("id", "");
   }
-  warn_if_ttl_ends_first(context, *client, *path, *reply);
   const bool duplicate = status == 208 || !reply->field("burrow-duplicate").empty();
   cli_json result{{"id", shown}, {"created", status == 201}};
   if (duplicate) result["duplicate"] = true;

@@ -82,19 +82,9 @@ int show_settings(const cli_context& context, cli_client& client, const std::str
   return exit_done;
 }
 
-void warn_of_capped_back_off(const cli_json& settings) {
-  const auto delay = count_in(settings, "retry_delay"), delay_max = count_in(settings, "retry_delay_max");
-  if (delay > delay_max)
-    fmt::print(stderr,
-               "warning: retry_delay is {} s, but retry_delay_max limits every back-off to {} s; raise it too\n", delay,
-               delay_max);
-}
-
 int change(const cli_context& context, cli_client& client, const std::string& path, const cli_json& patch) {
   const auto done = client.send_json("PATCH", path + "/~settings", patch, patch_fields);
   if (!done) return client.code();
-  if (patch.contains("retry_delay") || patch.contains("retry_delay_max"))
-    warn_of_capped_back_off(parse_json(done->body));
   if (context.quiet) return exit_done;
   const int code = show_settings(context, client, path);
   if (code != exit_done || count_in(patch, "partitions") < 2) return code;

@@ -63,9 +63,21 @@ function inTurn<T>(what: () => Promise<T>): Promise<T> {
   return mine;
 }
 
+/** Shows which parts of a request had no effect. The browser joins several warnings with commas. */
+function showWarnings(response: Response): void {
+  const warnings = response.headers.get("Burrow-Warning");
+  if (!warnings) return;
+  const text = `Warning: ${warnings.replace(/^\S+ /, "").replace(/\., \S+/g, ".")}`;
+  const notice = document.getElementById("warned")!;
+  notice.textContent = text;
+  notice.classList.add("shown");
+  setTimeout(() => notice.textContent === text && notice.classList.remove("shown"), 15000);
+}
+
 export async function answer(path: string, order: Order = {}): Promise<Response> {
   for (;;) {
     const got = await (path.startsWith("admin/") ? inTurn(() => send(path, order)) : send(path, order));
+    showWarnings(got);
     if (got.ok || got.status === 304) return got;
     if (got.status === 401 && !order.fields?.Authorization) {
       await identity.signIn();

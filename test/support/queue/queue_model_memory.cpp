@@ -161,6 +161,7 @@ reply queue_model::keyed_insert(turn& t, const queue::insert& what, const insert
     if (at->second.is_claim || at->second.task || at->second.request != what.request_hash)
       return refuse(errc::idempotency_key_reused);
     if (version >= 2) return insert_rest(t, what, real, at->second);
+    for (auto& item : first.items) item.caveats = {}; // they are not stored with the key
     if (real.items != first.items) wrong += "a repeat got another answer than the first\n";
     first.replayed = true;
     first.dropped = 0;

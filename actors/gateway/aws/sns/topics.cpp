@@ -77,6 +77,13 @@ struct topic_update {
         is_tag_action ? resource_not_found() : topic_not_found());
   }
 
+  [[nodiscard]] http_response success() const {
+    // Clients look for the result element of a tag action, although it is empty.
+    auto response = is_tag_action ? r.result().done(r.http.request_id) : r.no_result();
+    sqs::warn_of_deny(response, r.form.text("AttributeName"), r.form.text("AttributeValue"));
+    return response;
+  }
+
   [[nodiscard]] step store(const queue::settings_answer& found) const {
     queue::settings_change change;
     if (auto why = edit({r, topic, found.value}, change)) return std::move(*why);
@@ -84,10 +91,7 @@ struct topic_update {
     command.guard.if_match = {found.revision};
     return perform<queue::settings_reply>(r.queue_of(topic), std::move(command),
                                           [*this](const queue::settings_reply& reply) -> step {
-                                            // Clients look for the result element of a tag action, although it is
-                                            // empty.
-                                            if (reply.problem == errc::ok)
-                                              return is_tag_action ? r.result().done(r.http.request_id) : r.no_result();
+                                            if (reply.problem == errc::ok) return success();
                                             if (reply.problem != errc::etag_mismatch) return error{reply.problem};
                                             if (attempt == step_attempts_max) return topic_keeps_changing();
                                             return topic_update{r, topic, edit, is_tag_action, attempt + 1}.read();
@@ -160,7 +164,11 @@ struct topic_creation {
     }
   }
 
-  [[nodiscard]] http_response success() const { return r.text_result("TopicArn", r.scope().topic_arn(topic)); }
+  [[nodiscard]] http_response success() const {
+    auto response = r.text_result("TopicArn", r.scope().topic_arn(topic));
+    for (const auto& [name, value] : attributes) sqs::warn_of_deny(response, name, value);
+    return response;
+  }
   [[nodiscard]] refusal name_is_taken() const {
     return invalid_parameter("Topic Name", "The queue " + aws::queue_of_topic(topic) +
                                                " exists and is not a topic. Move its messages with burrow queue "

@@ -1,6 +1,7 @@
 // AddPermission and RemovePermission edit the statements of the attribute Policy (proto/api/sqs.md section 4.3).
 #include "actors/gateway/aws/sqs/permissions.hpp"
 
+#include "actors/gateway/api/warning.hpp"
 #include "actors/gateway/aws/sqs/request.hpp"
 #include "actors/text/json_document.hpp"
 
@@ -53,6 +54,21 @@ std::size_t index_of_label(const policy_json& statements, const std::string& lab
 }
 
 } // namespace
+
+bool has_deny_statement(std::string_view policy) {
+  if (policy.empty()) return false;
+  const auto document = parse_json(policy);
+  if (!document.contains("Statement")) return false;
+  const auto denies = [](const policy_json& statement) { return statement.contains("Effect") && statement["Effect"] == "Deny"; };
+  const auto& statements = document["Statement"];
+  return statements.is_array() ? std::any_of(statements.begin(), statements.end(), denies) : denies(statements);
+}
+
+void warn_of_deny(http_response& response, std::string_view attribute, std::string_view value) {
+  if (attribute == "Policy" && has_deny_statement(value))
+    add_warning(response, warning_code::policy_not_enforced,
+                "The policy is stored but not evaluated, so its Deny denies nothing; restrict the keys instead.");
+}
 
 edited_policy edit_policy(std::string_view current, const permission& statement) {
   auto policy = parse_json(current);

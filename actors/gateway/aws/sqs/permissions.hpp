@@ -1,6 +1,8 @@
 // Edits the statements of an access policy, for AddPermission and RemovePermission of SQS and SNS.
 #pragma once
 
+#include "actors/gateway/api/http.hpp"
+
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -25,5 +27,10 @@ struct edited_policy {
 };
 
 [[nodiscard]] edited_policy edit_policy(std::string_view current, const permission& statement);
+
+/// Policies are stored but not evaluated, so such a statement denies nothing.
+[[nodiscard]] bool has_deny_statement(std::string_view policy);
+/// For an attribute that a request has set.
+void warn_of_deny(http_response& response, std::string_view attribute, std::string_view value);
 
 } // namespace burrow::sqs

@@ -1,4 +1,5 @@
 // The part of an exchange that runs the operations of the request's dialect.
+#include "actors/gateway/api/warning.hpp"
 #include "actors/gateway/server/connection/connection.hpp"
 
 #include "actors/gateway/server/connection/merged_operation.hpp"
@@ -16,6 +17,7 @@ void http_exchange::plan_call() {
 
 void http_exchange::finish_merged(operation_result outcome) {
   answer_ = dialect_->finish(request_, call_->planned, outcome);
+  add_queue_warnings(answer_, outcome);
   hold_answer();
 }
 
@@ -109,6 +111,8 @@ io_task<bool> http_exchange::run_plan() {
   // Many may have been under way when the room ran out: no answer is made that could only be thrown away.
   if (call_->planned.what->want_bodies && buffers.is_full(account) && give_up_answer()) co_return true;
   answer_ = dialect_->finish(request_, call_->planned, *call_->outcome);
+  add_queue_warnings(answer_, *call_->outcome);
+  if (const auto& preceding = call_->planned.preceding_outcome) add_queue_warnings(answer_, *preceding);
   if (!call_->planned.streams) std::vector<shared_bytes>{}.swap(call_->outcome->bodies); // they are in the answer
   co_return true;
 }

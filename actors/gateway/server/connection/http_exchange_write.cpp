@@ -1,4 +1,5 @@
 // The part of an exchange that writes a response, and records it in metrics and logs.
+#include "actors/gateway/api/warning.hpp"
 #include "actors/gateway/server/connection/connection.hpp"
 
 #include "actors/dispatch/dispatcher.hpp"
@@ -113,6 +114,8 @@ std::size_t http_exchange::begin_response(std::string& out, bool keep) {
   home_.shared().metrics.answered(route_, answer_.counted_status(), seconds, bytes_in, bytes_out);
   if (call_ && call_->planned.what && std::holds_alternative<queue::insert>(call_->planned.what->what))
     home_.shared().metrics.insert_answered(seconds);
+  for (const auto& [name, value] : answer_.fields)
+    if (name == warning_header) home_.shared().metrics.warned(value.substr(0, value.find(' ')));
   tell_answered(seconds, bytes_out);
   access_.note_refusal(*dialect_, answer_.counted_status());
   access_.rate().took(bytes_in + bytes_out);

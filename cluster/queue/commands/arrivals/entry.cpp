@@ -1,6 +1,7 @@
 #include "cluster/queue/commands/arrivals/entry.hpp"
 
 #include "cluster/base/assert.hpp"
+#include "cluster/queue/commands/arrivals/caveats.hpp"
 #include "cluster/queue/commands/quota.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/size_limits.hpp"
@@ -175,6 +176,7 @@ class queue_entry {
   errc store() {
     out_.replaced = out_.stored.has_value();
     if (out_.stored) {
+      out_.leaves_copies = may_have_delayed_copies(queue_.record, out_.stored->item(), txn_.now());
       if (waits_for_claim()) in_.item.rerun_at = std::max(in_.item.hidden_until, txn_.now());
       replace_message(txn_, queue_, *out_.stored, std::move(in_.item));
       return errc::ok;

@@ -1,6 +1,7 @@
 // Creating, reading, changing and deleting queues (proto/api/sqs.md section 4).
 #include "actors/gateway/aws/sqs/actions/actions.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
+#include "actors/gateway/aws/sqs/permissions.hpp"
 
 #include <algorithm>
 
@@ -13,7 +14,9 @@ using settings_edit = std::optional<refusal> (*)(const request&, const queue::se
 step edit_settings(const request& r, settings_edit edit, unsigned attempt = 1);
 
 http_response edit_response(const request& r) {
-  return r.in.what == action::create_queue ? r.text_result("QueueUrl", r.url_of(r.name)) : r.no_result();
+  auto response = r.in.what == action::create_queue ? r.text_result("QueueUrl", r.url_of(r.name)) : r.no_result();
+  for (const auto& [name, value] : r.in.attributes) warn_of_deny(response, name, value);
+  return response;
 }
 
 /// CreateQueue succeeds for an existing queue if all attributes of the request have their current values.

@@ -1,0 +1,32 @@
+#include "actors/gateway/api/warning.hpp"
+
+#include "cluster/routing/operation.hpp"
+
+namespace burrow {
+
+void add_warning(http_response& response, warning_code code, std::string_view text) {
+  if (response.status >= 300) return;
+  std::string value{warning_code_names.at(static_cast<std::size_t>(code))};
+  value += ' ';
+  for (const char c : text) value += c >= ' ' && c <= '~' ? c : '?';
+  response.fields.emplace_back(warning_header, std::move(value));
+}
+
+void add_queue_warnings(http_response& response, const operation_result& outcome) {
+  unsigned caveats = 0;
+  if (const auto* const inserted = std::get_if<queue::insert_reply>(&outcome.what))
+    for (const auto& item : inserted->items) caveats |= item.caveats;
+  if (const auto* const changed = std::get_if<queue::targets_reply>(&outcome.what))
+    for (const auto& item : changed->items) caveats |= item.caveats;
+  if ((caveats & queue::caveat::priority_lowered) != 0)
+    add_warning(response, warning_code::priority_lowered,
+                "A priority was lowered to the highest that the queue has; raise its setting priorities.");
+  if ((caveats & queue::caveat::expires_before_due) != 0)
+    add_warning(response, warning_code::expires_before_due,
+                "A message will expire before it is due, because its ttl includes its delay; use a longer ttl.");
+  if ((caveats & queue::caveat::copies_remain) != 0)
+    add_warning(response, warning_code::copies_remain,
+                "Copies of the delayed message that went to subscriptions are unchanged, and will still be delivered.");
+}
+
+} // namespace burrow

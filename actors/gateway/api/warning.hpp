@@ -1,0 +1,50 @@
+// Warnings about a request that has succeeded although a part of it had no effect (deploy/manual/warnings.md). Refusing
+// such a request would break programs that work with earlier releases.
+#pragma once
+
+#include "actors/gateway/api/http.hpp"
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace burrow {
+
+struct operation_result;
+
+inline constexpr std::string_view warning_header = "Burrow-Warning";
+
+enum class warning_code : std::uint8_t {
+  unknown_field,
+  priority_lowered,
+  expires_before_due,
+  copies_remain,
+  encoding_not_stored,
+  setting_without_effect,
+  policy_not_enforced,
+  still_paused,
+};
+/// In the order of warning_code. Clients may depend on them.
+inline constexpr auto warning_code_names = std::to_array<std::string_view>({
+    "unknown-field",
+    "priority-lowered",
+    "expires-before-due",
+    "copies-remain",
+    "encoding-not-stored",
+    "setting-without-effect",
+    "policy-not-enforced",
+    "still-paused",
+});
+
+struct warning {
+  warning_code code;
+  std::string text; ///< ends with a period
+};
+
+/// Does nothing if the response is an error. Bytes other than printable ASCII become question marks.
+void add_warning(http_response& response, warning_code code, std::string_view text);
+/// Adds what the queue has noticed about the messages of an operation, each kind once.
+void add_queue_warnings(http_response& response, const operation_result& outcome);
+
+} // namespace burrow
