@@ -20,7 +20,7 @@ struct dispatch_request {
 struct call {
   dispatch_request made;
   std::shared_ptr<operation_result> outcome;
-  std::uint64_t number = 0;          ///< the dispatcher's own
+  std::uint64_t number = 0; ///< the dispatcher's own
 
   // Of what another node asked for (forward_server.hpp).
   unsigned hops = 0; ///< how many nodes passed it on; 0 = a client of ours asked

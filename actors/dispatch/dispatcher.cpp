@@ -117,7 +117,8 @@ void dispatcher_state::begin(const call_ptr& what) {
 void dispatcher_state::run_step(const call_ptr& owner, dispatch_steps::step next) {
   if (next.outcome) return finish(owner, std::move(next.outcome));
   if (next.then) return send(std::move(next.what), std::make_shared<pending_step>(owner, std::move(next.then)));
-  owner->number = core_.start(std::move(next.what), {owner, call_handle}, {owner->hops, owner->asked_by, owner->patience});
+  owner->number =
+      core_.start(std::move(next.what), {owner, call_handle}, {owner->hops, owner->asked_by, owner->patience});
 }
 
 void dispatcher_state::send(std::shared_ptr<operation> what, job_ptr job) {

@@ -76,7 +76,9 @@ class consumer {
   /// `sent_to` is what to() was when the attempt began.
   disposition attempted(const claimed_message& sent, const destination& sent_to, const attempt_outcome& outcome,
                         duration now);
-  [[nodiscard]] std::size_t in_flight() const { return lanes_.in_flight(lane::fresh) + lanes_.in_flight(lane::retries); }
+  [[nodiscard]] std::size_t in_flight() const {
+    return lanes_.in_flight(lane::fresh) + lanes_.in_flight(lane::retries);
+  }
   /// For the open take, the claimed messages and the requests. Only begin_take() raises it.
   [[nodiscard]] const per_resource<std::size_t>& memory() const { return memory_; }
   /// Its last attempt did not fail, and nothing suggests that its requests hang.

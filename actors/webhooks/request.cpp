@@ -176,7 +176,8 @@ result<outbound_request> request_of(const destination& to, const queue::message&
     add_default_header(out, "content-type", message.attributes.content_type);
     add_default_header(out, "content-type", "application/octet-stream");
     const auto& meta = message.attributes.meta;
-    if (const auto encoding = meta.find("content-encoding"); encoding != meta.end() && are_content_codings(encoding->second))
+    if (const auto encoding = meta.find("content-encoding");
+        encoding != meta.end() && are_content_codings(encoding->second))
       add_default_header(out, "content-encoding", encoding->second);
   }
   add_default_header(out, "traceparent", message.attributes.traceparent);

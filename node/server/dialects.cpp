@@ -91,7 +91,9 @@ std::vector<webhooks::message_attribute> attributes_for_webhook(const queue::mes
 
 webhooks::format_factory sns_webhook_format() { return webhooks::create_sns_format; }
 
-bool has_deny_policy(const queue::settings& stored) { return sqs::has_deny_statement(sqs::stored_value(stored, "Policy")); }
+bool has_deny_policy(const queue::settings& stored) {
+  return sqs::has_deny_statement(sqs::stored_value(stored, "Policy"));
+}
 
 result<queue::settings_change> parse_queue_settings(std::string_view json) {
   auto parsed = read_settings(json, false);

@@ -16,7 +16,7 @@ namespace burrow::dispatch_steps {
 struct step {
   using continuation = std::function<step(operation_result&)>;
 
-  step(error why); // NOLINT
+  step(error why);               // NOLINT
   step(operation_result&& done); // NOLINT
   /// Without `rest`, the result of the operation is that of the request.
   step(std::shared_ptr<operation> first, continuation rest = {}) // NOLINT

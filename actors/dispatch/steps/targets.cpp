@@ -56,7 +56,8 @@ step store_subscription(const dispatch_request& request, const placement::routin
   const auto check_loops = [&, store] {
     return options.controls.copies_arrivals ? check_copy_loops(source, receiving_queue(options), store) : store();
   };
-  return check_not_topic(source, options.queue, [&, check_loops] { return check_not_topic(source, options.dead_letter, check_loops); });
+  return check_not_topic(source, options.queue,
+                         [&, check_loops] { return check_not_topic(source, options.dead_letter, check_loops); });
 }
 
 step redrive_to_target(const dispatch_request& request, const placement::routing& routing) {

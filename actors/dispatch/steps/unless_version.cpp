@@ -39,7 +39,8 @@ step check_version(const dispatch_request& request, std::function<step()> then) 
     const auto& client = request.what->client;
     if ((client && client->gone) || outcome.failed() != nullptr) return std::move(outcome);
     if (outcome.cursor)
-      return error{errc::invalid_parameter, "If-None-Match cannot be used here, because a partitioned queue has no ETag."};
+      return error{errc::invalid_parameter,
+                   "If-None-Match cannot be used here, because a partitioned queue has no ETag."};
     const auto version = version_in(outcome);
     if (version && (request.options.unless_there || std::ranges::count(request.options.unless, *version) > 0))
       return error{errc::already_exists, "The current ETag matches If-None-Match."};

@@ -55,7 +55,8 @@ void ask_version_first(const http_request& request, plan& out) {
 }
 
 /// The body is stored as it is, so its readers need to know the encoding. The client's own metadata comes first.
-void keep_content_encoding(const http_request& request, queue::message_attributes& attributes, native_context& context) {
+void keep_content_encoding(const http_request& request, queue::message_attributes& attributes,
+                           native_context& context) {
   constexpr const char* name = "content-encoding";
   const auto encoding = request.field(name);
   if (encoding.empty() || equal_ignoring_case(encoding, "identity") || attributes.meta.contains(name)) return;

@@ -121,8 +121,8 @@ void warn_of_held_pauses(http_response& out, const plan& made, const queue::sett
   for (const auto& direction : queue::pause_directions)
     if (direction.is_held(stored) && !direction.is_named(change->to))
       add_warning(out, warning_code::still_paused,
-                              std::string("An operator has paused the queue. To resume it, set paused.") +
-                                  direction.name + " to false.");
+                  std::string("An operator has paused the queue. To resume it, set paused.") + direction.name +
+                      " to false.");
 }
 
 /// Only about settings that the change names. `rules` are those after it.
@@ -142,7 +142,8 @@ void warn_of_idle_settings(http_response& response, const queue::configure& chan
   const auto delay_max = rules.retry_delay_max_s.value_or(queue::retry_delay_max_default_s);
   if (delay > delay_max)
     warn(setting::retry_delay, setting::retry_delay_max,
-         "retry_delay is " + std::to_string(delay) + " s, but retry_delay_max limits every back-off to " + std::to_string(delay_max) + " s; raise it too.");
+         "retry_delay is " + std::to_string(delay) + " s, but retry_delay_max limits every back-off to " +
+             std::to_string(delay_max) + " s; raise it too.");
 }
 
 } // namespace

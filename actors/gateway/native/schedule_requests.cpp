@@ -138,7 +138,7 @@ http_response schedule_response(const http_request& request, const plan& made, o
   append_schedule(out.body, item, is_full);
   if (context.message && item.is_held && !context.asked_for_pause)
     add_warning(out, warning_code::still_paused,
-                            "An operator has paused the schedule. To resume it, set paused to false.");
+                "An operator has paused the schedule. To resume it, set paused to false.");
   if (context.is_new) out.fields.emplace_back("Location", request.public_path());
   if (is_change) change_fields(out);
   return out;

@@ -138,7 +138,8 @@ http_response uncached_json(int status, std::string body) {
   return {status, {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}}, std::move(body), false};
 }
 
-http_response subscription_change_response(const subscription_context& context, const queue::subscription_reply& reply) {
+http_response subscription_change_response(const subscription_context& context,
+                                           const queue::subscription_reply& reply) {
   if (reply.problem != errc::ok) return context.refuse(context.rules.refusal(reply));
   http_response out;
   out.status = 204;
@@ -153,7 +154,8 @@ http_response subscription_change_response(const subscription_context& context, 
 }
 
 /// `retry` is called if the subscription has changed since it was read.
-step submit_subscribe(const subscription_context& context, command_or_problem command, const std::function<step()>& retry = {}) {
+step submit_subscribe(const subscription_context& context, command_or_problem command,
+                      const std::function<step()>& retry = {}) {
   if (const auto* const why = std::get_if<problem>(&command)) return context.refuse(*why);
   const auto respond = [&context, retry](const queue::subscription_reply& reply) -> step {
     if (reply.problem == errc::etag_mismatch && retry) return retry();
@@ -179,11 +181,13 @@ step read_and_change(subscription_context& context, unsigned attempt = 1) {
     const auto& view = found.items.front();
     const bool tests = context.verb == subscription_verb::test;
     if ((tests || context.verb == subscription_verb::retry) && view.record.options.url.empty())
-      return context.refuse({problem_type::invalid_parameter, "Only a subscription to a URL can be tested or retried.", {}});
+      return context.refuse(
+          {problem_type::invalid_parameter, "Only a subscription to a URL can be tested or retried.", {}});
     if (tests) return send_sample(context, view);
     auto command = command_after_read(context.rules, context, view);
     if (attempt == subscription_change_attempts_max) return submit_subscribe(context, std::move(command));
-    return submit_subscribe(context, std::move(command), [&context, attempt] { return read_and_change(context, attempt + 1); });
+    return submit_subscribe(context, std::move(command),
+                            [&context, attempt] { return read_and_change(context, attempt + 1); });
   };
   return perform<queue::subscriptions_answer>(context.source, queue::list_subscriptions{context.id}, decide);
 }

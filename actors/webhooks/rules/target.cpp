@@ -167,8 +167,9 @@ result<void> check_post_data(std::string_view text) {
 
 bool are_content_codings(std::string list) {
   // The last three are not registered, but collectors of logs and metrics expect them.
-  constexpr std::array<std::string_view, 15> codings{
-      "aes128gcm", "br", "compress", "dcb", "dcz", "deflate", "exi", "gzip", "pack200-gzip", "x-compress", "x-gzip", "zstd", "bzip2", "lz4", "snappy"};
+  constexpr std::array<std::string_view, 15> codings{"aes128gcm", "br",   "compress", "dcb",          "dcz",
+                                                     "deflate",   "exi",  "gzip",     "pack200-gzip", "x-compress",
+                                                     "x-gzip",    "zstd", "bzip2",    "lz4",          "snappy"};
   for (char& c : list) c = c == ',' ? ' ' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   std::istringstream words(list);
   std::size_t count = 0;

@@ -67,7 +67,8 @@ errc insert_message(work& txn, queue_state& queue, const insert_request& request
   result.ttl = stored.expires == no_instant ? duration{0} : stored.expires - txn.now();
   if (stored.attributes.priority < request.item.attributes.priority) result.caveats |= caveat::priority_lowered;
   // The copies of a topic have their own ttl.
-  if (!request.command.audience && expires_while_delayed(stored, txn.now())) result.caveats |= caveat::expires_before_due;
+  if (!request.command.audience && expires_while_delayed(stored, txn.now()))
+    result.caveats |= caveat::expires_before_due;
   if (out.leaves_copies) result.caveats |= caveat::copies_remain;
   return errc::ok;
 }

@@ -129,7 +129,7 @@ enum class deduplication_scope : std::uint8_t { none, queue, group };
 /// What is to become of a queue's settings.
 struct settings_change {
   setting_bits named = 0; ///< bits of members that it speaks of; one that has no value in `values` becomes unset
-  settings values;         ///< its labels and properties are added, unless `named` has the bit of labels
+  settings values;        ///< its labels and properties are added, unless `named` has the bit of labels
   std::vector<std::string> labels_erased; ///< names of labels or properties
   bool operator==(const settings_change&) const = default;
 };

@@ -59,7 +59,8 @@ std::string query_value(std::string_view query, std::string_view name) {
 
 std::string first_name(std::string_view query) {
   std::string out;
-  each_pair(query, [&](std::string_view key, std::string_view) { out = out.empty() ? percent_decoded_leniently(key) : out; });
+  each_pair(query,
+            [&](std::string_view key, std::string_view) { out = out.empty() ? percent_decoded_leniently(key) : out; });
   return out;
 }
 

@@ -12,7 +12,7 @@ namespace {
 
 void add_stalled_series(metric_page& page, const queue_figures& figures, instant now) {
   const delivery_flow flow{figures.counts.visible, figures.blocked, figures.counts.claimed, figures.oldest_visible,
-                           figures.rate_due, figures.minute, !figures.is_delivering};
+                           figures.rate_due,       figures.minute,  !figures.is_delivering};
   if (!is_stalled(flow, now)) return;
   const std::string source = queue::source_of(figures.name).queue;
   const std::string subscription = figures.name.queue.substr(source.size() + 1);

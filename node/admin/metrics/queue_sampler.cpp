@@ -134,7 +134,8 @@ void queue_sampler::read_details(const std::vector<queue_figures*>& queues) cons
     queries.push_back({one->shard, {one->name, queue::queue_stats{}, queue::any_revision}});
     // The settings that name a dead-letter queue belong to its sources, which other nodes may lead.
     if (one->counts.messages() > 0) queries.push_back({one->shard, {one->name, oldest, queue::any_revision}});
-    if (one->is_delivery_queue) queries.push_back({one->shard, {one->name, queue::get_settings{}, queue::any_revision}});
+    if (one->is_delivery_queue)
+      queries.push_back({one->shard, {one->name, queue::get_settings{}, queue::any_revision}});
     subjects.resize(queries.size(), one);
   }
   ask_all(system_, shards_, queries, [&](std::size_t i, answer_effect& reply) {

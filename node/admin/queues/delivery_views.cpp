@@ -33,7 +33,8 @@ void add_stranded_findings(const survey& all, std::vector<finding>& findings) {
 }
 
 bool is_stalled_subscription(const surveyed_queue& queue, instant now) {
-  const delivery_flow flow{queue.visible, queue.blocked, queue.claimed, queue.oldest, queue.rate_due, queue.minute, queue.take_paused};
+  const delivery_flow flow{queue.visible,  queue.blocked, queue.claimed,    queue.oldest,
+                           queue.rate_due, queue.minute,  queue.take_paused};
   return queue.is_delivery_queue && queue.looked_into && is_stalled(flow, now);
 }
 

@@ -95,7 +95,8 @@ problem not_theirs() { return problem_of(identity::verdict{identity::refusal::fo
 
 queue_api::queue_api(job_runner& jobs, caf::actor_system& system, const queue_api_options& options)
     : o_(options)
-    , survey_(jobs, system, {options.shards, options.routing, options.supervisor, options.clock, options.has_deny_policy})
+    , survey_(jobs, system,
+              {options.shards, options.routing, options.supervisor, options.clock, options.has_deny_policy})
     , views_(std::make_unique<message_views>(system, o_.shards, options.routing))
     , purges_(std::make_unique<purge_requests>(jobs, system, options.shards, options.routing, options.clock,
                                                options.version)) {}

@@ -71,7 +71,7 @@ public:
   std::string why_not; ///< the shard is damaged: nothing else may be called
   std::function<void(const queue::effect&)> on_notice;
 
-private:
+ private:
   void pump() {
     for (bool more = true; more;) {
       more = false;

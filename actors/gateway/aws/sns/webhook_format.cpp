@@ -105,7 +105,9 @@ class sns_format final : public message_format {
   explicit sns_format(sns_target target)
       : target_(std::move(target)) {}
 
-  [[nodiscard]] std::size_t extra_bytes(const queue::message& message) const override { return envelope_bytes(message); }
+  [[nodiscard]] std::size_t extra_bytes(const queue::message& message) const override {
+    return envelope_bytes(message);
+  }
   [[nodiscard]] result<void> write(outbound_request& request, const queue::message& message,
                                    std::string_view stored_body) const override {
     if (auto added = add_sns_message(request, target_, message, stored_body); !added) return added;
@@ -122,7 +124,8 @@ class sns_format final : public message_format {
 
 std::shared_ptr<const message_format> create_sns_format(const queue::subscription_view& view, const policy& rules,
                                                         const sns_signer* signer) {
-  return std::make_shared<sns_format>(sns_target_of(view, rules, signer != nullptr ? std::optional(*signer) : std::nullopt));
+  return std::make_shared<sns_format>(
+      sns_target_of(view, rules, signer != nullptr ? std::optional(*signer) : std::nullopt));
 }
 
 } // namespace burrow::webhooks

@@ -29,8 +29,7 @@ std::optional<refusal> check_permission(const input& in) {
   if (in.account_ids.empty()) return parameter_missing("AWSAccountIds");
   if (in.actions.empty()) return parameter_missing("Actions");
   if (in.actions.size() > permission_actions_max)
-    return refusal{fault::over_limit,
-                   std::to_string(in.actions.size()) + " Actions were found, maximum allowed is 7."};
+    return refusal{fault::over_limit, std::to_string(in.actions.size()) + " Actions were found, maximum allowed is 7."};
   for (const auto& id : in.account_ids)
     if (!is_account_number(id)) return invalid_permission("AWSAccountIds", id, "Must be an account number.");
   for (const auto& name : in.actions)
@@ -59,7 +58,9 @@ bool has_deny_statement(std::string_view policy) {
   if (policy.empty()) return false;
   const auto document = parse_json(policy);
   if (!document.contains("Statement")) return false;
-  const auto denies = [](const policy_json& statement) { return statement.contains("Effect") && statement["Effect"] == "Deny"; };
+  const auto denies = [](const policy_json& statement) {
+    return statement.contains("Effect") && statement["Effect"] == "Deny";
+  };
   const auto& statements = document["Statement"];
   return statements.is_array() ? std::any_of(statements.begin(), statements.end(), denies) : denies(statements);
 }

@@ -68,10 +68,11 @@ struct request {
 /// Reads the settings of the request's queue. A queue without settings does not exist.
 template <class Then>
 [[nodiscard]] step read_queue(const request& r, Then then) {
-  return perform<queue::settings_answer>(r.ref(), queue::get_settings{}, [next = std::move(then)](const queue::settings_answer& found) -> step {
-    if (found.revision == 0) return queue_missing();
-    return next(found);
-  });
+  return perform<queue::settings_answer>(r.ref(), queue::get_settings{},
+                                         [next = std::move(then)](const queue::settings_answer& found) -> step {
+                                           if (found.revision == 0) return queue_missing();
+                                           return next(found);
+                                         });
 }
 
 /// What is wrong with a batch as a whole; nothing for an action that is none.

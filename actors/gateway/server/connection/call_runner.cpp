@@ -32,7 +32,8 @@ void note_settings(recent_settings& cache, const client_call& done) {
   if (done.planned.options.allow_cached_settings || cache.find(what.queue, now)) cache.keep(what.queue, *read, now);
 }
 
-void note_taker(recent_takers& takers, const client_call& done, const identity::credential* key, const http_request& request) {
+void note_taker(recent_takers& takers, const client_call& done, const identity::credential* key,
+                const http_request& request) {
   const auto* const took = std::get_if<queue::take_reply>(&done.outcome->what);
   const auto* const asked = std::get_if<queue::take>(&done.planned.what->what);
   if (took == nullptr || asked == nullptr || (took->items.empty() && took->count == 0)) return;

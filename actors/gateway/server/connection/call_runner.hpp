@@ -48,9 +48,9 @@ class call_runner {
   const http_request& request_;
   request_access& access_;
   client_call_ptr& call_;
-  client_call_ptr preceding_;     ///< while carry_out_preceding() waits for it
-  bool submitted_ = false; ///< by carry_out_preceding()
-  bool gone_ = false;      ///< the client has disconnected
+  client_call_ptr preceding_; ///< while carry_out_preceding() waits for it
+  bool submitted_ = false;    ///< by carry_out_preceding()
+  bool gone_ = false;         ///< the client has disconnected
 };
 
 } // namespace burrow

@@ -99,7 +99,7 @@ class connection final : public std::enable_shared_from_this<connection> {
   steady_time deadline_{}, body_until_{}, taking_until_{};
   /// Bytes of all answers so far; what of them the socket has, and what the client's side has acknowledged.
   std::uint64_t sent_ = 0, written_ = 0, taken_ = 0;
-  client_call_ptr claim_;                     ///< whose response the kernel may not have sent yet
+  client_call_ptr claim_;              ///< whose response the kernel may not have sent yet
   std::list<connection*> place_{this}; ///< its node is in the thread's list while the connection is idle
   const std::list<connection*>::iterator node_ = place_.begin();
   phase phase_ = phase::busy;

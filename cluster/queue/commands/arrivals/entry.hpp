@@ -34,7 +34,7 @@ struct arrival_outcome {
   std::optional<held> stored{}; ///< a topic returns the message without having stored it
   bool replaced = false;
   bool leaves_copies = false; ///< of the message that it replaced
-  std::uint64_t dropped = 0; ///< older messages that made room
+  std::uint64_t dropped = 0;  ///< older messages that made room
 };
 
 /// Stores the message, which is moved out of `in`. Only an insert can be refused, with the errors of insert_result.

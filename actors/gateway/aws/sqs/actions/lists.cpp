@@ -66,7 +66,9 @@ std::optional<refusal> prepare_page(const request& r, queue_search& search) {
   }
   search.prefix = r.in.prefix;
   search.wanted = static_cast<std::size_t>(limit) + 1;
-  search.then = [&r, limit](std::vector<std::string> names) { return page_of_urls(r, std::move(names), static_cast<std::size_t>(limit)); };
+  search.then = [&r, limit](std::vector<std::string> names) {
+    return page_of_urls(r, std::move(names), static_cast<std::size_t>(limit));
+  };
   return std::nullopt;
 }
 

@@ -102,7 +102,8 @@ std::optional<refusal> check_send(request& r, const queue::settings& settings) {
   std::size_t bytes = 0;
   for (const auto& one : r.in.entries) bytes += one.body.size() + size_of(one.attributes);
   if (r.is_batch() && bytes > request_bytes_max)
-    return refusal{fault::batch_too_long, "Batch requests cannot be longer than 1048576 bytes. You have sent " + std::to_string(bytes) + " bytes."};
+    return refusal{fault::batch_too_long, "Batch requests cannot be longer than 1048576 bytes. You have sent " +
+                                              std::to_string(bytes) + " bytes."};
   return is_fifo(r.name) ? check_fifo(r.in, settings) : std::nullopt;
 }
 
@@ -188,8 +189,8 @@ step send_with(request& r, const queue::settings_answer& settings, settings_from
 
 /// Writes the body that a copy from an SNS topic has in a queue. An envelope takes over the attributes. False: the
 /// body is the stored one.
-bool render_copy(const request& r, const queue::topic_origin& origin, std::string_view body, std::vector<typed_value>& attributes,
-                 std::string& out) {
+bool render_copy(const request& r, const queue::topic_origin& origin, std::string_view body,
+                 std::vector<typed_value>& attributes, std::string& out) {
   auto chosen = origin.has(queue::topic_flag::structured) ? aws::structured_text(body, "sqs") : std::nullopt;
   // An import can give any body the record of a topic.
   if (origin.has(queue::topic_flag::enveloped) && utf8_is_valid(body)) {
@@ -244,7 +245,8 @@ pairs system_attributes(const request& r, const queue::message& m, const std::st
   return out;
 }
 
-void write_message(const request& r, reply& to, const queue::message& m, shard_id shard, std::string_view stored, instant now) {
+void write_message(const request& r, reply& to, const queue::message& m, shard_id shard, std::string_view stored,
+                   instant now) {
   auto kept = attributes_of(m.attributes, stored);
   auto body = m.client_body(stored);
   std::string published, coded;

@@ -24,11 +24,13 @@ step compare_with_existing(const request& r, const queue::settings& current, con
   const auto wanted = after_change(current, change);
   for (const auto& [name, value] : r.in.attributes)
     if (value_of(name, wanted, r.by.names) != value_of(name, current, r.by.names))
-      return refusal{fault::queue_exists, "A queue already exists with the same name and a different value for attribute " + name};
+      return refusal{fault::queue_exists,
+                     "A queue already exists with the same name and a different value for attribute " + name};
   return edit_response(r);
 }
 
-queue::configure configure_command(const request& r, const queue::settings_answer& current, queue::settings_change change) {
+queue::configure configure_command(const request& r, const queue::settings_answer& current,
+                                   queue::settings_change change) {
   const bool exists = current.revision != 0;
   if (!exists && !is_fifo(r.name)) { // so that no group of messages waits behind a larger one
     change.named |= bit_of(queue::setting::groups);
@@ -49,7 +51,8 @@ queue::configure configure_command(const request& r, const queue::settings_answe
 step check_dead_letter_target(const request& r, const std::string& target, const step& then) {
   if (target == r.name) return refusal{fault::invalid_parameter, "A queue cannot be its own dead-letter queue."};
   if (is_fifo(target) != is_fifo(r.name))
-    return refusal{fault::invalid_parameter, "A queue and its dead-letter queue must both be FIFO queues or both be standard queues."};
+    return refusal{fault::invalid_parameter,
+                   "A queue and its dead-letter queue must both be FIFO queues or both be standard queues."};
   const auto check = [&r, then](const queue::settings_answer& found) -> step {
     if (found.revision == 0) return refusal{fault::queue_missing, "The dead-letter target queue does not exist."};
     if (!allows_source(found.value, r.name, r.by.names))
@@ -89,7 +92,8 @@ std::optional<refusal> edit_values(const request& r, const queue::settings& curr
   if (r.in.what == action::tag_queue && r.in.tags.empty()) return parameter_missing("Tags");
   if (r.in.what == action::set_queue_attributes && r.in.attributes.empty()) return parameter_missing("Attributes");
   // CreateQueue never adds its tags to those of an existing queue.
-  if (auto why = add_tags(r.in.tags, r.in.what == action::create_queue ? queue::settings{} : current, change)) return why;
+  if (auto why = add_tags(r.in.tags, r.in.what == action::create_queue ? queue::settings{} : current, change))
+    return why;
   return change_attributes(r.in.attributes, r.name, current, r.by.names, change);
 }
 
@@ -99,8 +103,10 @@ std::optional<refusal> erase_tags(const request& r, const queue::settings&, queu
   return std::nullopt;
 }
 
-std::optional<refusal> edit_statements(const request& r, const queue::settings& current, queue::settings_change& change) {
-  const auto policy = policy_after(r.in, value_of("Policy", current, r.by.names).value_or(""), r.by.names.arn_of(r.name));
+std::optional<refusal> edit_statements(const request& r, const queue::settings& current,
+                                       queue::settings_change& change) {
+  const auto policy =
+      policy_after(r.in, value_of("Policy", current, r.by.names).value_or(""), r.by.names.arn_of(r.name));
   if (const auto* why = std::get_if<refusal>(&policy)) return *why;
   return change_attributes({{"Policy", std::get<std::string>(policy)}}, r.name, current, r.by.names, change);
 }
@@ -125,8 +131,9 @@ http_response attributes_response(const request& r, const std::vector<std::strin
 }
 
 step purge_then(const request& r, bool unless_configured, step then) {
-  return perform<queue::purge_reply>(r.ref(), queue::purge{.forget_ids = is_fifo(r.name), .unless_configured = unless_configured},
-                                     [next = std::move(then)](const queue::purge_reply&) { return next; });
+  return perform<queue::purge_reply>(
+      r.ref(), queue::purge{.forget_ids = is_fifo(r.name), .unless_configured = unless_configured},
+      [next = std::move(then)](const queue::purge_reply&) { return next; });
 }
 
 } // namespace

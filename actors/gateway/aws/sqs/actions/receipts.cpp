@@ -52,12 +52,14 @@ std::optional<refusal> add_target(const request& r, const entry& one, std::vecto
   if (r.in.what == action::change_message_visibility && !one.visibility) return parameter_missing("VisibilityTimeout");
   const auto handle = read_handle(r.with.seals, r.ref(), one.handle);
   if (!handle)
-    return refusal{fault::receipt_invalid, "The input receipt handle \"" + one.handle.substr(0, 1024) + "\" is not a valid receipt handle."};
+    return refusal{fault::receipt_invalid,
+                   "The input receipt handle \"" + one.handle.substr(0, 1024) + "\" is not a valid receipt handle."};
   duration hide{0};
   if (!is_deletion(r)) {
     const auto value = one.visibility.value_or(0); // some versions of the Go SDK omit a 0 from a batch entry
     const auto invalid = [value](const char* reason) {
-      return refusal{fault::invalid_parameter, "Value " + std::to_string(value) + " for parameter VisibilityTimeout is invalid. Reason: " + reason};
+      return refusal{fault::invalid_parameter, "Value " + std::to_string(value) +
+                                                   " for parameter VisibilityTimeout is invalid. Reason: " + reason};
     };
     if (value < 0 || value > hidden_max) return invalid("Must be between 0 and 43200, if provided.");
     if (r.by.now.ms / 1000 - handle->received_s + value > hidden_max)
@@ -73,7 +75,8 @@ bool is_message_gone(errc problem) { return problem == errc::message_not_found |
 
 std::optional<refusal> handle_refusal(const request& r, const entry& one, errc problem) {
   const auto invalid = [&](const char* reason) {
-    return refusal{fault::invalid_parameter, "Value " + one.handle + " for parameter ReceiptHandle is invalid. Reason: " + reason};
+    return refusal{fault::invalid_parameter,
+                   "Value " + one.handle + " for parameter ReceiptHandle is invalid. Reason: " + reason};
   };
   if (problem == errc::ok) return std::nullopt;
   if (!is_message_gone(problem) && problem != errc::receipt_stale) return refusal_of(error{problem});
@@ -122,7 +125,8 @@ step settle_next(const request& r, const std::shared_ptr<handle_progress>& progr
     }
     return settle_next(r, progress);
   };
-  if (is_deletion(r)) return perform<queue::targets_reply>(r.ref(), queue::remove{std::move(targets)}, std::move(record));
+  if (is_deletion(r))
+    return perform<queue::targets_reply>(r.ref(), queue::remove{std::move(targets)}, std::move(record));
   return perform<queue::targets_reply>(r.ref(), queue::change{std::move(targets), {}, hide}, std::move(record));
 }
 

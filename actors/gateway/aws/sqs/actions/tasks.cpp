@@ -35,8 +35,7 @@ void write_task(const request& r, reply& to, const queue::task_view& task) {
   if (task.max_per_second > 0 && task.max_per_second <= rate_max)
     to.number("MaxNumberOfMessagesPerSecond", task.max_per_second);
   to.number("ApproximateNumberOfMessagesMoved", static_cast<std::int64_t>(task.moved));
-  to.number("ApproximateNumberOfMessagesToMove",
-            static_cast<std::int64_t>(task.moved + task.failed + task.remaining));
+  to.number("ApproximateNumberOfMessagesToMove", static_cast<std::int64_t>(task.moved + task.failed + task.remaining));
   if (task.interrupted)
     to.text("FailureReason", "The node that ran the task stopped. Start the task again.");
   else if (task.state == queue::task_state::failed && task.failed > 0)
@@ -45,20 +44,23 @@ void write_task(const request& r, reply& to, const queue::task_view& task) {
 }
 
 refusal task_queue_missing() {
-  return {fault::not_found, "The resource that you specified for the SourceArn or DestinationArn parameter doesn't exist."};
+  return {fault::not_found,
+          "The resource that you specified for the SourceArn or DestinationArn parameter doesn't exist."};
 }
 
 refusal task_refusal(errc problem) {
   if (problem != errc::invalid_parameter) return refusal_of(error{problem});
-  return {fault::invalid_parameter, "No message in the source queue came from another queue. Specify a DestinationArn."};
+  return {fault::invalid_parameter,
+          "No message in the source queue came from another queue. Specify a DestinationArn."};
 }
 
 step require_task_queue(const request& r, const std::optional<std::string>& name, const std::function<step()>& then) {
   if (!name) return task_queue_missing();
-  return perform<queue::settings_answer>(r.ref_of(*name), queue::get_settings{}, [then](const queue::settings_answer& found) -> step {
-    if (found.revision == 0) return task_queue_missing();
-    return then();
-  });
+  return perform<queue::settings_answer>(r.ref_of(*name), queue::get_settings{},
+                                         [then](const queue::settings_answer& found) -> step {
+                                           if (found.revision == 0) return task_queue_missing();
+                                           return then();
+                                         });
 }
 
 step require_source(request& r, const std::function<step()>& then) {
@@ -86,11 +88,13 @@ step start_move_task(request& r) {
   if (const auto rate = r.in.per_second_max.value_or(1); rate < 1 || rate > rate_max)
     return refusal{fault::invalid_parameter, "MaxNumberOfMessagesPerSecond must be between 1 and 500."};
   const auto start = [&r](const std::vector<std::string>& origins) -> step {
-    if (origins.empty()) return refusal{fault::invalid_parameter, "Source queue must be configured as a Dead Letter Queue."};
+    if (origins.empty())
+      return refusal{fault::invalid_parameter, "Source queue must be configured as a Dead Letter Queue."};
     if (r.in.destination_arn.empty()) return submit_redrive(r, std::nullopt);
     const auto destination = r.by.names.queue_in(r.in.destination_arn);
     if (destination && is_fifo(*destination) != is_fifo(r.name))
-      return refusal{fault::invalid_parameter, "The source and the destination must both be FIFO queues or both be standard queues."};
+      return refusal{fault::invalid_parameter,
+                     "The source and the destination must both be FIFO queues or both be standard queues."};
     return require_task_queue(r, destination, [&r, destination] { return submit_redrive(r, destination); });
   };
   return require_source(r, [&r, start] { return search_queues(r, {.dead_letters_to = r.name, .then = start}); });
@@ -99,7 +103,8 @@ step start_move_task(request& r) {
 step list_move_tasks(request& r) {
   if (r.in.source_arn.empty()) return parameter_missing("SourceArn");
   const auto limit = r.in.results_max.value_or(1);
-  if (limit < 1 || limit > tasks_shown_max) return refusal{fault::invalid_parameter, "MaxResults must be between 1 and 10."};
+  if (limit < 1 || limit > tasks_shown_max)
+    return refusal{fault::invalid_parameter, "MaxResults must be between 1 and 10."};
   const auto respond = [&r, limit](const queue::tasks_answer& tasks) {
     reply out{r.in};
     out.begin_list("Results");
@@ -111,7 +116,8 @@ step list_move_tasks(request& r) {
     out.end_list();
     return out.done(r.http.request_id);
   };
-  return require_source(r, [&r, respond] { return perform<queue::tasks_answer>(r.ref(), queue::list_tasks{}, respond); });
+  return require_source(r,
+                        [&r, respond] { return perform<queue::tasks_answer>(r.ref(), queue::list_tasks{}, respond); });
 }
 
 step cancel_move_task(request& r) {
