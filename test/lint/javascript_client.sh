@@ -1,17 +1,10 @@
 #!/usr/bin/env bash
-# Type-checks the JavaScript client, and checks that burrow.d.ts is what tsc derives from it. Both clients must stay
-# below 500 lines. usage: javascript_client.sh [--write]
+# Type-checks the JavaScript client, also against burrow.d.ts, and limits the lines of both clients to 120 columns.
 set -euo pipefail
-cd "$(dirname "$0")/../../deploy/clients"
-scratch=$(mktemp -d)
-trap 'rm -rf "$scratch"' EXIT
+cd "$(dirname "$0")/../.."
 
-tsc -p javascript --outDir "$scratch"
-if [ "${1:-}" = --write ]; then cp "$scratch/burrow.d.ts" javascript/; fi
-if ! diff javascript/burrow.d.ts "$scratch/burrow.d.ts"; then
-  echo 'deploy/clients/javascript/burrow.d.ts:1: is out of date; run test/lint/javascript_client.sh --write'
+tsc -p deploy/clients/javascript
+if grep -rnE '.{121}' --include='*.js' --include='*.ts' --include='*.py' deploy/clients; then
+  echo 'these lines have more than 120 columns'
   exit 1
 fi
-awk 'FNR == 500 { print "deploy/clients/" FILENAME ":500: a client must have fewer than 500 lines"; failed = 1 }
-     length > 120 { print "deploy/clients/" FILENAME ":" FNR ": more than 120 columns"; failed = 1 }
-     END { exit failed }' javascript/burrow.js python/burrow/__init__.py

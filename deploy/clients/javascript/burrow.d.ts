@@ -1,120 +1,178 @@
-/** Times are seconds.
- * @typedef {{id?: string, delay?: number, at?: Date | string, ttl?: number, group?: string, priority?: number,
- *   meta?: Record<string, string>, traceparent?: string, contentType?: string}} SendOptions
- * @typedef {{concurrency?: number, hide?: number, grace?: number, exitWhenEmpty?: boolean, signal?: AbortSignal,
- *   log?: (text: string) => void}} WorkOptions
- * @typedef {{outcome: 'done' | 'retry' | 'reject' | 'release', after?: number, error?: string}} OutcomeFields */
-/** A failed request. `status` is 0 without a response. */
-export class BurrowError extends Error {
-    /** @param {number} status @param {Record<string, any>} problem */
-    constructor(status: number, problem: Record<string, any>, retryAfter?: number);
-    status: number;
-    detail: string;
-    retryAfter: number;
-    type: string | null;
-    request_id: string | null;
-    retryable: boolean;
-    /** After `sendMany`, the id of each message that was tried, or null if it is not known to be stored. */
-    sent: (string | null)[];
-}
-/** Throw it to try the job again after `after` seconds, or else after the queue's back-off. */
-export class Retry extends Outcome {
-    /** @param {number | null} [after] @param {unknown} [error] */
-    constructor(after?: number | null | undefined, error?: unknown);
-}
-/** Throw it to make the job a dead letter now. */
-export class Reject extends Outcome {
-    /** @param {unknown} [error] */
-    constructor(error?: unknown);
-}
-/** Throw it to return the job for `after` seconds without using up an attempt. */
-export class Release extends Outcome {
-    constructor(after?: number);
-}
-/** A body with its own options, for `sendMany`. */
-export class Message {
-    /** @param {unknown} body @param {SendOptions} [options] */
-    constructor(body: unknown, options?: SendOptions | undefined);
-    body: unknown;
-    options: SendOptions;
-}
-/** A claimed message. `signal` is aborted when the handler should stop; its result is then ignored. */
-export class Job {
-    /** @param {Record<string, any>} message @param {AbortSignal} signal */
-    constructor(message: Record<string, any>, signal: AbortSignal);
-    id: string;
-    body: Uint8Array;
-    contentType: string;
-    attempt: number;
-    group: string | null;
-    meta: Record<string, string>;
-    traceparent: string | null;
-    signal: AbortSignal;
-    /** @returns {any} */
-    get json(): any;
-}
+// The public interface. All durations are in seconds.
+
+export type Name = string | number | bigint;
+export type Handler = (job: Job) => unknown;
+export type Log = (text: string) => void;
+
+export type QueueOptions = {
+  /** A key, or the text of a key file. */
+  key?: string | undefined;
+  /** The path of a key file, which is read again when it changes. */
+  keyFile?: string | undefined;
+  /** Seconds for which a request is retried; 60 by default. */
+  deadline?: number | undefined;
+  /** Receives warnings, which otherwise go to standard error. */
+  log?: Log | undefined;
+};
+
+export type MessageOptions = {
+  /** Replaces the message that has this id. */
+  id?: Name;
+  /** Seconds until the message is due. */
+  delay?: number;
+  /** When the message is due. Text is in RFC 3339. */
+  at?: Date | string;
+  /** Seconds until the message expires. */
+  ttl?: number;
+  group?: Name;
+  priority?: number;
+  /** Names have lower-case letters, digits and hyphens. Values are stored as text. */
+  meta?: Record<string, Name | boolean | undefined>;
+  traceparent?: string;
+  contentType?: string;
+};
+
+export type SendManyOptions = MessageOptions & {
+  /** With 'wait', a running job finishes before its replacement is delivered. */
+  ifClaimed?: 'replace' | 'wait';
+  /** Calls with the same key store their messages once, within the queue's `dedupe_window`. */
+  idempotencyKey?: Name;
+};
+
+export type SendOptions = SendManyOptions & {
+  /** Throws a `DuplicateError` instead of replacing a message. */
+  ifAbsent?: boolean;
+};
+
+export type WorkOptions = {
+  /** How many jobs run at a time, in all queues together; 1 by default. */
+  concurrency?: number | undefined;
+  /** Seconds after which the jobs of a crashed worker run again; 30 by default. Jobs may take longer. */
+  hide?: number | undefined;
+  /** Seconds for running jobs to finish at shutdown; 25 by default. */
+  grace?: number | undefined;
+  /** Seconds after which a job is cancelled and retried. */
+  jobTimeout?: number | undefined;
+  /** Returns when no job runs and none can be claimed. */
+  exitWhenEmpty?: boolean | undefined;
+  /** Starts the shutdown when it is aborted. */
+  signal?: AbortSignal | undefined;
+  /** False leaves SIGTERM and SIGINT to the application, which then aborts `signal`. */
+  signals?: boolean | undefined;
+  /** Receives warnings; by default, the `log` of the first queue does. */
+  log?: Log | undefined;
+};
+
 /** One queue, at the URL `https://HOST/v1.0/ACCOUNT/QUEUE` or at a list of them, one for each node. */
 export class Queue {
-    /** Requests are retried for `deadline` seconds.
-     * @param {string | string[]} url @param {{key?: string, deadline?: number}} [options] */
-    constructor(url: string | string[], options?: {
-        key?: string | undefined;
-        deadline?: number | undefined;
-    } | undefined);
-    /** Stores one message, once however often the request is retried, and returns its id.
-     * @param {unknown} body @param {SendOptions} [options] */
-    send(body: unknown, options?: SendOptions | undefined): Promise<string>;
-    /** Sends bodies or `Message` objects in batches, and returns their ids. `options` are defaults for all.
-     * @param {Iterable<unknown>} messages @param {SendOptions} [options] @returns {Promise<string[]>} */
-    sendMany(messages: Iterable<unknown>, options?: SendOptions | undefined): Promise<string[]>;
-    /** Changes the given queue settings, and returns all of them. */
-    configure(settings: object): Promise<any>;
-    /** Creates or replaces a schedule, and returns it. */
-    schedule(name: string, definition: object): Promise<any>;
-    stats(): Promise<any>;
-    /** Calls `handler` for each job, at most `concurrency` at a time, until SIGTERM, SIGINT or `signal`.
-     * A handler that blocks the event loop also blocks the heartbeat.
-     * @param {(job: Job) => unknown} handler @param {WorkOptions} [options] @returns {Promise<void>} */
-    work(handler: (job: Job) => unknown, options?: WorkOptions | undefined): Promise<void>;
-    #private;
+  constructor(url: string | string[], options?: QueueOptions);
+  /**
+   * Stores one message, once however often the request is retried, and returns its id.
+   * Bytes and text are stored as they are, and anything else as JSON.
+   */
+  send(body: unknown, options?: SendOptions): Promise<string>;
+  /** Sends bodies or `Message` objects in batches, and returns their ids. `options` are defaults for all. */
+  sendMany(messages: Iterable<unknown>, options?: SendManyOptions): Promise<string[]>;
+  /** Looks up a message without claiming it. Returns null if it is not in the queue. */
+  get(id: Name): Promise<StoredMessage | null>;
+  /** Deletes a message, and returns whether it was found. A running job is cancelled at its next heartbeat. */
+  cancel(id: Name): Promise<boolean>;
+  /** Changes when a message is due, and returns whether it was found. It fails while the job runs. */
+  reschedule(id: Name, due: { delay: number } | { at: Date | string }): Promise<boolean>;
+  /** Changes the given queue settings, and returns all of them. */
+  configure(settings: object): Promise<any>;
+  /** Creates or replaces a schedule, and returns it. */
+  schedule(name: string, definition: object): Promise<any>;
+  /** Deletes a schedule, and returns whether it was found. The messages that it has sent stay. */
+  deleteSchedule(name: string): Promise<boolean>;
+  /** Returns the queue's counts, ages and rates. */
+  stats(): Promise<any>;
+  /**
+   * Calls `handler` for each job, until SIGTERM, SIGINT or `signal`.
+   * A handler that blocks the event loop also blocks the heartbeat.
+   */
+  work(handler: Handler, options?: WorkOptions): Promise<void>;
 }
-/**
- * Times are seconds.
- */
-export type SendOptions = {
-    id?: string;
-    delay?: number;
-    at?: Date | string;
-    ttl?: number;
-    group?: string;
-    priority?: number;
-    meta?: Record<string, string>;
-    traceparent?: string;
-    contentType?: string;
-};
-/**
- * Times are seconds.
- */
-export type WorkOptions = {
-    concurrency?: number | undefined;
-    hide?: number | undefined;
-    grace?: number | undefined;
-    exitWhenEmpty?: boolean | undefined;
-    signal?: AbortSignal | undefined;
-    log?: ((text: string) => void) | undefined;
-};
-/**
- * Times are seconds.
- */
-export type OutcomeFields = {
-    outcome: 'done' | 'retry' | 'reject' | 'release';
-    after?: number;
-    error?: string;
-};
+
+/** Like `Queue.work`, for several queues with one concurrency limit and one shutdown. */
+export function work(handlers: Iterable<readonly [Queue, Handler]>, options?: WorkOptions): Promise<void>;
+
+/** A body with its own options, for `sendMany`. */
+export class Message {
+  constructor(body: unknown, options?: MessageOptions);
+  body: unknown;
+  options: MessageOptions;
+}
+
+declare class ReceivedMessage {
+  id: string;
+  body: Uint8Array;
+  contentType: string;
+  group: string | null;
+  meta: Record<string, string>;
+  traceparent: string | null;
+  /** The error of the last attempt that failed. */
+  lastError: string | null;
+  get text(): string;
+  get json(): any;
+}
+
+/** The result of `Queue.get`. */
+export interface StoredMessage extends ReceivedMessage {
+  state: 'visible' | 'delayed' | 'claimed';
+  /** Includes a running attempt. */
+  attempts: number;
+  /** The end of a delay or back-off. */
+  due: Date | null;
+}
+
+/** A claimed message. */
+export class Job extends ReceivedMessage {
+  constructor(message: Record<string, any>, signal: AbortSignal, maxClaims?: number | null);
+  /** 1 for the first attempt. */
+  attempt: number;
+  /** Whether a failure makes the job a dead letter. Null if the node is older than 0.4.0. */
+  isLastAttempt: boolean | null;
+  /** Aborted when the handler should stop. Its result is then ignored. */
+  signal: AbortSignal;
+}
+
+/** A failed request, with the fields of the node's problem document. */
+export class BurrowError extends Error {
+  constructor(status: number, problem: Record<string, any>, retryAfter?: number);
+  /** 0 if no response came. */
+  status: number;
+  type: string | null;
+  detail: string;
+  request_id: string | null;
+  retryable: boolean;
+  retryAfter: number;
+  /** After `sendMany`, the id of each message that was tried, or null if it is not known to be stored. */
+  sent: (string | null)[];
+}
+
+/** `send` stored nothing, because `ifAbsent` found the id, or another message has used the `idempotencyKey`. */
+export class DuplicateError extends BurrowError {}
+
+export type OutcomeFields = { outcome: 'done' | 'retry' | 'reject' | 'release'; after?: number; error?: string };
+
 declare class Outcome extends Error {
-    /** @param {OutcomeFields['outcome']} outcome @param {number | null | undefined} after @param {unknown} error */
-    constructor(outcome: OutcomeFields['outcome'], after: number | null | undefined, error: unknown);
-    /** @type {OutcomeFields} */
-    fields: OutcomeFields;
+  fields: OutcomeFields;
 }
+
+/** Throw it to try the job again after `after` seconds, or else after the queue's back-off. */
+export class Retry extends Outcome {
+  constructor(after?: number | null, error?: unknown);
+}
+
+/** Throw it to make the job a dead letter now. */
+export class Reject extends Outcome {
+  constructor(error?: unknown);
+}
+
+/** Throw it to return the job for `after` seconds without using up an attempt. */
+export class Release extends Outcome {
+  constructor(after?: number);
+}
+
 export {};

@@ -1,0 +1,54 @@
+// The key that requests carry.
+'use strict';
+
+const { readFileSync } = require('node:fs');
+const { resolve } = require('node:path');
+const { monotonic } = require('./time.js');
+
+const REREAD_INTERVAL = 1;
+
+/** No key, a fixed key, or the key in a file that may be replaced at any time. */
+class Credentials {
+  #file;
+  #token;
+  #readAt = monotonic();
+
+  /**
+   * @param {string | undefined} key
+   * @param {string | undefined} keyFile
+   */
+  constructor(key, keyFile) {
+    if (key && keyFile) throw new TypeError('pass either `key` or `keyFile`, not both');
+    this.#file = keyFile && resolve(keyFile);
+    this.#token = this.#file ? readToken(this.#file) : findToken(key ?? '');
+    if (key && !this.#token) {
+      throw new TypeError('the key must be brw_ID_SECRET, or the text of a key file; for a path, use `keyFile`');
+    }
+  }
+
+  token({ reread = false } = {}) {
+    if (this.#file && (reread || monotonic() >= this.#readAt + REREAD_INTERVAL)) {
+      this.#readAt = monotonic();
+      try {
+        this.#token = readToken(this.#file);
+      } catch {
+        // The file can be missing or empty while it is being replaced.
+      }
+    }
+    return this.#token;
+  }
+}
+
+/** @param {string} file */
+function readToken(file) {
+  const token = findToken(readFileSync(file, 'utf8').trim());
+  if (!token) throw new TypeError(`${file} contains no key; write one with \`burrow key create --out\``);
+  return token;
+}
+
+/** @param {string} text */
+function findToken(text) {
+  return /^ *(?:token *= *)?([\w.=-]+)\s*$/m.exec(text)?.[1];
+}
+
+module.exports = { Credentials };

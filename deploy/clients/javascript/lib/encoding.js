@@ -1,0 +1,94 @@
+// Turns a Message into an entry of a batch, or into a request of its own.
+'use strict';
+
+const { Buffer } = require('node:buffer');
+const { inspect, types } = require('node:util');
+const values = require('./values.js');
+
+/** @typedef {import('./messages.js').Message} Message */
+
+/**
+ * @typedef {object} Entry
+ * @property {number} position Among all messages of the call.
+ * @property {string | undefined} group
+ * @property {string} json
+ */
+
+const MESSAGE_OPTIONS = ['id', 'delay', 'at', 'ttl', 'group', 'priority', 'meta', 'traceparent', 'contentType'];
+
+/**
+ * @param {Message} message
+ * @param {number} position
+ * @returns {Entry}
+ */
+function batchEntry(message, position) {
+  const { body, fields } = encode(message);
+  const content = typeof body === 'string' ? { body } : { body_base64: body.toString('base64') };
+  return { position, group: fields.group, json: values.toJson(Object.assign(fields, content)) };
+}
+
+/**
+ * A batch has no conditions, so this is a PUT, which takes its options as parameters and headers.
+ * @param {Message} message
+ */
+function putIfAbsent(message) {
+  const { body, fields } = encode(message);
+  if (fields.id === undefined) throw new TypeError('`ifAbsent` needs an `id`');
+  const query = new URLSearchParams();
+  for (const name of ['hide', 'at', 'ttl', 'priority']) {
+    if (name in fields) query.set(name, fields[name]);
+  }
+  const defaultType = typeof body === 'string' ? 'text/plain; charset=utf-8' : 'application/octet-stream';
+  /** @type {Record<string, string>} */
+  const headers = { 'If-None-Match': '*', 'Content-Type': headerValue(fields.content_type ?? defaultType) };
+  if (fields.group) headers['Burrow-Group'] = headerValue(fields.group);
+  if (fields.traceparent) headers.traceparent = headerValue(fields.traceparent);
+  for (const [name, value] of Object.entries(fields.meta ?? {})) headers[`Burrow-Meta-${name}`] = headerValue(value);
+  return { method: 'PUT', path: `/${values.pathSegment(fields.id, 'id')}?${query}`, body, headers };
+}
+
+/**
+ * Returns the body, and the options that are set, under their names in the API.
+ * @param {Message} message
+ */
+function encode({ body, options }) {
+  const fields = encodeOptions(options);
+  if (ArrayBuffer.isView(body)) return { body: Buffer.from(body.buffer, body.byteOffset, body.byteLength), fields };
+  if (types.isArrayBuffer(body)) return { body: Buffer.from(body), fields };
+  if (typeof body === 'string') {
+    if (/\p{Surrogate}/u.test(body)) throw new TypeError('the body has a lone surrogate, which UTF-8 cannot represent');
+    return { body, fields };
+  }
+  const json = values.toJson(body);
+  if (json === undefined) throw new TypeError(`the body must be bytes, text or a JSON value, not ${typeof body}`);
+  fields.content_type ??= 'application/json';
+  return { body: json, fields };
+}
+
+/** @param {Message['options']} options */
+function encodeOptions({ id, delay, at, ttl, group, priority, meta, traceparent, contentType }) {
+  /** @type {Record<string, any>} */
+  const fields = {};
+  if (id != null) fields.id = values.text(id, 'id');
+  if (delay != null) fields.hide = Math.ceil(Math.max(values.seconds(delay, 'delay'), 0));
+  if (at != null) fields.at = values.timestamp(at);
+  // A ttl is rounded away from 0, which means that the message never expires.
+  if (ttl != null) fields.ttl = values.seconds(ttl, 'ttl') > 0 ? Math.ceil(ttl) : Math.floor(ttl);
+  if (group != null) fields.group = values.text(group, 'group');
+  if (priority != null) fields.priority = priority;
+  if (meta != null) fields.meta = values.metadata(meta);
+  if (traceparent != null) fields.traceparent = traceparent;
+  if (contentType != null) fields.content_type = contentType;
+  return fields;
+}
+
+/** @param {string} value */
+function headerValue(value) {
+  if (/[\x00-\x1f\x7f]|^ | $/.test(value)) {
+    throw new TypeError('with `ifAbsent`, an option cannot have control characters or surrounding spaces: '
+      + inspect(value));
+  }
+  return Buffer.from(value).toString('latin1'); // so that fetch() writes UTF-8
+}
+
+module.exports = { MESSAGE_OPTIONS, batchEntry, putIfAbsent };

@@ -1,0 +1,64 @@
+// A message as a sender describes it, as a queue stores it, and as a handler receives it.
+'use strict';
+
+const { Buffer } = require('node:buffer');
+
+class Message {
+  /**
+   * @param {unknown} body
+   * @param {import('../burrow.js').MessageOptions} [options]
+   */
+  constructor(body, options = {}) {
+    this.body = body;
+    this.options = options;
+  }
+}
+
+class ReceivedMessage {
+  /** @param {Record<string, any>} message As a node returns it with `detail=full`. */
+  constructor(message) {
+    this.id = String(message.id);
+    this.body = Buffer.from(message.body, message.body_encoding ?? 'utf8');
+    this.contentType = String(message.content_type);
+    this.group = message.group;
+    this.meta = message.meta ?? {};
+    this.traceparent = message.trace?.traceparent ?? null;
+    this.lastError = message.last_error?.text ?? null;
+  }
+
+  get text() {
+    return new TextDecoder('utf-8', { fatal: true }).decode(this.body);
+  }
+
+  get json() {
+    return JSON.parse(this.text);
+  }
+}
+
+class StoredMessage extends ReceivedMessage {
+  /** @param {Record<string, any>} message */
+  constructor(message) {
+    super(message);
+    this.attempts = Number(message.claims);
+    this.due = message.due ? new Date(message.due) : null;
+    /** @type {'visible' | 'delayed' | 'claimed'} */
+    this.state = message.hide ? 'claimed' : 'visible';
+    if (this.due) this.state = 'delayed';
+  }
+}
+
+class Job extends ReceivedMessage {
+  /**
+   * @param {Record<string, any>} message
+   * @param {AbortSignal} signal
+   * @param {number | null} maxClaims 0 if the queue has no dead-letter rule, and null if that is unknown.
+   */
+  constructor(message, signal, maxClaims = null) {
+    super(message);
+    this.attempt = Number(message.claims);
+    this.isLastAttempt = maxClaims === null ? null : maxClaims > 0 && this.attempt >= maxClaims;
+    this.signal = signal;
+  }
+}
+
+module.exports = { Job, Message, StoredMessage };

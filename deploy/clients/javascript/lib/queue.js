@@ -1,0 +1,174 @@
+// Queue, and work() for several queues. burrow.d.ts documents both.
+'use strict';
+
+const { Credentials } = require('./credentials.js');
+const { MESSAGE_OPTIONS } = require('./encoding.js');
+const { BurrowError } = require('./errors.js');
+const { Message, StoredMessage } = require('./messages.js');
+const { Sender } = require('./sending.js');
+const { Transport } = require('./transport.js');
+const { checkOptions, pathSegment, seconds, timestamp, toJson } = require('./values.js');
+const { checkHandler } = require('./worker/handlers.js');
+const { Worker } = require('./worker/loop.js');
+const { Options } = require('./worker/options.js');
+
+/** @typedef {import('../burrow.js').Handler} Handler */
+/** @typedef {import('../burrow.js').Name} Name */
+/** @typedef {import('../burrow.js').SendOptions} SendOptions */
+/** @typedef {import('../burrow.js').WorkOptions} WorkOptions */
+
+const SEND_OPTIONS = [...MESSAGE_OPTIONS, 'ifAbsent', 'ifClaimed', 'idempotencyKey'];
+const NOT_FOUND = ['/problems/message-not-found', '/problems/schedule-not-found'];
+
+/** @type {WeakMap<object, Transport>} Gives work() the transport of a queue without making it public. */
+const transports = new WeakMap();
+
+class Queue {
+  #transport;
+
+  /**
+   * @param {string | string[]} url
+   * @param {import('../burrow.js').QueueOptions} [options]
+   */
+  constructor(url, options = {}) {
+    checkOptions(options, ['key', 'keyFile', 'deadline', 'log']);
+    const credentials = new Credentials(options.key, options.keyFile);
+    const deadline = seconds(Number(options.deadline ?? 60), 'deadline');
+    const log = options.log ?? ((text) => console.warn('burrow: %s', text));
+    this.#transport = new Transport(url, credentials, deadline, log);
+    transports.set(this, this.#transport);
+  }
+
+  /**
+   * @param {unknown} body
+   * @param {SendOptions} [options]
+   */
+  async send(body, options) {
+    options ??= {};
+    checkOptions(options, SEND_OPTIONS);
+    const [message] = withDefaults([body], options);
+    return new Sender(this.#transport, options).sendOne(message, options.ifAbsent);
+  }
+
+  /**
+   * @param {Iterable<unknown>} messages
+   * @param {SendOptions} [options]
+   */
+  async sendMany(messages, options) {
+    options ??= {};
+    checkOptions(options, SEND_OPTIONS);
+    if (typeof messages === 'string' || ArrayBuffer.isView(messages) || !messages?.[Symbol.iterator]) {
+      throw new TypeError('sendMany() takes a list of messages; use send() for one');
+    }
+    if (options.ifAbsent) throw new TypeError('a batch cannot have `ifAbsent`; call send() for each message');
+    return new Sender(this.#transport, options).sendAll(withDefaults(messages, options));
+  }
+
+  /** @param {Name} id */
+  async get(id) {
+    const response = await this.#callIfFound('GET', `/${pathSegment(id, 'id')}?detail=full`);
+    return response && new StoredMessage(response.document);
+  }
+
+  /** @param {Name} id */
+  async cancel(id) {
+    return Boolean(await this.#callIfFound('DELETE', `/${pathSegment(id, 'id')}`));
+  }
+
+  /**
+   * @param {Name} id
+   * @param {{delay?: number, at?: Date | string}} due
+   */
+  async reschedule(id, due = {}) {
+    checkOptions(due, ['delay', 'at']);
+    if ((due.delay == null) === (due.at == null)) throw new TypeError('reschedule() needs either { delay } or { at }');
+    // The API's relative form, `hide`, would change the claim of a running job.
+    const at = timestamp(due.at ?? new Date(Date.now() + seconds(due.delay, 'delay') * 1000));
+    return Boolean(await this.#callIfFound('POST', `/${pathSegment(id, 'id')}?at=${encodeURIComponent(at)}`));
+  }
+
+  /** @param {object} settings */
+  async configure(settings) {
+    return this.#call('PATCH', '/~settings', settings);
+  }
+
+  /**
+   * @param {string} name
+   * @param {object} definition
+   */
+  async schedule(name, definition) {
+    return this.#call('PUT', `/~schedules/${pathSegment(name, 'name')}`, definition);
+  }
+
+  /** @param {string} name */
+  async deleteSchedule(name) {
+    return Boolean(await this.#callIfFound('DELETE', `/~schedules/${pathSegment(name, 'name')}`));
+  }
+
+  async stats() {
+    return this.#call('GET', '/~stats');
+  }
+
+  /**
+   * @param {Handler} handler
+   * @param {WorkOptions} [options]
+   */
+  async work(handler, options) {
+    await work([[this, handler]], options);
+  }
+
+  /**
+   * @param {string} method
+   * @param {string} path
+   * @param {object} [document]
+   */
+  async #call(method, path, document) {
+    const response = await this.#transport.call({ method, path, body: toJson(document) });
+    return response.document;
+  }
+
+  /**
+   * @param {string} method
+   * @param {string} path
+   */
+  async #callIfFound(method, path) {
+    try {
+      return await this.#transport.call({ method, path });
+    } catch (error) {
+      if (error instanceof BurrowError && NOT_FOUND.includes(error.type ?? '')) return null;
+      throw error;
+    }
+  }
+}
+
+/**
+ * @param {Iterable<readonly [object, Handler]>} handlers
+ * @param {WorkOptions} [options]
+ */
+async function work(handlers, options = {}) {
+  const usage = 'work() takes a Map or a list of pairs, such as [[mail, deliver], [images, resize]]';
+  const sources = Array.from(handlers, (pair) => {
+    const transport = transports.get(pair[0]);
+    if (!transport) throw new TypeError(usage);
+    return { transport, handler: checkHandler(pair[1]) };
+  });
+  if (!sources.length) throw new TypeError(usage);
+  await new Worker(sources, new Options(options, sources[0].transport.log)).run();
+}
+
+/**
+ * @param {Iterable<unknown>} items
+ * @param {SendOptions} defaults
+ */
+function* withDefaults(items, defaults) {
+  for (const item of items) {
+    if (item instanceof Message) {
+      checkOptions(item.options ?? {}, MESSAGE_OPTIONS);
+      yield new Message(item.body, { ...defaults, ...item.options });
+    } else {
+      yield new Message(item, defaults);
+    }
+  }
+}
+
+module.exports = { Queue, work };

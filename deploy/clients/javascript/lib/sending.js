@@ -1,0 +1,178 @@
+// Stores messages once each, and those of a group in order.
+//
+// Every request has an idempotency key. When a batch is retried, the node tries only the entries that it has refused.
+//
+// A nearly full queue can refuse a large entry and accept a smaller one behind it. A batch with several messages of one
+// group is therefore atomic. If the node cannot store it as a whole, it is sent in parts.
+'use strict';
+
+const { Buffer } = require('node:buffer');
+const { createHash, randomUUID } = require('node:crypto');
+const { batchEntry, putIfAbsent } = require('./encoding.js');
+const { BurrowError, DuplicateError } = require('./errors.js');
+const { entryError } = require('./transport.js');
+const { MAX_BATCH_ENTRIES, text } = require('./values.js');
+
+/** @typedef {import('./encoding.js').Entry} Entry */
+/** @typedef {import('./messages.js').Message} Message */
+
+const MAX_BATCH_BYTES = 7 << 20; // a node accepts 8 MiB of JSON
+const KEY_REUSED = '/problems/idempotency-key-reused';
+const SPANS_PARTITIONS = '/problems/invalid-parameter';
+const DOES_NOT_FIT = ['/problems/batch-rejected', '/problems/batch-too-large'];
+
+/** One call of send() or sendMany(). */
+class Sender {
+  #transport;
+  #path;
+  #key;
+  /** @type {(string | null)[]} By position; null until the message is known to be stored. */
+  #ids = [];
+
+  /**
+   * @param {import('./transport.js').Transport} transport
+   * @param {import('../burrow.js').SendManyOptions} options
+   */
+  constructor(transport, { idempotencyKey, ifClaimed = 'replace' }) {
+    if (!['replace', 'wait'].includes(ifClaimed)) throw new TypeError("`ifClaimed` must be 'replace' or 'wait'");
+    if (idempotencyKey === '') throw new TypeError('`idempotencyKey` cannot be empty; leave it out for a random key');
+    this.#transport = transport;
+    this.#path = ifClaimed === 'wait' ? '/~messages?if_claimed=wait' : '/~messages';
+    this.#key = text(idempotencyKey ?? randomUUID(), 'idempotencyKey');
+  }
+
+  /** @param {Message} message */
+  async sendOne(message, ifAbsent = false) {
+    try {
+      if (!ifAbsent) return (await this.sendAll([message]))[0];
+      const request = putIfAbsent(message);
+      request.headers['Idempotency-Key'] = this.#keyAt(0);
+      await this.#transport.call(request);
+      return text(message.options.id, 'id');
+    } catch (error) {
+      if (error instanceof BurrowError && (error.type === '/problems/already-exists' || error.type === KEY_REUSED)) {
+        throw new DuplicateError(error.status, error);
+      }
+      throw error;
+    }
+  }
+
+  /** @param {Iterable<Message>} messages */
+  async sendAll(messages) {
+    try {
+      for (const batch of batches(messages)) {
+        this.#ids.push(...batch.map(() => null));
+        await this.#sendInOrder(batch);
+      }
+    } catch (error) {
+      if (error instanceof BurrowError) error.sent = this.#ids;
+      throw error;
+    }
+    return /** @type {string[]} */ (this.#ids);
+  }
+
+  /** @param {Entry[]} batch */
+  async #sendInOrder(batch) {
+    const groups = batch.map((entry) => entry.group).filter(Boolean);
+    const isAtomic = new Set(groups).size < groups.length;
+    try {
+      await this.#post(batch, isAtomic);
+    } catch (error) {
+      const parts = isAtomic && error instanceof BurrowError && split(batch, error.type ?? '');
+      if (!parts) throw error;
+      for (const part of parts) await this.#sendInOrder(part);
+    }
+  }
+
+  /**
+   * @param {Entry[]} batch
+   * @param {boolean} isAtomic
+   */
+  #post(batch, isAtomic) {
+    const request = {
+      method: 'POST',
+      path: this.#path,
+      body: `{"atomic":${isAtomic},"messages":[${batch.map((entry) => entry.json).join(',')}]}`,
+      headers: { 'Idempotency-Key': this.#keyAt(batch[0].position) },
+    };
+    return this.#transport.call(request, (response) => this.#recordResults(batch, response), DOES_NOT_FIT);
+  }
+
+  /**
+   * @param {Entry[]} batch
+   * @param {import('./transport.js').Response} response
+   */
+  #recordResults(batch, response) {
+    const errors = [];
+    for (const [index, result] of response.document.results.entries()) {
+      if (result.status < 300) this.#ids[batch[index].position] = result.id;
+      else errors.push(entryError(response, result));
+    }
+    if (errors.length) throw errors.find((error) => !error.retryable) ?? errors[0];
+  }
+
+  /**
+   * The key of the request that starts with this message.
+   * A batch shares it with its first part, so a delayed attempt of the batch cannot be stored as well as the parts.
+   * @param {number} position
+   */
+  #keyAt(position) {
+    const key = position ? `${this.#key}#from-${position}` : this.#key;
+    return /^[!-~]{1,255}$/.test(key) ? key : createHash('sha256').update(key).digest('hex');
+  }
+}
+
+/** @param {Iterable<Message>} messages */
+function* batches(messages) {
+  let batch = [];
+  let size = 0;
+  let position = 0;
+  for (const message of messages) {
+    const entry = batchEntry(message, position++);
+    const length = Buffer.byteLength(entry.json);
+    if (batch.length && (batch.length === MAX_BATCH_ENTRIES || size + length > MAX_BATCH_BYTES)) {
+      yield batch;
+      batch = [];
+      size = 0;
+    }
+    batch.push(entry);
+    size += length;
+  }
+  if (batch.length) yield batch;
+}
+
+/**
+ * Returns the parts in which to send a refused atomic batch, or null if they would be refused too.
+ * @param {Entry[]} batch
+ * @param {string} problemType
+ */
+function split(batch, problemType) {
+  if (problemType === SPANS_PARTITIONS && batch.some((entry) => entry.group !== batch[0].group)) {
+    return splitForPartitions(batch);
+  }
+  if (DOES_NOT_FIT.includes(problemType) || problemType === KEY_REUSED) { // an earlier call may have split it
+    const middle = Math.floor(batch.length / 2);
+    return [batch.slice(0, middle), batch.slice(middle)];
+  }
+  return null;
+}
+
+/**
+ * Returns one part per group, or rounds with one message of each group, whichever needs fewer requests.
+ * @param {Entry[]} batch
+ */
+function splitForPartitions(batch) {
+  /** @type {Map<string | undefined, Entry[]>} */
+  const groups = new Map();
+  /** @type {Entry[][]} */
+  const rounds = [];
+  for (const entry of batch) {
+    const earlier = groups.get(entry.group) ?? [];
+    groups.set(entry.group, [...earlier, entry]);
+    rounds[earlier.length] ??= [];
+    rounds[earlier.length].push(entry);
+  }
+  return rounds.length < groups.size ? rounds : [...groups.values()];
+}
+
+module.exports = { Sender };

@@ -1,0 +1,186 @@
+// Requests to a queue: which node gets them, with which key, and how they are retried.
+'use strict';
+
+const { BurrowError } = require('./errors.js');
+const { backOff, monotonic, sleep } = require('./time.js');
+
+/**
+ * @typedef {object} Request
+ * @property {string} method
+ * @property {string} path Relative to the queue's URL.
+ * @property {string | Uint8Array} [body]
+ * @property {Record<string, string>} [headers]
+ */
+
+/**
+ * @typedef {object} Response
+ * @property {number} status
+ * @property {Headers} headers
+ * @property {any} document Null unless the body is JSON.
+ */
+
+const QUEUE_URL = /^https?:\/\/[^/?#@]+(\/[^?#]*)?\/v1\.0\/[^/?#]+\/(?!~)[^/?#]+$/;
+const MAX_ATTEMPT_TIME = 15;
+const MAX_RETRY_AFTER = 60;
+const MAX_WARNINGS = 1000;
+
+const loggedWarnings = new Set(); // by queue and code
+
+/** Uses one node until it fails, and then the next. */
+class Transport {
+  #credentials;
+  #deadline;
+  #current = 0;
+
+  /**
+   * @param {string | string[]} urls
+   * @param {import('./credentials.js').Credentials} credentials
+   * @param {number} deadline
+   * @param {import('../burrow.js').Log} log
+   */
+  constructor(urls, credentials, deadline, log) {
+    const list = Array.isArray(urls) ? urls : String(urls).split(/,\s*(?=https?:\/\/)/);
+    this.urls = list.map((url) => String(url).replace(/\/+$/, ''));
+    if (!this.urls.length || !this.urls.every((url) => QUEUE_URL.test(url) && new URL(url))) {
+      throw new TypeError('the URL of a queue must be http[s]://HOST[:PORT]/v1.0/ACCOUNT/QUEUE');
+    }
+    this.queueName = this.urls[0].split('/').slice(-2).join('/');
+    this.log = log;
+    this.#credentials = credentials;
+    this.#deadline = deadline;
+  }
+
+  /**
+   * Retries `request` until the deadline.
+   * @param {Request} request
+   * @param {(response: Response) => void} [check] Can throw a BurrowError to make a response a failure.
+   * @param {(string | null)[]} [neverRetry] Problem types.
+   */
+  async call(request, check, neverRetry = []) {
+    const end = monotonic() + this.#deadline;
+    for (let failures = 0; ; failures++) {
+      try {
+        const response = await this.attempt(request, this.#timeout(end - monotonic(), failures));
+        check?.(response);
+        return response;
+      } catch (error) {
+        if (!(error instanceof BurrowError) || !error.retryable || neverRetry.includes(error.type)) throw error;
+        const remaining = end - monotonic();
+        if (error.retryAfter >= remaining) throw error;
+        await sleep(Math.min(Math.max(backOff(failures), error.retryAfter), remaining));
+      }
+    }
+  }
+
+  /**
+   * Sends `request` to the current node, and throws a BurrowError unless it succeeds.
+   * @param {Request} request
+   * @param {number} timeout
+   */
+  async attempt(request, timeout, controller = new AbortController(), log = this.log) {
+    const index = this.#current;
+    const timer = setTimeout(() => {
+      this.#leaveNode(index);
+      controller.abort();
+    }, timeout * 1000);
+    try {
+      const token = this.#credentials.token();
+      let response = await send(this.urls[index], request, token, controller.signal);
+      if (response.status === 401 && this.#credentials.token({ reread: true }) !== token) {
+        response = await send(this.urls[index], request, this.#credentials.token(), controller.signal);
+      }
+      this.#logWarnings(response, log);
+      throwUnlessSuccessful(response);
+      return response;
+    } catch (error) {
+      if (error instanceof BurrowError && mayDependOnNode(error) && !controller.signal.aborted) this.#leaveNode(index);
+      throw error;
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  /** @param {number} index */
+  #leaveNode(index) {
+    if (index === this.#current) this.#current = (index + 1) % this.urls.length;
+  }
+
+  /**
+   * Leaves time for up to two more nodes, in case this one accepts the connection and stays silent.
+   * @param {number} remaining
+   * @param {number} failures
+   */
+  #timeout(remaining, failures) {
+    const untried = Math.min(this.urls.length - failures, 3);
+    const share = untried > 1 && remaining > 0.5 ? remaining / untried : Math.max(remaining, 1);
+    return Math.min(share, MAX_ATTEMPT_TIME);
+  }
+
+  /**
+   * @param {Response} response
+   * @param {import('../burrow.js').Log} log
+   */
+  #logWarnings(response, log) {
+    // fetch() joins the lines of a header with commas. Each line is a code and a sentence.
+    for (const warning of response.headers.get('Burrow-Warning')?.split(/(?<=[.?]), (?=[a-z0-9_-]+ )/) ?? []) {
+      const [code] = warning.split(' ', 1);
+      const identity = `${this.queueName} ${code}`;
+      if (loggedWarnings.has(identity) || loggedWarnings.size >= MAX_WARNINGS) continue;
+      loggedWarnings.add(identity);
+      log(`${this.queueName}: ${warning.slice(code.length + 1)} (${code})`);
+    }
+  }
+}
+
+/**
+ * Returns a response of any status, or throws a BurrowError with status 0.
+ * @param {string} url
+ * @param {Request} request
+ * @param {string | undefined} token
+ * @param {AbortSignal} signal
+ * @returns {Promise<Response>}
+ */
+async function send(url, request, token, signal) {
+  const { method, path, body } = request;
+  /** @type {Record<string, string>} */
+  const headers = { 'Content-Type': 'application/json', ...request.headers };
+  if (token) headers.Authorization = `Bearer ${token}`;
+  try {
+    const response = await fetch(url + path, { method, body, headers, signal, redirect: 'manual' });
+    const text = await response.text();
+    const isJson = text && response.headers.get('Content-Type')?.includes('json');
+    return { status: response.status, headers: response.headers, document: isJson ? JSON.parse(text) : null };
+  } catch (/** @type {any} */ error) {
+    const reason = signal.aborted ? 'timed out' : error.cause?.message || error.cause?.code || error.message;
+    throw new BurrowError(0, {
+      detail: `no response from ${new URL(url).origin}: ${reason}`,
+      retryable: !/CERT|UNABLE_TO_VERIFY/.test(error.cause?.code ?? ''),
+    });
+  }
+}
+
+/** @param {Response} response */
+function throwUnlessSuccessful({ status, headers, document }) {
+  const isFromNode = document || headers.has('Burrow-Durability'); // not a proxy's login page
+  if (status < 300 && isFromNode) return;
+  throw new BurrowError(status, document ?? {}, Math.min(Number(headers.get('Retry-After')) || 0, MAX_RETRY_AFTER));
+}
+
+/**
+ * An error without a type is from the network or a proxy, and `not-found` from a node that is not upgraded yet.
+ * @param {BurrowError} error
+ */
+function mayDependOnNode({ type, status }) {
+  return !type || type === '/problems/not-found' || [401, 403, 408, 421].includes(status) || status >= 500;
+}
+
+/**
+ * The error of one entry of a batch.
+ * @param {Response} response
+ * @param {Record<string, any>} result
+ */
+function entryError(response, result) {
+  return new BurrowError(result.status, { request_id: response.headers.get('X-Request-Id'), ...result.problem });
+}
+
+module.exports = { Transport, entryError };

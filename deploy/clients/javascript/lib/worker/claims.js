@@ -1,0 +1,214 @@
+// The jobs that a worker holds in one queue. This module sends no request and reads no clock.
+'use strict';
+
+const { Job } = require('../messages.js');
+const { MAX_BATCH_ENTRIES } = require('../values.js');
+
+/** @typedef {import('../../burrow.js').OutcomeFields} Outcome */
+
+const CANCEL_TIME = 3; // for a cancelled handler to return
+const REPORT_RETRY_TIME = 0.25;
+const REJECT_RETRY_TIME = 3600;
+
+/** @type {Outcome} */
+const DONE = { outcome: 'done' };
+/** @type {Outcome} */
+const RELEASE = { outcome: 'release' };
+
+/** A job waits, runs and gets an outcome. The claim ends when a node confirms that outcome, or when it is lost. */
+class Claim {
+  /** @type {Outcome | null} */
+  outcome = null;
+  /** @type {Outcome | null} Replaces the handler's result once the job is cancelled. */
+  forcedOutcome = null;
+  timesOutAt = Infinity;
+  reportAt = 0;
+  #controller = new AbortController();
+
+  /**
+   * @param {Record<string, any>} message
+   * @param {{isFifo: boolean, maxClaims: number | null, sentAt: number, receivedAt: number}} delivery
+   */
+  constructor(message, { isFifo, maxClaims, sentAt, receivedAt }) {
+    this.job = new Job(message, this.#controller.signal, maxClaims);
+    this.entry = { id: this.job.id, receipt: message.receipt };
+    this.fifoGroup = isFifo ? this.job.group : null;
+    this.confirmedAt = sentAt; // of the last request that claimed or extended it
+    this.receivedAt = receivedAt;
+  }
+
+  /** @param {Outcome} outcome */
+  cancel(outcome) {
+    this.forcedOutcome ??= outcome;
+    this.#controller.abort();
+  }
+
+  toString() {
+    return JSON.stringify(this.job.id);
+  }
+}
+
+class Claims {
+  /** @type {Set<Claim>} In the order of delivery. */
+  held = new Set();
+  /** @type {Set<Claim>} Until the handler returns or is abandoned, even if the claim is lost. */
+  running = new Set();
+  #options;
+
+  /** @param {import('./options.js').Options} options */
+  constructor(options) {
+    this.#options = options;
+  }
+
+  unfinished() {
+    return [...this.held].filter((claim) => !claim.outcome);
+  }
+
+  slotsNeeded() {
+    return new Set([...this.running, ...this.unfinished()]).size;
+  }
+
+  /**
+   * A job waits for earlier ones with its id or fifo group, and for an extension if its claim is old.
+   * @param {number} now
+   */
+  startable(now) {
+    const lost = [...this.running].filter((claim) => !this.held.has(claim));
+    const ids = new Set();
+    const groups = new Set();
+    const startable = [];
+    for (const claim of [...lost, ...this.held]) {
+      const isNext = !ids.has(claim.job.id) && !groups.has(claim.fifoGroup);
+      const isWaiting = !claim.outcome && !this.running.has(claim);
+      if (isNext && isWaiting && now < claim.confirmedAt + this.#options.hide * 2 / 3) startable.push(claim);
+      ids.add(claim.job.id);
+      if (claim.fifoGroup) groups.add(claim.fifoGroup);
+    }
+    return startable;
+  }
+
+  /** @param {number} now */
+  reportable(now) {
+    return [...this.held].filter((claim) => claim.outcome && claim.reportAt <= now).slice(0, MAX_BATCH_ENTRIES);
+  }
+
+  /**
+   * All are extended when one is due. So are finished jobs, whose outcomes may take long to be confirmed.
+   * @param {number} now
+   */
+  extendable(now) {
+    const held = [...this.held];
+    if (held.every((claim) => now < claim.confirmedAt + this.#options.hide / 3)) return [];
+    return held.sort((one, other) => one.confirmedAt - other.confirmedAt).slice(0, MAX_BATCH_ENTRIES);
+  }
+
+  /**
+   * @param {Claim} claim
+   * @param {number} now
+   */
+  start(claim, now) {
+    this.running.add(claim);
+    claim.timesOutAt = now + this.#options.jobTimeout;
+  }
+
+  /**
+   * @param {Claim} claim
+   * @param {Outcome} outcome
+   */
+  onHandlerReturned(claim, outcome) {
+    this.running.delete(claim);
+    this.finish(claim, outcome);
+  }
+
+  /**
+   * Sets the outcome, unless the job has one. The rest of a fifo group can run only after a job that is done.
+   * @param {Claim} claim
+   * @param {Outcome} outcome
+   */
+  finish(claim, outcome) {
+    claim.outcome ??= claim.forcedOutcome ?? outcome;
+    if (claim.outcome !== DONE) this.#releaseRestOfGroup(claim);
+  }
+
+  /** @param {number} now */
+  enforceTimeLimits(now) {
+    const { hide, jobTimeout, log } = this.#options;
+    for (const claim of this.running) {
+      if (!claim.outcome && now >= claim.confirmedAt + hide) {
+        this.#lose(claim);
+      } else if (!claim.forcedOutcome && now >= claim.timesOutAt) {
+        const reason = `timed out after ${jobTimeout} s`;
+        log(`attempt ${claim.job.attempt} of ${claim} ${reason}`);
+        claim.cancel({ outcome: 'retry', error: reason });
+      } else if (claim.forcedOutcome && now >= claim.timesOutAt + CANCEL_TIME) {
+        log(`the handler of ${claim} ignores its cancellation, and is left running`);
+        this.onHandlerReturned(claim, claim.forcedOutcome);
+      }
+    }
+  }
+
+  /**
+   * Releases waiting jobs at once, and running jobs after the grace period.
+   * @param {number} now
+   * @param {number} graceEnds
+   */
+  drain(now, graceEnds) {
+    for (const claim of this.unfinished()) {
+      if (now >= graceEnds) claim.cancel(RELEASE);
+      if (!this.running.has(claim) || now >= graceEnds + CANCEL_TIME) this.finish(claim, RELEASE);
+    }
+  }
+
+  /**
+   * @param {Claim} claim
+   * @param {number} status
+   * @param {number} sentAt
+   */
+  onExtended(claim, status, sentAt) {
+    const isGone = status === 404 || status === 412;
+    if (status < 300 || (isGone && claim.outcome)) { // its outcome may have overtaken the extension
+      claim.confirmedAt = sentAt;
+    } else if (isGone) {
+      this.#lose(claim);
+    }
+  }
+
+  /**
+   * @param {Claim} claim
+   * @param {Record<string, any>} result
+   * @param {number} now
+   */
+  onReported(claim, { status, problem }, now) {
+    if (status < 300 || status === 404) { // 404 also follows a lost response
+      this.held.delete(claim);
+    } else if (problem?.type === '/problems/no-dead-letter') {
+      this.#options.log(`${claim} is retried in an hour, because no dead-letter queue accepts it. `
+        + 'To set one, call configure({ dead_letter: { queue: NAME, max_claims: 5 } })');
+      claim.outcome = { ...claim.outcome, outcome: 'retry', after: REJECT_RETRY_TIME };
+    } else if (status >= 429 && now < claim.confirmedAt + this.#options.hide) {
+      claim.reportAt = now + REPORT_RETRY_TIME;
+    } else {
+      this.#lose(claim);
+    }
+  }
+
+  /** @param {Claim} claim */
+  #lose(claim) {
+    this.#options.log(`lost the claim on ${claim}, which may run again`);
+    claim.cancel(RELEASE);
+    claim.outcome = RELEASE;
+    this.#releaseRestOfGroup(claim);
+    this.held.delete(claim);
+  }
+
+  /** @param {Claim} claim */
+  #releaseRestOfGroup(claim) {
+    if (!claim.fifoGroup || !this.held.has(claim)) return;
+    const held = [...this.held];
+    for (const later of held.slice(held.indexOf(claim))) {
+      if (later.fifoGroup === claim.fifoGroup && !this.running.has(later)) later.outcome ??= RELEASE;
+    }
+  }
+}
+
+module.exports = { Claim, Claims, DONE, RELEASE };

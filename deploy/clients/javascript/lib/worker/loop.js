@@ -1,0 +1,154 @@
+// The worker. It follows the rules of the manual's page "The worker loop".
+//
+//     Worker      shares the slots between queues, starts handlers, and decides when to stop
+//       Consumer  one per queue: the requests that claim jobs, extend claims and report outcomes
+//         Claims  the jobs that it holds: their order, time limits and outcomes
+//
+// This state changes only within the loop of run(). Tasks hands it the results of requests and handlers.
+'use strict';
+
+const { BurrowError } = require('../errors.js');
+const { monotonic } = require('../time.js');
+const { RELEASE } = require('./claims.js');
+const { Consumer } = require('./consumer.js');
+const { runHandler } = require('./handlers.js');
+const { processSignals } = require('./signals.js');
+const { Tasks } = require('./tasks.js');
+
+const TICK = 0.05; // the precision of all timers
+const MAX_POLL_TIME = 20;
+const SLOT_WAIT_TIME = 1; // a job that gets no slot in this time is released for other workers
+
+class Worker {
+  #options;
+  #consumers; // the one whose turn is next comes first
+  #tasks = new Tasks();
+  #isStopping = false;
+  #busyAt = -Infinity; // the last time at which a job was unfinished
+
+  /**
+   * @param {{transport: import('../transport.js').Transport, handler: import('../../burrow.js').Handler}[]} sources
+   * @param {import('./options.js').Options} options
+   */
+  constructor(sources, options) {
+    this.#options = options;
+    this.#consumers = sources.map(({ transport, handler }) => new Consumer(transport, handler, options, this.#tasks));
+  }
+
+  async run() {
+    const signals = this.#options.signals ? processSignals : null;
+    signals?.join();
+    try {
+      for (;;) {
+        if (signals?.first || this.#options.signal?.aborted) this.#isStopping = true;
+        const now = monotonic();
+        this.#advance(now, signals?.isRepeated ? 0 : this.#options.grace);
+        if (this.#consumers.every((consumer) => consumer.hasStopped(now))) break;
+        await this.#tasks.runCallbacks(TICK);
+      }
+    } finally {
+      for (const consumer of this.#consumers) consumer.close();
+      signals?.leave(this.#options.log);
+    }
+    for (const { error } of this.#consumers) {
+      if (error) throw error;
+    }
+    if (this.#holdsJobs()) throw new BurrowError(0, { detail: 'no node confirmed the last outcomes' });
+  }
+
+  /**
+   * @param {number} now
+   * @param {number} grace
+   */
+  #advance(now, grace) {
+    for (const { claims, error } of this.#consumers) {
+      claims.enforceTimeLimits(now);
+      if (claims.unfinished().length) this.#busyAt = now;
+      if (error) this.#isStopping = true;
+    }
+    if (this.#consumers.every((consumer) => this.#isExhausted(consumer))) this.#isStopping = true;
+    if (this.#isStopping) {
+      for (const consumer of this.#consumers) consumer.drain(now, grace);
+    } else {
+      this.#startJobs(now);
+      this.#claimJobs(now);
+    }
+    for (const consumer of this.#consumers) consumer.sendRequests(now);
+  }
+
+  /** @param {number} now */
+  #startJobs(now) {
+    const { concurrency, log } = this.#options;
+    let free = concurrency - this.#sum(({ claims }) => claims.running.size);
+    for (const { claims, handler } of this.#consumers) {
+      for (const claim of claims.startable(now)) {
+        if (free > 0) {
+          free--;
+          claims.start(claim, monotonic()); // the previous handler may have blocked
+          this.#tasks.add(runHandler(handler, claim.job, log), (outcome) => claims.onHandlerReturned(claim, outcome));
+        } else if (now >= claim.receivedAt + SLOT_WAIT_TIME) {
+          claims.finish(claim, RELEASE);
+        }
+      }
+    }
+  }
+
+  /** @param {number} now */
+  #claimJobs(now) {
+    const ready = this.#consumers.filter((consumer) => consumer.canClaim(now) && !this.#isExhausted(consumer));
+    const free = this.#options.concurrency - this.#sum(({ claims }) => claims.slotsNeeded());
+    if (!ready.length || free <= 0) return;
+    if (this.#consumers.length === 1) {
+      ready[0].claim(now, free, this.#pollTime());
+      return;
+    }
+    // An empty queue must not keep slots from the others, so it polls for one job without reserving a slot.
+    for (const consumer of ready) {
+      if (!consumer.hasBacklog) consumer.claim(now, 1, this.#pollTime());
+    }
+    const reserved = this.#sum((consumer) => consumer.reservedSlots(now));
+    this.#shareSlots(now, free - reserved, ready.filter((consumer) => consumer.hasBacklog));
+  }
+
+  /**
+   * The queue with the fewest jobs goes first, so that slow jobs cannot take over all slots.
+   * @param {number} now
+   * @param {number} free
+   * @param {Consumer[]} waiting
+   */
+  #shareSlots(now, free, waiting) {
+    waiting.sort((one, other) => one.claims.slotsNeeded() - other.claims.slotsNeeded());
+    for (const [index, consumer] of waiting.entries()) {
+      if (free <= 0) break;
+      const share = Math.ceil(free / (waiting.length - index));
+      free -= share;
+      consumer.claim(now, share, 0);
+      this.#consumers = [...this.#consumers.filter((other) => other !== consumer), consumer];
+    }
+  }
+
+  #pollTime() {
+    if (this.#options.exitWhenEmpty) return this.#holdsJobs() ? 1 : 0;
+    // A claim is counted from the start of its poll, so most of it should remain at the end.
+    return Math.min(Math.max(Math.floor(this.#options.hide / 3), 1), MAX_POLL_TIME);
+  }
+
+  #holdsJobs() {
+    return this.#consumers.some(({ claims }) => claims.held.size);
+  }
+
+  /**
+   * A job can send to any queue, so only a claim that began after the last job shows that a queue is empty.
+   * @param {Consumer} consumer
+   */
+  #isExhausted(consumer) {
+    return this.#options.exitWhenEmpty && !consumer.claims.held.size && consumer.foundEmptyAt > this.#busyAt;
+  }
+
+  /** @param {(consumer: Consumer) => number} count */
+  #sum(count) {
+    return this.#consumers.reduce((sum, consumer) => sum + count(consumer), 0);
+  }
+}
+
+module.exports = { Worker };

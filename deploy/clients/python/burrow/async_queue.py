@@ -1,0 +1,141 @@
+"""The asyncio interface: `AsyncQueue`, and `work_async` for several queues.
+
+The standard library has no asynchronous HTTP client, so requests run on threads. That also keeps a worker's claims
+alive while a handler blocks the event loop.
+"""
+from __future__ import annotations
+
+import asyncio
+import contextvars
+import functools
+import os
+import ssl
+import threading
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
+from typing import Any, TypeVar
+
+from .messages import StoredMessage
+from .queue import Queue
+from .sending import IfClaimed
+from .transport import call_cancelled
+from .values import Duration, Meta, Name, Time
+from .worker import Handler, Options, SignalWatch, Worker, event_loop_handler
+
+MAX_CONCURRENT_CALLS = 256
+
+Result = TypeVar('Result')
+
+
+class AsyncQueue:
+    """A `Queue` whose methods are coroutines. It is not bound to one event loop.
+
+    Cancelling a call ends its retries. A request that is already on its way can still take effect.
+    """
+
+    def __init__(self, url: str | Sequence[str], key: str | None = None, *,
+                 key_file: str | os.PathLike[str] | None = None, deadline: Duration = 60, ca_file: str | None = None,
+                 context: ssl.SSLContext | None = None) -> None:
+        self._queue = Queue(url, key, key_file=key_file, deadline=deadline, ca_file=ca_file, context=context)
+        self._executors: dict[int, ThreadPoolExecutor] = {}  # by process id, because a fork copies no threads
+
+    async def send(self, body: Any, *, id: Name | None = None, delay: Duration | None = None, at: Time | None = None,
+                   ttl: Duration | None = None, group: Name | None = None, priority: int | None = None,
+                   meta: Meta | None = None, traceparent: str | None = None, content_type: str | None = None,
+                   if_absent: bool = False, if_claimed: IfClaimed = 'replace',
+                   idempotency_key: Name | None = None) -> str:
+        return await self._call(lambda: self._queue.send(
+            body, id=id, delay=delay, at=at, ttl=ttl, group=group, priority=priority, meta=meta,
+            traceparent=traceparent, content_type=content_type, if_absent=if_absent, if_claimed=if_claimed,
+            idempotency_key=idempotency_key))
+
+    async def send_many(self, messages: Iterable[Any], **options: Any) -> list[str]:
+        return await self._call(lambda: self._queue.send_many(messages, **options))
+
+    async def get(self, id: Name) -> StoredMessage | None:
+        return await self._call(lambda: self._queue.get(id))
+
+    async def cancel(self, id: Name) -> bool:
+        return await self._call(lambda: self._queue.cancel(id))
+
+    async def reschedule(self, id: Name, *, delay: Duration | None = None, at: Time | None = None) -> bool:
+        return await self._call(lambda: self._queue.reschedule(id, delay=delay, at=at))
+
+    async def configure(self, settings: Mapping[str, Any] | None = None, **more: Any) -> Any:
+        return await self._call(lambda: self._queue.configure(settings, **more))
+
+    async def schedule(self, name: str, definition: Mapping[str, Any] | None = None, **more: Any) -> Any:
+        return await self._call(lambda: self._queue.schedule(name, definition, **more))
+
+    async def delete_schedule(self, name: str) -> bool:
+        return await self._call(lambda: self._queue.delete_schedule(name))
+
+    async def stats(self) -> Any:
+        return await self._call(self._queue.stats)
+
+    async def work(self, handler: Handler, *, concurrency: int = 1, hide: Duration = 30, grace: Duration = 25,
+                   job_timeout: Duration | None = None, exit_when_empty: bool = False,
+                   stop: asyncio.Event | threading.Event | None = None, signals: bool = True) -> None:
+        await work_async({self: handler}, concurrency=concurrency, hide=hide, grace=grace, job_timeout=job_timeout,
+                         exit_when_empty=exit_when_empty, stop=stop, signals=signals)
+
+    async def close(self) -> None:
+        self._queue.close()
+
+    async def _call(self, function: Callable[[], Result]) -> Result:
+        # In the loop's default executor, retries during an outage would hold up the rest of the application.
+        if os.getpid() not in self._executors:
+            self._executors[os.getpid()] = ThreadPoolExecutor(MAX_CONCURRENT_CALLS, 'burrow')
+        cancelled = threading.Event()
+        context = contextvars.copy_context()
+        context.run(call_cancelled.set, cancelled)
+        try:
+            return await asyncio.wrap_future(self._executors[os.getpid()].submit(lambda: context.run(function)))
+        finally:
+            cancelled.set()
+
+
+async def work_async(handlers: Mapping[AsyncQueue, Handler], *, concurrency: int = 1, hide: Duration = 30,
+                     grace: Duration = 25, job_timeout: Duration | None = None, exit_when_empty: bool = False,
+                     stop: asyncio.Event | threading.Event | None = None, signals: bool = True) -> None:
+    """Like `burrow.work`. `async def` handlers run as tasks of the current event loop, and others on threads.
+
+    Cancelling the call starts the grace period, and cancelling it again ends that period.
+    """
+    if not (isinstance(handlers, Mapping) and handlers and all(isinstance(queue, AsyncQueue) for queue in handlers)):
+        raise TypeError('work_async() takes a dict with a handler for each AsyncQueue; for a Queue, use work()')
+    loop = asyncio.get_running_loop()
+    sources = {queue._queue._transport: event_loop_handler(handler, loop) for queue, handler in handlers.items()}
+    worker = Worker(sources, Options(concurrency, hide, grace, job_timeout, exit_when_empty))
+    cancellation: asyncio.CancelledError | None = None
+
+    def should_stop() -> bool:
+        return cancellation is not None or loop.is_closed() or (stop is not None and stop.is_set())
+
+    with SignalWatch(signals) as watch:
+        finished = _run_on_daemon_thread(functools.partial(worker.run, watch, should_stop))
+        while not finished.done():
+            try:
+                await asyncio.wait([finished])
+            except asyncio.CancelledError as error:
+                if cancellation:
+                    worker.end_grace_period()
+                cancellation = error
+    finished.result()
+    if cancellation:
+        raise cancellation
+
+
+def _run_on_daemon_thread(function: Callable[[], None]) -> asyncio.Future[None]:
+    """An executor's thread would keep the process alive if the application left its event loop without cleanup."""
+    future: Future[None] = Future()
+
+    def run() -> None:
+        try:
+            function()
+            future.set_result(None)
+        except BaseException as error:
+            future.set_exception(error)
+
+    threading.Thread(target=run, name='burrow', daemon=True).start()
+    return asyncio.wrap_future(future)

@@ -1,0 +1,44 @@
+"""The key that requests carry."""
+from __future__ import annotations
+
+import contextlib
+import os
+import pathlib
+import re
+import time
+
+REREAD_INTERVAL = 1
+
+
+class Credentials:
+    """No key, a fixed key, or the key in a file that may be replaced at any time."""
+
+    def __init__(self, key: str | None, key_file: str | os.PathLike[str] | None) -> None:
+        if key and key_file:
+            raise ValueError('pass either `key` or `key_file`, not both')
+        self._file = pathlib.Path(key_file).absolute() if key_file else None
+        self._read_at = time.monotonic()
+        self._token = _read_token(self._file) if self._file else None
+        if key:
+            self._token = _find_token(key) if isinstance(key, str) else None
+            if not self._token:
+                raise ValueError('the key must be brw_ID_SECRET, or the text of a key file; for a path, use `key_file`')
+
+    def token(self, *, reread: bool = False) -> str | None:
+        if self._file and (reread or time.monotonic() >= self._read_at + REREAD_INTERVAL):
+            self._read_at = time.monotonic()
+            with contextlib.suppress(OSError, ValueError):  # it can be missing or empty while it is being replaced
+                self._token = _read_token(self._file)
+        return self._token
+
+
+def _read_token(file: pathlib.Path) -> str:
+    token = _find_token(file.read_text(encoding='utf-8-sig'))
+    if not token:
+        raise ValueError(f'{file} contains no key; write one with `burrow key create --out`')
+    return token
+
+
+def _find_token(text: str) -> str | None:
+    match = re.search(r'^ *(?:token *= *)?([\w.=-]+)\s*$', text, re.MULTILINE | re.ASCII)
+    return match[1] if match else None

@@ -1,0 +1,80 @@
+"""Turns a `Message` into an entry of a batch, or into a request of its own."""
+from __future__ import annotations
+
+import base64
+import json
+import math
+import re
+import urllib.parse
+from typing import Any, NamedTuple
+
+from . import values
+from .connections import Request
+from .messages import Message
+
+
+class Entry(NamedTuple):
+    position: int  # among all messages of the call
+    group: str | None
+    json: bytes
+
+
+def batch_entry(message: Message, position: int) -> Entry:
+    body, fields = _encode(message)
+    if isinstance(body, str):
+        fields['body'] = body
+    else:
+        fields['body_base64'] = base64.b64encode(body).decode()
+    return Entry(position, fields.get('group'), json.dumps(fields, ensure_ascii=False).encode())
+
+
+def put_if_absent(message: Message) -> Request:
+    """A batch has no conditions, so this is a PUT, which takes its options as parameters and headers."""
+    if message.id is None:
+        raise ValueError('`if_absent` needs an `id`')
+    body, fields = _encode(message)
+    default_type = 'text/plain; charset=utf-8' if isinstance(body, str) else 'application/octet-stream'
+    query = urllib.parse.urlencode({name: fields[name] for name in ('hide', 'at', 'ttl', 'priority') if name in fields})
+    headers = {
+        'If-None-Match': '*',
+        'Content-Type': fields.get('content_type', default_type),
+        'Burrow-Group': fields.get('group'),
+        'traceparent': fields.get('traceparent'),
+        **{f'Burrow-Meta-{name}': value for name, value in fields.get('meta', {}).items()},
+    }
+    return Request('PUT', f'/{values.path_segment(message.id, "id")}?{query}',
+                   body.encode() if isinstance(body, str) else body,
+                   {name: _header_value(value) for name, value in headers.items() if value is not None})
+
+
+def _encode(message: Message) -> tuple[str | bytes, dict[str, Any]]:
+    """Returns the body, and the options that are set, under their names in the API."""
+    body, content_type = message.body, message.content_type
+    if isinstance(body, (bytes, bytearray, memoryview)):
+        body = bytes(body)
+    elif not isinstance(body, str):
+        body, content_type = values.body_json(body), content_type or 'application/json'
+    fields = {
+        'id': None if message.id is None else values.text(message.id, 'id'),
+        'hide': None if message.delay is None else math.ceil(max(values.seconds(message.delay, 'delay'), 0)),
+        'at': None if message.at is None else values.timestamp(message.at),
+        'ttl': None if message.ttl is None else _ttl(message.ttl),
+        'group': None if message.group is None else values.text(message.group, 'group'),
+        'priority': message.priority,
+        'meta': values.metadata(message.meta) if message.meta else None,
+        'traceparent': message.traceparent,
+        'content_type': content_type,
+    }
+    return body, {name: value for name, value in fields.items() if value is not None}
+
+
+def _ttl(value: values.Duration) -> int:
+    """Rounds away from 0, which means that the message never expires."""
+    ttl = values.seconds(value, 'ttl')
+    return math.ceil(ttl) if ttl > 0 else math.floor(ttl)
+
+
+def _header_value(value: str) -> str:
+    if re.search(r'[\x00-\x1f\x7f]|^ | $', value):
+        raise ValueError(f'with `if_absent`, an option cannot have control characters or surrounding spaces: {value!r}')
+    return value.encode().decode('latin-1')  # so that http.client writes UTF-8

@@ -1,0 +1,85 @@
+"""The errors that requests raise, and the outcomes that handlers raise. All can be pickled, for process pools."""
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+from typing import Any
+
+from .values import MAX_HIDE, Duration, seconds
+
+MAX_ERROR_LENGTH = 1024
+
+
+class BurrowError(Exception):
+    """A failed request, with the fields of the node's problem document. `status` is 0 if no response came.
+
+    After `send_many`, `sent` has the id of each message that was tried, or None if it is not known to be stored.
+    """
+
+    def __init__(self, status: int, problem: Mapping[str, Any], retry_after: float = 0) -> None:
+        super().__init__(status, problem)
+        self.status = status
+        self.retry_after = retry_after
+        self.type: str | None = problem.get('type')
+        self.detail: str = problem.get('detail') or problem.get('title') or 'unexpected response'
+        self.request_id: str | None = problem.get('request_id')
+        self.retryable: bool = problem.get('retryable', status in (0, 408, 429) or status >= 500)
+        self.sent: list[str | None] = []
+
+    def __str__(self) -> str:
+        _, problem = self.args
+        text = self.detail
+        for field in problem.get('errors', ()):
+            text += f'; {field.get("pointer")}: {field.get("detail")}'
+        if self.status:
+            text += f' ({self.status} {self.type or "from a proxy"})'
+        return text
+
+
+class DuplicateError(BurrowError):
+    """`send` stored nothing, because `if_absent` found the id, or another message has used the `idempotency_key`."""
+
+
+class Outcome(Exception):
+    """How a job ended. `fields` go into its entry of a `~settle` request."""
+
+    def __init__(self, outcome: str, after: Duration | None = None, error: object = '') -> None:
+        super().__init__(error)
+        self.fields: dict[str, Any] = {'outcome': outcome}
+        if after is not None:
+            self.fields['after'] = math.ceil(min(max(seconds(after, 'after'), 0), MAX_HIDE))
+        if text := str(error)[:MAX_ERROR_LENGTH]:
+            self.fields['error'] = text.encode(errors='replace').decode()  # a node refuses lone surrogates
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        # By default, pickle would pass `args` to the constructor, but each subclass has its own parameters.
+        return _restore_outcome, (type(self), str(self)), vars(self)
+
+
+def _restore_outcome(kind: type[Outcome], text: str) -> Outcome:
+    outcome = kind.__new__(kind)
+    outcome.args = (text,)
+    return outcome
+
+
+class Retry(Outcome):
+    """Raise it to try the job again after the time `after`, or else after the queue's back-off."""
+
+    def __init__(self, after: Duration | None = None, error: object = '') -> None:
+        if isinstance(after, (str, BaseException)):
+            raise TypeError(f'the first argument of Retry is the delay; write Retry(error={after!r})')
+        super().__init__('retry', after, error)
+
+
+class Reject(Outcome):
+    """Raise it to make the job a dead letter now."""
+
+    def __init__(self, error: object = '') -> None:
+        super().__init__('reject', None, error)
+
+
+class Release(Outcome):
+    """Raise it to return the job for the time `after` without using up an attempt."""
+
+    def __init__(self, after: Duration = 0) -> None:
+        super().__init__('release', after)

@@ -1,0 +1,98 @@
+"""A message as a sender describes it, as a queue stores it, and as a handler receives it."""
+from __future__ import annotations
+
+import base64
+import dataclasses
+import json
+import threading
+from collections.abc import Callable, Mapping
+from datetime import datetime
+from typing import Any, Literal
+
+from .values import Duration, Meta, Name, Time
+
+
+@dataclasses.dataclass
+class Message:
+    """A body with its own options, for `send_many`. `Queue.send` describes them."""
+
+    body: Any
+    id: Name | None = None
+    delay: Duration | None = None
+    at: Time | None = None
+    ttl: Duration | None = None
+    group: Name | None = None
+    priority: int | None = None
+    meta: Meta | None = None
+    traceparent: str | None = None
+    content_type: str | None = None
+
+
+class ReceivedMessage:
+    """The content of a message that a node has returned with `detail=full`."""
+
+    def __init__(self, message: Mapping[str, Any]) -> None:
+        body = message['body']
+        self.id: str = message['id']
+        self.body: bytes = base64.b64decode(body) if 'body_encoding' in message else body.encode()
+        self.content_type: str = message['content_type']
+        self.group: str | None = message['group']
+        self.meta: dict[str, str] = message['meta'] or {}
+        self.traceparent: str | None = (message['trace'] or {}).get('traceparent')
+        self.last_error: str | None = message.get('last_error', {}).get('text')
+
+    @property
+    def text(self) -> str:
+        return self.body.decode()
+
+    @property
+    def json(self) -> Any:
+        return json.loads(self.body)
+
+    def __repr__(self) -> str:
+        return f'<{type(self).__name__} {self.id!r}>'
+
+
+class StoredMessage(ReceivedMessage):
+    """The result of `Queue.get`. `attempts` includes a running one, and `due` is the end of a delay or back-off."""
+
+    def __init__(self, message: Mapping[str, Any]) -> None:
+        super().__init__(message)
+        self.attempts: int = message['claims']
+        self.state: Literal['visible', 'delayed', 'claimed'] = 'claimed' if message['hide'] else 'visible'
+        self.due: datetime | None = None
+        if 'due' in message:
+            self.state = 'delayed'
+            self.due = datetime.fromisoformat(message['due'].replace('Z', '+00:00'))
+
+
+class Job(ReceivedMessage):
+    """A claimed message.
+
+    Attributes:
+        attempt: 1 for the first attempt.
+        is_last_attempt: Whether a failure makes the job a dead letter. None if the node is older than 0.4.0.
+        cancelled: Set when the handler should stop. Its result is then ignored.
+    """
+
+    def __init__(self, message: Mapping[str, Any], is_fifo: bool = False, confirmed: float = 0, *,
+                 max_claims: int | None = None) -> None:
+        super().__init__(message)
+        self.attempt: int = message['claims']
+        self.is_last_attempt = None if max_claims is None else 0 < max_claims <= self.attempt
+        self.cancelled = threading.Event()
+        self._fifo_group = self.group if is_fifo else None
+        self._claimed_at = confirmed
+        self._on_cancel: Callable[[], None] | None = None
+
+    def _cancel(self) -> None:
+        self.cancelled.set()
+        if self._on_cancel:
+            self._on_cancel()
+
+    def __getstate__(self) -> dict[str, Any]:
+        """A job can be passed to a process pool. The copy is never cancelled."""
+        return {**vars(self), 'cancelled': None, '_on_cancel': None}
+
+    def __setstate__(self, state: Mapping[str, Any]) -> None:
+        vars(self).update(state, cancelled=threading.Event())

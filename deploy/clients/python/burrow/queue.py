@@ -1,0 +1,150 @@
+"""The blocking interface: `Queue`, and `work` for several queues."""
+from __future__ import annotations
+
+import os
+import ssl
+import threading
+import urllib.parse
+from collections.abc import Iterable, Mapping, Sequence
+from datetime import datetime, timedelta, timezone
+from typing import Any
+
+from . import values
+from .connections import Request, Response
+from .credentials import Credentials
+from .errors import BurrowError
+from .messages import Message, StoredMessage
+from .sending import IfClaimed, Sender
+from .transport import Transport
+from .values import Duration, Meta, Name, Time
+from .worker import Handler, Options, SignalWatch, Worker, blocking_handler
+
+
+class Queue:
+    """One queue. Threads can share the object, and it survives a fork.
+
+    Args:
+        url: `https://HOST/v1.0/ACCOUNT/QUEUE`, or a list with such a URL for each node.
+        key: A key, or the text of a key file.
+        key_file: The path of a key file, which is read again when it changes.
+        deadline: How long a request is retried.
+        ca_file: The certificate of a private CA. For other TLS settings, pass a `context`.
+    """
+
+    def __init__(self, url: str | Sequence[str], key: str | None = None, *,
+                 key_file: str | os.PathLike[str] | None = None, deadline: Duration = 60, ca_file: str | None = None,
+                 context: ssl.SSLContext | None = None) -> None:
+        credentials = Credentials(key, key_file)
+        self._transport = Transport(url, credentials, values.seconds(deadline, 'deadline'), ca_file, context)
+
+    def send(self, body: Any, *, id: Name | None = None, delay: Duration | None = None, at: Time | None = None,
+             ttl: Duration | None = None, group: Name | None = None, priority: int | None = None,
+             meta: Meta | None = None, traceparent: str | None = None, content_type: str | None = None,
+             if_absent: bool = False, if_claimed: IfClaimed = 'replace', idempotency_key: Name | None = None) -> str:
+        """Stores one message, once however often the request is retried, and returns its id.
+
+        Args:
+            body: Bytes and text are stored as they are, and anything else as JSON.
+            id: Replaces the message that has this id.
+            delay, at: When the message is due.
+            ttl: How long it is kept.
+            if_absent: Raises `DuplicateError` instead of replacing a message.
+            if_claimed: With 'wait', a running job finishes before its replacement is delivered.
+            idempotency_key: Calls with the same key store one message, within the queue's `dedupe_window`.
+        """
+        message = _with_defaults(body, dict(id=id, delay=delay, at=at, ttl=ttl, group=group, priority=priority,
+                                            meta=meta, traceparent=traceparent, content_type=content_type))
+        return Sender(self._transport, idempotency_key, if_claimed).send_one(message, if_absent)
+
+    def send_many(self, messages: Iterable[Any], *, if_claimed: IfClaimed = 'replace',
+                  idempotency_key: Name | None = None, **options: Any) -> list[str]:
+        """Sends bodies or `Message` objects in batches, and returns their ids. `options` are defaults for all."""
+        if isinstance(messages, (str, bytes, Mapping)):
+            raise TypeError('send_many() takes a list of messages; use send() for one')
+        if 'if_absent' in options:
+            raise TypeError('a batch cannot have `if_absent`; call send() for each message')
+        sender = Sender(self._transport, idempotency_key, if_claimed)
+        return sender.send_all(_with_defaults(item, options) for item in messages)
+
+    def get(self, id: Name) -> StoredMessage | None:
+        """Looks up a message without claiming it. Returns None if it is not in the queue."""
+        response = self._call_if_found('GET', f'/{values.path_segment(id, "id")}?detail=full')
+        return StoredMessage(response.document) if response else None
+
+    def cancel(self, id: Name) -> bool:
+        """Deletes a message, and returns whether it was found. A running job is cancelled at its next heartbeat."""
+        return self._call_if_found('DELETE', f'/{values.path_segment(id, "id")}') is not None
+
+    def reschedule(self, id: Name, *, delay: Duration | None = None, at: Time | None = None) -> bool:
+        """Changes when a message is due, and returns whether it was found. It fails while the job runs."""
+        if (delay is None) == (at is None):
+            raise TypeError('reschedule() needs either `delay` or `at`')
+        if at is None:  # the API's relative form, `hide`, would change the claim of a running job
+            at = datetime.now(timezone.utc) + timedelta(seconds=values.seconds(delay, 'delay'))
+        query = urllib.parse.urlencode({'at': values.timestamp(at)})
+        return self._call_if_found('POST', f'/{values.path_segment(id, "id")}?{query}') is not None
+
+    def configure(self, settings: Mapping[str, Any] | None = None, **more: Any) -> Any:
+        """Changes the given queue settings, and returns all of them."""
+        body = values.settings_json({**(settings or {}), **more})
+        return self._transport.call(Request('PATCH', '/~settings', body)).document
+
+    def schedule(self, name: str, definition: Mapping[str, Any] | None = None, **more: Any) -> Any:
+        """Creates or replaces a schedule, and returns it."""
+        body = values.settings_json({**(definition or {}), **more})
+        return self._transport.call(Request('PUT', f'/~schedules/{values.path_segment(name, "name")}', body)).document
+
+    def delete_schedule(self, name: str) -> bool:
+        """Deletes a schedule, and returns whether it was found. The messages that it has sent stay."""
+        return self._call_if_found('DELETE', f'/~schedules/{values.path_segment(name, "name")}') is not None
+
+    def stats(self) -> Any:
+        """Returns the queue's counts, ages and rates."""
+        return self._transport.call(Request('GET', '/~stats')).document
+
+    def work(self, handler: Handler, *, concurrency: int = 1, hide: Duration = 30, grace: Duration = 25,
+             job_timeout: Duration | None = None, exit_when_empty: bool = False, stop: threading.Event | None = None,
+             signals: bool = True) -> None:
+        """Calls `handler` for each job, until SIGTERM, SIGINT or `stop`. `burrow.work` describes the options."""
+        work({self: handler}, concurrency=concurrency, hide=hide, grace=grace, job_timeout=job_timeout,
+             exit_when_empty=exit_when_empty, stop=stop, signals=signals)
+
+    def close(self) -> None:
+        """Closes the idle connections. The object remains usable."""
+        self._transport.close()
+
+    def _call_if_found(self, method: str, path: str) -> Response | None:
+        try:
+            return self._transport.call(Request(method, path))
+        except BurrowError as error:
+            if error.type in ('/problems/message-not-found', '/problems/schedule-not-found'):
+                return None
+            raise
+
+
+def work(handlers: Mapping[Queue, Handler], *, concurrency: int = 1, hide: Duration = 30, grace: Duration = 25,
+         job_timeout: Duration | None = None, exit_when_empty: bool = False, stop: threading.Event | None = None,
+         signals: bool = True) -> None:
+    """Calls each queue's handler for its jobs, on threads, until SIGTERM, SIGINT or `stop`.
+
+    Args:
+        concurrency: How many jobs run at a time, in all queues together.
+        hide: The time after which the jobs of a crashed worker run again. Jobs may take longer.
+        grace: How long running jobs may take to finish at shutdown.
+        job_timeout: A job that takes longer is cancelled and retried.
+        exit_when_empty: Returns when no job runs and none can be claimed.
+        signals: False leaves SIGTERM and SIGINT to the application, which then sets `stop`.
+    """
+    if not (isinstance(handlers, Mapping) and handlers and all(isinstance(queue, Queue) for queue in handlers)):
+        raise TypeError('work() takes a dict with a handler for each Queue; for an AsyncQueue, use work_async()')
+    sources = {queue._transport: blocking_handler(handler) for queue, handler in handlers.items()}
+    worker = Worker(sources, Options(concurrency, hide, grace, job_timeout, exit_when_empty))
+    with SignalWatch(signals) as watch:
+        worker.run(watch, (stop or threading.Event()).is_set)
+
+
+def _with_defaults(item: Any, defaults: Mapping[str, Any]) -> Message:
+    if not isinstance(item, Message):
+        return Message(item, **defaults)
+    own = {name: value for name, value in vars(item).items() if value is not None}
+    return Message(**{**defaults, **own, 'body': item.body})

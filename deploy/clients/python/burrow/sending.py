@@ -1,0 +1,131 @@
+"""Stores messages once each, and those of a group in order.
+
+Every request has an idempotency key. When a batch is retried, the node tries only the entries that it has refused.
+
+A nearly full queue can refuse a large entry and accept a smaller one behind it. A batch with several messages of one
+group is therefore atomic. If the node cannot store it as a whole, it is sent in parts.
+"""
+from __future__ import annotations
+
+import collections
+import hashlib
+import itertools
+import os
+import re
+from collections.abc import Iterable, Iterator
+from typing import Literal, cast
+
+from . import values
+from .connections import Request, Response
+from .encoding import Entry, batch_entry, put_if_absent
+from .errors import BurrowError, DuplicateError
+from .messages import Message
+from .transport import Transport
+
+IfClaimed = Literal['replace', 'wait']
+
+MAX_BATCH_BYTES = 7 << 20  # a node accepts 8 MiB of JSON
+KEY_REUSED = '/problems/idempotency-key-reused'
+SPANS_PARTITIONS = '/problems/invalid-parameter'
+DOES_NOT_FIT = ('/problems/batch-rejected', '/problems/batch-too-large')
+
+
+class Sender:
+    """One call of `send` or `send_many`."""
+
+    def __init__(self, transport: Transport, idempotency_key: values.Name | None, if_claimed: IfClaimed) -> None:
+        if if_claimed not in ('replace', 'wait'):
+            raise ValueError(f"`if_claimed` must be 'replace' or 'wait', not {if_claimed!r}")
+        if idempotency_key == '':
+            raise ValueError('`idempotency_key` cannot be empty; pass None for a random key')
+        self._transport = transport
+        self._path = '/~messages?if_claimed=wait' if if_claimed == 'wait' else '/~messages'
+        self._key = os.urandom(16).hex() if idempotency_key is None else values.text(idempotency_key, 'idempotency_key')
+        self._ids: list[str | None] = []  # by position; None until the message is known to be stored
+
+    def send_one(self, message: Message, if_absent: bool) -> str:
+        try:
+            if not if_absent:
+                return self.send_all([message])[0]
+            request = put_if_absent(message)
+            request.headers['Idempotency-Key'] = self._key_at(0)
+            self._transport.call(request)
+            return values.text(message.id, 'id')
+        except BurrowError as error:
+            if error.type in ('/problems/already-exists', KEY_REUSED):
+                raise DuplicateError(*error.args) from None
+            raise
+
+    def send_all(self, messages: Iterable[Message]) -> list[str]:
+        try:
+            for batch in _batches(messages):
+                self._ids += [None] * len(batch)
+                self._send_in_order(batch)
+        except BurrowError as error:
+            error.sent = self._ids
+            raise
+        return cast('list[str]', self._ids)
+
+    def _send_in_order(self, batch: list[Entry]) -> None:
+        groups = [entry.group for entry in batch if entry.group]
+        is_atomic = len(set(groups)) < len(groups)
+        try:
+            self._post(batch, is_atomic)
+            return
+        except BurrowError as error:
+            if is_atomic and error.type == SPANS_PARTITIONS and len({entry.group for entry in batch}) > 1:
+                parts = _split_for_partitions(batch)
+            elif is_atomic and error.type in (*DOES_NOT_FIT, KEY_REUSED):  # an earlier call may have split it
+                middle = len(batch) // 2
+                parts = [batch[:middle], batch[middle:]]
+            else:
+                raise
+        for part in parts:
+            self._send_in_order(part)
+
+    def _post(self, batch: list[Entry], is_atomic: bool) -> None:
+        def record_results(response: Response) -> None:
+            errors = []
+            for entry, result in zip(batch, response.document['results']):
+                if result['status'] < 300:
+                    self._ids[entry.position] = result['id']
+                else:
+                    errors.append(response.error_of(result))
+            if errors:
+                raise next((error for error in errors if not error.retryable), errors[0])
+
+        entries = b','.join(entry.json for entry in batch)
+        body = b'{"atomic":%b,"messages":[%b]}' % (b'true' if is_atomic else b'false', entries)
+        request = Request('POST', self._path, body, {'Idempotency-Key': self._key_at(batch[0].position)})
+        self._transport.call(request, record_results, never_retry=DOES_NOT_FIT)
+
+    def _key_at(self, position: int) -> str:
+        """The key of the request that starts with this message.
+
+        A batch shares it with its first part, so a delayed attempt of the batch cannot be stored as well as the parts.
+        """
+        key = f'{self._key}#from-{position}' if position else self._key
+        return key if re.fullmatch('[!-~]{1,255}', key) else hashlib.sha256(key.encode()).hexdigest()
+
+
+def _batches(messages: Iterable[Message]) -> Iterator[list[Entry]]:
+    batch: list[Entry] = []
+    size = 0
+    for position, message in enumerate(messages):
+        entry = batch_entry(message, position)
+        if batch and (len(batch) == values.MAX_BATCH_ENTRIES or size + len(entry.json) > MAX_BATCH_BYTES):
+            yield batch
+            batch, size = [], 0
+        batch.append(entry)
+        size += len(entry.json)
+    if batch:
+        yield batch
+
+
+def _split_for_partitions(batch: list[Entry]) -> list[list[Entry]]:
+    """Returns one part per group, or rounds with one message of each group, whichever needs fewer requests."""
+    groups = collections.defaultdict(list)
+    for entry in batch:
+        groups[entry.group].append(entry)
+    rounds = [[entry for entry in row if entry] for row in itertools.zip_longest(*groups.values())]
+    return rounds if len(rounds) < len(groups) else list(groups.values())

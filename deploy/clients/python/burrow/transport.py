@@ -1,0 +1,116 @@
+"""Requests to a queue: which node gets them, with which key, and how they are retried."""
+from __future__ import annotations
+
+import contextvars
+import logging
+import random
+import re
+import ssl
+import threading
+import time
+from collections.abc import Callable, Sequence
+
+from .connections import Endpoint, Interrupter, Request, Response
+from .credentials import Credentials
+from .errors import BurrowError
+
+MAX_ATTEMPT_TIME = 15
+MAX_RETRY_AFTER = 60
+MAX_WARNINGS = 1000
+
+# `AsyncQueue` sets this event when the calling task is cancelled. No further attempt starts then.
+call_cancelled = contextvars.ContextVar('call_cancelled', default=threading.Event())
+
+log = logging.getLogger('burrow')
+_logged_warnings: set[tuple[str, str]] = set()  # by queue and code
+
+
+def back_off(failures: int) -> float:
+    """The seconds to wait after a failure that follows `failures` others."""
+    return min(0.1 * 2.0 ** min(failures, 7), 10) * random.uniform(0.5, 1)
+
+
+class Transport:
+    """Uses one node until it fails, and then the next."""
+
+    def __init__(self, urls: str | Sequence[str], credentials: Credentials, deadline: float, ca_file: str | None,
+                 context: ssl.SSLContext | None) -> None:
+        urls = re.split(r',\s*(?=https?://)', urls) if isinstance(urls, str) else list(urls)
+        if not urls:
+            raise ValueError('a queue needs at least one URL')
+        if context is None and any('https://' in url.lower() for url in urls):
+            context = ssl.create_default_context(cafile=ca_file)
+        self.endpoints = [Endpoint(url, context) for url in urls]
+        self.queue_name = self.endpoints[0].queue_name
+        self._current = 0
+        self._credentials = credentials
+        self._deadline = deadline
+
+    def call(self, request: Request, check: Callable[[Response], None] | None = None,
+             never_retry: Sequence[str] = ()) -> Response:
+        """Retries `request` until the deadline, except after the problem types in `never_retry`.
+
+        `check` can raise a `BurrowError` to make a response a failure.
+        """
+        end = time.monotonic() + self._deadline
+        cancelled = call_cancelled.get()
+        failures = 0
+        while not cancelled.is_set():
+            try:
+                response = self.attempt(request, self._timeout(end - time.monotonic(), failures), Interrupter())
+                if check:
+                    check(response)
+                return response
+            except BurrowError as error:
+                remaining = end - time.monotonic()
+                if not error.retryable or error.type in never_retry or error.retry_after >= remaining:
+                    raise
+                time.sleep(min(max(back_off(failures), error.retry_after), remaining))
+                failures += 1
+        raise BurrowError(0, {'detail': 'the call was cancelled'})
+
+    def attempt(self, request: Request, timeout: float, interrupter: Interrupter) -> Response:
+        """Sends `request` to the current node, and raises a `BurrowError` unless it succeeds."""
+        index = self._current
+        try:
+            token = self._credentials.token()
+            response = self.endpoints[index].send(request, token, timeout, interrupter)
+            if response.status == 401 and (new_token := self._credentials.token(reread=True)) != token:
+                response = self.endpoints[index].send(request, new_token, timeout, interrupter)
+            self._log_warnings(response)
+            _raise_unless_successful(response)
+            return response
+        except BurrowError as error:
+            if _may_depend_on_node(error) and index == self._current and not interrupter.is_interrupted:
+                self._current = (index + 1) % len(self.endpoints)
+            raise
+
+    def close(self) -> None:
+        for endpoint in self.endpoints:
+            endpoint.close()
+
+    def _timeout(self, remaining: float, failures: int) -> float:
+        """Leaves time for up to two more nodes, in case this one accepts the connection and stays silent."""
+        untried = min(len(self.endpoints) - failures, 3)
+        share = remaining / untried if untried > 1 and remaining > 0.5 else max(remaining, 1)
+        return min(share, MAX_ATTEMPT_TIME)
+
+    def _log_warnings(self, response: Response) -> None:
+        for warning in response.headers.get_all('Burrow-Warning', []):
+            code, _, sentence = warning.partition(' ')
+            if (self.queue_name, code) not in _logged_warnings and len(_logged_warnings) < MAX_WARNINGS:
+                _logged_warnings.add((self.queue_name, code))
+                log.warning('%s: %s (%s)', self.queue_name, sentence, code)
+
+
+def _raise_unless_successful(response: Response) -> None:
+    is_from_node = bool(response.document) or 'Burrow-Durability' in response.headers  # not a proxy's login page
+    if response.status >= 300 or not is_from_node:
+        header = response.headers.get('Retry-After', '')
+        retry_after = min(int(header), MAX_RETRY_AFTER) if header.isdecimal() else 0
+        raise BurrowError(response.status, response.document, retry_after)
+
+
+def _may_depend_on_node(error: BurrowError) -> bool:
+    """An error without a type is from the network or a proxy, and `not-found` from a node that is not upgraded yet."""
+    return error.type in (None, '/problems/not-found') or error.status in (401, 403, 408, 421) or error.status >= 500

@@ -1,0 +1,147 @@
+"""The jobs that a worker holds in one queue. This module sends no request and reads no clock."""
+from __future__ import annotations
+
+import logging
+import math
+from collections.abc import Mapping
+from typing import Any
+
+from ..errors import Outcome, Release, Retry
+from ..messages import Job
+from ..values import MAX_BATCH_ENTRIES
+from .options import Options
+
+CANCEL_TIME = 3  # for a cancelled handler to return
+REPORT_RETRY_TIME = 0.25
+REJECT_RETRY_TIME = 3600
+
+DONE = Outcome('done')
+RELEASE = Release()
+
+log = logging.getLogger('burrow')
+
+
+class Claim:
+    """A job waits, runs and gets an outcome. The claim ends when a node confirms that outcome, or when it is lost."""
+
+    def __init__(self, job: Job, receipt: str, now: float) -> None:
+        self.job = job
+        self.entry = {'id': job.id, 'receipt': receipt}
+        self.fifo_group = job._fifo_group
+        self.confirmed_at = job._claimed_at  # when the last request that claimed or extended it was sent
+        self.received_at = now
+        self.times_out_at = math.inf
+        self.forced_outcome: Outcome | None = None  # replaces the handler's result once the job is cancelled
+        self.outcome: Outcome | None = None
+        self.report_at = 0.0
+
+    def cancel(self, outcome: Outcome) -> None:
+        if not self.forced_outcome:
+            self.forced_outcome = outcome
+            self.job._cancel()
+
+
+class Claims:
+    def __init__(self, options: Options) -> None:
+        self._options = options
+        self.held: list[Claim] = []  # in the order of delivery
+        self.running: set[Claim] = set()  # until the handler returns or is abandoned, even if the claim is lost
+
+    def unfinished(self) -> list[Claim]:
+        return [claim for claim in self.held if not claim.outcome]
+
+    def slots_needed(self) -> int:
+        return len(self.running.union(self.unfinished()))
+
+    def startable(self, now: float) -> list[Claim]:
+        """A job waits for earlier ones with its id or fifo group, and for an extension if its claim is old."""
+        ids: set[str] = set()
+        groups: set[str] = set()
+        startable = []
+        for claim in [*self.running.difference(self.held), *self.held]:
+            is_next = claim.job.id not in ids and claim.fifo_group not in groups
+            is_waiting = not claim.outcome and claim not in self.running
+            if is_next and is_waiting and now < claim.confirmed_at + self._options.hide * 2 / 3:
+                startable.append(claim)
+            ids.add(claim.job.id)
+            if claim.fifo_group:
+                groups.add(claim.fifo_group)
+        return startable
+
+    def reportable(self, now: float) -> list[Claim]:
+        return [claim for claim in self.held if claim.outcome and claim.report_at <= now][:MAX_BATCH_ENTRIES]
+
+    def extendable(self, now: float) -> list[Claim]:
+        """All are extended when one is due. So are finished jobs, whose outcomes may take long to be confirmed."""
+        due = now - self._options.hide / 3
+        if all(claim.confirmed_at > due for claim in self.held):
+            return []
+        return sorted(self.held, key=lambda claim: claim.confirmed_at)[:MAX_BATCH_ENTRIES]
+
+    def start(self, claim: Claim, now: float) -> None:
+        self.running.add(claim)
+        claim.times_out_at = now + self._options.job_timeout
+
+    def on_handler_returned(self, claim: Claim, outcome: Outcome) -> None:
+        self.running.discard(claim)
+        self.finish(claim, outcome)
+
+    def finish(self, claim: Claim, outcome: Outcome) -> None:
+        """Sets the outcome, unless the job has one. The rest of a fifo group can run only after a job that is done."""
+        claim.outcome = claim.outcome or claim.forced_outcome or outcome
+        if claim.outcome is not DONE:
+            self._release_rest_of_group(claim)
+
+    def enforce_time_limits(self, now: float) -> None:
+        for claim in list(self.running):
+            if not claim.outcome and now >= claim.confirmed_at + self._options.hide:
+                self._lose(claim)
+            elif not claim.forced_outcome and now >= claim.times_out_at:
+                reason = f'timed out after {self._options.job_timeout:g} s'
+                log.warning('attempt %d of %r %s', claim.job.attempt, claim.job.id, reason)
+                claim.cancel(Retry(error=reason))
+            elif claim.forced_outcome and now >= claim.times_out_at + CANCEL_TIME:
+                log.warning('the handler of %r ignores its cancellation, and is left running', claim.job.id)
+                self.on_handler_returned(claim, claim.forced_outcome)
+
+    def drain(self, now: float, grace_ends: float) -> None:
+        """Releases waiting jobs at once, and running jobs after the grace period."""
+        for claim in self.unfinished():
+            if now >= grace_ends:
+                claim.cancel(RELEASE)
+            if claim not in self.running or now >= grace_ends + CANCEL_TIME:
+                self.finish(claim, RELEASE)
+
+    def on_extended(self, claim: Claim, status: int, sent_at: float) -> None:
+        is_gone = status in (404, 412)
+        if status < 300 or (is_gone and claim.outcome):  # its outcome may have overtaken the extension
+            claim.confirmed_at = sent_at
+        elif is_gone:
+            self._lose(claim)
+
+    def on_reported(self, claim: Claim, result: Mapping[str, Any], now: float) -> None:
+        status = result['status']
+        if status < 300 or status == 404:  # 404 also follows a lost response
+            self.held.remove(claim)
+        elif result.get('problem', {}).get('type') == '/problems/no-dead-letter':
+            log.warning('%r is retried in an hour, because no dead-letter queue accepts it. To set one, call '
+                        "configure(dead_letter={'queue': NAME, 'max_claims': 5})", claim.job.id)
+            claim.outcome = Retry(REJECT_RETRY_TIME, claim.outcome)
+        elif status >= 429 and now < claim.confirmed_at + self._options.hide:
+            claim.report_at = now + REPORT_RETRY_TIME
+        else:
+            self._lose(claim)
+
+    def _lose(self, claim: Claim) -> None:
+        log.warning('lost the claim on %r, which may run again', claim.job.id)
+        claim.cancel(RELEASE)
+        claim.outcome = RELEASE
+        self._release_rest_of_group(claim)
+        self.held.remove(claim)
+
+    def _release_rest_of_group(self, claim: Claim) -> None:
+        if not claim.fifo_group or claim not in self.held:
+            return
+        for later in self.held[self.held.index(claim):]:
+            if later.fifo_group == claim.fifo_group and later not in self.running:
+                later.outcome = later.outcome or RELEASE

@@ -1,0 +1,129 @@
+"""The worker's main loop, which shares the slots between its queues."""
+from __future__ import annotations
+
+import functools
+import math
+import time
+from collections.abc import Callable, Mapping
+
+from ..errors import BurrowError
+from ..transport import Transport
+from .claims import RELEASE
+from .consumer import Consumer
+from .handlers import Handler, run_handler
+from .options import Options
+from .signals import SignalWatch
+from .threads import ThreadPool
+
+TICK = 0.05  # the precision of all timers
+MAX_POLL_TIME = 20
+SLOT_WAIT_TIME = 1  # a job that gets no slot in this time is released for other workers
+
+
+class Worker:
+    def __init__(self, handlers: Mapping[Transport, Handler], options: Options) -> None:
+        self._options = options
+        self._grace = options.grace
+        self._pool = ThreadPool()
+        self._handlers = {Consumer(transport, options, self._pool): handler for transport, handler in handlers.items()}
+        self._consumers = list(self._handlers)  # the one whose turn is next comes first
+        self._is_stopping = False
+        self._busy_at = -math.inf  # the last time at which a job was unfinished
+
+    def run(self, signals: SignalWatch, should_stop: Callable[[], bool]) -> None:
+        try:
+            # Python 3.12 cannot start threads once the main thread has ended.
+            self._pool.grow_to(self._options.concurrency + 3 * len(self._consumers))
+            while True:
+                if signals.is_signalled or should_stop():
+                    self._is_stopping = True
+                if signals.is_repeated:
+                    self.end_grace_period()
+                now = time.monotonic()
+                self._advance(now)
+                if all(consumer.has_stopped(now) for consumer in self._consumers):
+                    break
+                self._pool.run_callbacks(TICK)
+        finally:
+            for consumer in self._consumers:
+                consumer.close()
+            self._pool.close()
+        signals.wait_for_other_workers()
+        for consumer in self._consumers:
+            if consumer.error:
+                raise consumer.error
+        if self._holds_jobs():
+            raise BurrowError(0, {'detail': 'no node confirmed the last outcomes'})
+
+    def end_grace_period(self) -> None:
+        """Makes a stopping worker cancel its jobs now. Any thread can call it."""
+        self._grace = 0
+
+    def _advance(self, now: float) -> None:
+        for consumer in self._consumers:
+            consumer.claims.enforce_time_limits(now)
+            if consumer.claims.unfinished():
+                self._busy_at = now
+        if any(consumer.error for consumer in self._consumers) or all(map(self._is_exhausted, self._consumers)):
+            self._is_stopping = True
+        if self._is_stopping:
+            for consumer in self._consumers:
+                consumer.drain(now, self._grace)
+        else:
+            self._start_jobs(now)
+            self._claim_jobs(now)
+        for consumer in self._consumers:
+            consumer.send_requests(now)
+
+    def _start_jobs(self, now: float) -> None:
+        free = self._options.concurrency - sum(len(consumer.claims.running) for consumer in self._consumers)
+        for consumer in self._consumers:
+            for claim in consumer.claims.startable(now):
+                if free > 0:
+                    free -= 1
+                    consumer.claims.start(claim, now)
+                    self._pool.submit(functools.partial(run_handler, self._handlers[consumer], claim.job),
+                                      functools.partial(consumer.claims.on_handler_returned, claim))
+                elif now >= claim.received_at + SLOT_WAIT_TIME:
+                    consumer.claims.finish(claim, RELEASE)
+
+    def _claim_jobs(self, now: float) -> None:
+        ready = [each for each in self._consumers if each.can_claim(now) and not self._is_exhausted(each)]
+        if not ready:
+            return
+        free = self._options.concurrency - sum(consumer.claims.slots_needed() for consumer in self._consumers)
+        if free <= 0:
+            return
+        if len(self._consumers) == 1:
+            ready[0].claim(now, free, self._poll_time())
+            return
+        # An empty queue must not keep slots from the others, so it polls for one job without reserving a slot.
+        for consumer in ready:
+            if not consumer.has_backlog:
+                consumer.claim(now, 1, self._poll_time())
+        reserved = sum(consumer.reserved_slots(now) for consumer in self._consumers)
+        self._share_slots(now, free - reserved, [consumer for consumer in ready if consumer.has_backlog])
+
+    def _share_slots(self, now: float, free: int, consumers: list[Consumer]) -> None:
+        """The queue with the fewest jobs goes first, so that slow jobs cannot take over all slots."""
+        waiting = sorted(consumers, key=lambda consumer: consumer.claims.slots_needed())
+        while waiting and free > 0:
+            share = math.ceil(free / len(waiting))
+            free -= share
+            consumer = waiting.pop(0)
+            consumer.claim(now, share, 0)
+            self._consumers.remove(consumer)
+            self._consumers.append(consumer)
+
+    def _poll_time(self) -> int:
+        if self._options.exit_when_empty:
+            return 1 if self._holds_jobs() else 0
+        # A claim is counted from the start of its poll, so most of it should remain at the end.
+        return min(max(self._options.hide // 3, 1), MAX_POLL_TIME)
+
+    def _holds_jobs(self) -> bool:
+        return any(consumer.claims.held for consumer in self._consumers)
+
+    def _is_exhausted(self, consumer: Consumer) -> bool:
+        """A job can send to any queue, so only a claim that began after the last job shows that a queue is empty."""
+        return self._options.exit_when_empty and not consumer.claims.held and consumer.found_empty_at > self._busy_at

@@ -1,0 +1,24 @@
+"""The checked options of a worker, with times in seconds."""
+from __future__ import annotations
+
+import math
+
+from ..values import MAX_BATCH_ENTRIES, MAX_HIDE, Duration, seconds
+
+
+class Options:
+    def __init__(self, concurrency: int, hide: Duration, grace: Duration, job_timeout: Duration | None,
+                 exit_when_empty: bool) -> None:
+        if not isinstance(concurrency, int) or not 1 <= concurrency <= MAX_BATCH_ENTRIES:
+            raise ValueError(f'`concurrency` must be a whole number from 1 to {MAX_BATCH_ENTRIES}')
+        if not 1 <= seconds(hide, 'hide') <= MAX_HIDE:
+            raise ValueError(f'`hide` must be from 1 to {MAX_HIDE} seconds')
+        self.concurrency = concurrency
+        self.hide = math.ceil(seconds(hide, 'hide'))
+        self.grace = seconds(grace, 'grace')
+        self.job_timeout = math.inf if job_timeout is None else seconds(job_timeout, 'job_timeout')
+        self.exit_when_empty = exit_when_empty
+        if self.grace < 0:
+            raise ValueError('`grace` cannot be negative')
+        if self.job_timeout <= 0:
+            raise ValueError('`job_timeout` must be above 0, or None for no limit')
