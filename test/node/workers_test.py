@@ -6,9 +6,11 @@ import sys
 
 from support import matrix
 from support.burrow_node import TIMING, Checks, Node
+from workers import application_cases
 from workers import client_cases
 from workers import command_cases
 from workers import manual_cases
+from workers import scenario_cases
 from workers import shared_cases
 from workers.harness import FRONT_ENDS, Case, Service
 
@@ -31,7 +33,7 @@ def on_one_node():
         if TIMING:
             run(service, [shared_cases.throughput], [command_cases.overhead])
         else:
-            run(service, shared_cases.QUICK, command_cases.QUICK, client_cases.QUICK, at_once=6)
+            run(service, shared_cases.QUICK, command_cases.QUICK, (*scenario_cases.QUICK, *client_cases.QUICK), at_once=6)
 
 
 def on_three_nodes():
@@ -42,8 +44,8 @@ def on_three_nodes():
         service = Service(cluster.members, [f'https://127.0.0.1:{member.front}' for member in cluster.members],
                           matrix.certificates() + '/http-ca.pem')
         run(service, (*shared_cases.FULL, manual_cases.dead_letter_and_redrive), (*command_cases.FULL, manual_cases.shipped_files),
-            client_cases.FULL, at_once=3)
-        run(service, [shared_cases.leader_killed])
+            (*client_cases.FULL, *scenario_cases.FULL, application_cases.loaders), at_once=3)
+        run(service, [shared_cases.leader_killed], clients=[application_cases.web_application])
 
 
 if __name__ == '__main__':

@@ -11,6 +11,7 @@ from support.assertions import eq, that
 from support.burrow_node import ROOT, Client
 from support.conda_tools import conda_tools
 from support.matrix import corner
+from support.npm import npm_package
 from support.ports import free_ports
 from conformance.sns.urls import NON_ASCII, endpoint_of
 
@@ -47,16 +48,6 @@ def credentials():
     """The import reads the corner, which is not chosen yet when this module is loaded."""
     from conformance.sqs import clients
     return clients.SIGNED
-
-
-def npm_package(name, version):
-    """Returns the folder in which it is installed."""
-    folder = os.path.join(ROOT, 'build/tools', name.rpartition('/')[2])
-    if not os.path.isdir(f'{folder}/node_modules/{name}'):
-        os.makedirs(folder, exist_ok=True)
-        subprocess.run(['npm', 'install', '--prefix', folder, '--no-audit', '--no-fund', f'{name}@{version}'],
-                       capture_output=True, timeout=240, check=True)
-    return folder
 
 
 def manual_example(language):

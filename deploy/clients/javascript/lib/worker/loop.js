@@ -84,8 +84,9 @@ class Worker {
       for (const claim of claims.startable(now)) {
         if (free > 0) {
           free--;
-          claims.start(claim, monotonic()); // the previous handler may have blocked
+          claims.start(claim, now);
           this.#tasks.add(runHandler(handler, claim.job, log), (outcome) => claims.onHandlerReturned(claim, outcome));
+          if (monotonic() > now + TICK) return; // the handler has blocked, and the heartbeat may be due
         } else if (now >= claim.receivedAt + SLOT_WAIT_TIME) {
           claims.finish(claim, RELEASE);
         }

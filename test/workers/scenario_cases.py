@@ -1,0 +1,117 @@
+"""Runs the programs in scenarios.py and scenarios.cjs. Most of them check their own results."""
+import signal
+import threading
+
+from support.burrow_node import Client, operator_token
+from support.stand_in import StandIn
+from support.waiting import wait
+from workers.harness import HERE, NODE, PYTHON
+from workers.shared_cases import FaultyProxy
+
+
+def start(case, name, *words, **options):
+    program = [PYTHON, HERE + '/scenarios.py'] if case.front_end == 'python' else [NODE, HERE + '/scenarios.cjs']
+    return case.launch([*program, name, f'{case.service.urls[0]}/v1.0/{case.queue}', *words], case.service.tokens['owner'], **options)
+
+
+def self_checking(name, claim, front_ends=('python', 'javascript')):
+    def run(case):
+        if case.front_end in front_ends:
+            case.check(claim, start(case, name).exit_code() == 0)
+    run.__name__ = name
+    return run
+
+
+def send_to_second_queue(case):
+    case.call('POST', '-second/~messages', {'messages': [case.entry('second')]})
+
+
+def silent_node(case):
+    ended = threading.Event()
+    silent = FaultyProxy(case, lambda path, entries: ended.wait(120) and (503, {}))
+    code = start(case, 'silent_node', f'{silent.url}/v1.0/{case.queue}').exit_code()
+    ended.set()
+    silent.close()
+    case.check('a silent node leaves time for the next one', code == 0 and len(silent.paths) == 1, silent.paths)
+
+
+class WarningProxy(StandIn):
+    def send(self, request, status, fields, body):
+        super().send(request, status, {**fields, 'Burrow-Warning': 'one First, with a comma.', 'burrow-warning': 'two Second.'}, body)
+
+
+def warnings(case):
+    proxy = WarningProxy(case.service.nodes[0].http)
+    sender = start(case, 'warnings', f'{proxy.url}/v1.0/{case.queue}')
+    code, lines = sender.exit_code(), [line.rpartition(': ')[2] for line in sender.output().splitlines() if case.queue in line]
+    proxy.close()
+    case.check('each warning is logged once', code == 0 and lines == ['First, with a comma. (one)', 'Second. (two)'])
+
+
+def surplus_job(case):
+    worker = start(case, 'one_slot')
+    wait(lambda: case.stats()['waiters'] == 1 == case.call('GET', '-second/~stats').json()['waiters'], 'both polls')
+    case.send('first')
+    worker.wait_for_output('started first')
+    send_to_second_queue(case)
+    wait(lambda: (job := case.messages('-second')['second'])['claims_total'] and not job['claims'], 'the release')
+    case.check('a job that finds no slot is left to other workers', 'started second' not in worker.output())
+    case.write('first.go', '')
+    worker.wait_for_output('started second')
+    case.write('second.go', '')
+    case.check('or runs when a slot is free', worker.stop() == 0 and not case.messages('-second'))
+
+
+def two_workers(case):
+    case.send('first')
+    send_to_second_queue(case)
+    worker = start(case, 'two_workers')
+    wait(lambda: worker.output().count('started') == 2, 'both jobs')
+    worker.process.terminate()
+    case.write('first.go', '')
+    case.wait_until_empty()
+    has_returned_early = 'returned' in worker.output()
+    case.write('second.go', '')
+    worker.wait_for_output('returned')
+    case.check('one signal drains every worker', not has_returned_early and not case.messages('-second'))
+    worker.wait_for_output('still running')
+    case.check('a process that lives on logs the remedy once, and the next signal ends it',
+               worker.stop() == -signal.SIGTERM and worker.output().count('still running') == 1)
+
+
+def own_signals(case):
+    worker = start(case, 'own_signals')
+    wait(lambda: case.stats()['waiters'] == 1, 'the poll')
+    worker.process.terminate()
+    worker.wait_for_output('handled')
+    for name in ('first', 'second'):
+        case.send(name)
+        case.wait_until_empty()
+    case.check('signals can be left to the application', worker.stop(signal.SIGINT) == 0)
+
+
+def replaced_key(case):
+    node = case.service.nodes[0]
+    admin = Client(node.admin, token=operator_token(node.data))
+    keys = [admin.call('POST', '/admin/v1/keys', {'action': 'create', 'tenant': 'shop', 'role': 'consumer'}).json() for _ in range(3)]
+    variables = {'BURROW_KEY_FILE': case.write('rotated', keys[0]['token'])}
+    worker = case.start(variables=variables) if case.front_end == 'command' else start(case, 'own_signals', variables=variables)
+    for old, new in zip(keys, keys[1:]):
+        wait(lambda: case.stats()['waiters'] == 1, 'the poll')
+        case.write('rotated', new['token'])
+        admin.call('POST', '/admin/v1/keys', {'action': 'disable', 'id': old['id']})
+        wait(lambda: Client(node.http, token=old['token']).call('GET', f'/v1.0/{case.queue}').status == 401, 'the key to be refused')
+        case.send('job')
+        case.wait_until_empty()
+    case.check('a worker continues when its key file is replaced', worker.stop(signal.SIGINT) == 0)
+
+
+QUICK = (self_checking('arguments', 'natural arguments work, or fail with the remedy'),
+         self_checking('managing', 'jobs are looked up, rescheduled and cancelled'),
+         self_checking('recipes', 'follow-up, unique and debounced jobs need no raw HTTP'),
+         self_checking('ordered_sending', 'a group stays in order in a full or partitioned queue'),
+         self_checking('several_queues', 'several queues share the slots'),
+         self_checking('process_pool', 'jobs and exceptions can be pickled', ['python']),
+         self_checking('asynchronous', 'async calls and handlers run, and can be cancelled', ['python']),
+         warnings, two_workers, own_signals, replaced_key)
+FULL = (*QUICK, self_checking('time_limit', 'a job that exceeds its time is retried, and frees its slot'), silent_node, surplus_job)

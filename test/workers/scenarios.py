@@ -1,0 +1,237 @@
+"""Programs for the Python client, which scenario_cases.py runs. usage: scenarios.py NAME URL [ARGUMENT...]"""
+import asyncio
+import concurrent.futures
+import contextlib
+import contextvars
+import os
+import pickle
+import signal
+import sys
+import threading
+import time
+import unittest
+import uuid
+from datetime import datetime, timedelta, timezone
+
+from burrow import AsyncQueue, BurrowError, DuplicateError, Message, Queue, Reject, Release, Retry, work, work_async
+
+equal, raises = unittest.TestCase().assertEqual, unittest.TestCase().assertRaisesRegex
+
+
+def connect(suffix='', kind=Queue, urls=None, **options):
+    return kind(urls or sys.argv[2] + suffix, key_file=os.environ['BURROW_KEY_FILE'], ca_file=os.environ.get('BURROW_TLS_CA'), **options)
+
+
+def say(text):
+    os.write(1, f'{text}\n'.encode())
+
+
+def drained(queue):
+    jobs = []
+    queue.work(jobs.append, exit_when_empty=True)
+    return jobs
+
+
+def hold(job):
+    say(f'started {job.id}')
+    while not os.path.exists(job.id + '.go') and not job.cancelled.wait(0.02):
+        pass
+
+
+def arguments():
+    queue, name = connect(deadline=timedelta(minutes=1)), uuid.UUID(int=7)
+    equal(queue.configure(retry_delay=timedelta(minutes=2))['retry_delay'], 120)
+    queue.send('x', id=name, group=5, delay=timedelta(hours=1), ttl=timedelta(days=1), meta={'user-id': 17, 'new': True})
+    found = queue.get(name)
+    equal((found.id, found.group, found.meta, found.state), (str(name), '5', {'user-id': '17', 'new': 'true'}, 'delayed'))
+    equal(queue.get(queue.send(Message('own', id=8), delay=-1, ttl=600.5)).text, 'own')
+    equal(Retry(timedelta(minutes=1)).fields['after'], 60)
+    for remedy, call in (("write 'user-id'", lambda: queue.send('x', meta={'user_id': '1'})), (r"Retry\(error='text'", lambda: Retry('text')),
+                         ('use `delay`', lambda: queue.send('x', at=timedelta(1))), ('convert it', lambda: queue.send([datetime.now()])),
+                         ('needs an `id`', lambda: queue.send('x', if_absent=True)), ('AsyncQueue', lambda: queue.work(asyncio.sleep)),
+                         ('for each message', lambda: queue.send_many(['x'], if_absent=True)), ('cannot be', lambda: queue.cancel('~settings')),
+                         ('cannot be', lambda: queue.cancel('..')), ('key_file', lambda: Queue(sys.argv[2], '/etc/mail.key')),
+                         ('either', lambda: queue.reschedule('x')), ('for each Queue', lambda: work({}))):
+        raises((TypeError, ValueError), remedy, call)
+
+
+def managing():
+    queue, name, due = connect(), 'a ?ü#%41', datetime.now(timezone.utc).replace(microsecond=0) + timedelta(days=2)
+    equal((queue.get(name), queue.cancel(name), queue.reschedule(name, delay=1)), (None, False, False))
+    queue.send([1], id=name)
+    equal((queue.reschedule(name, at=due), queue.get(name).due), (True, due))
+    equal((queue.reschedule(name, delay=-1), queue.get(name).state, queue.get(name).json), (True, 'visible', [1]))
+
+    def handle(job):
+        equal(queue.get(name).state, 'claimed')
+        raises(BurrowError, 'message-claimed', queue.reschedule, name, delay=5)
+        raise Retry(600, 'checked')
+
+    queue.work(handle, exit_when_empty=True)
+    equal((queue.get(name).last_error, queue.get(name).attempts), ('checked', 1))
+    equal((queue.cancel(name), queue.get(name)), (True, None))
+    queue.schedule('daily', every=timedelta(days=1), message={'body': 'x'})
+    equal([queue.delete_schedule('daily'), queue.delete_schedule('daily')], [True, False])
+
+
+def recipes():
+    queue = connect()
+    equal(queue.send('ship', idempotency_key='order ü'), queue.send('ship', idempotency_key='order ü'))
+    raises(DuplicateError, 'reused', queue.send, 'other', idempotency_key='order ü')
+    equal(len(drained(queue)), 1)
+    equal(*[connect('-bulk').send_many(range(150), idempotency_key='all') for _ in range(2)])
+    for body in ('ü', b'\xff', {'a': 1}):
+        options = dict(id='ü ?', group='grün', meta={'note': '€'}, traceparent=os.environ['TRACE'], at=datetime.now(timezone.utc) + timedelta(1))
+        unique = queue.get(queue.send(body, if_absent=True, **options))
+        raises(DuplicateError, 'already-exists', queue.send, 'other', id=unique.id, if_absent=True)
+        equal(vars(unique), vars(queue.get(queue.send(body, **options))))
+        queue.cancel(unique.id)
+    seen = []
+
+    def render(job):
+        if job.text == 'old':
+            queue.send('new', id='page', if_claimed='wait')
+        seen.append((job.text, queue.get('page').state))
+
+    queue.send('old', id='page')
+    queue.work(render, exit_when_empty=True)
+    equal(seen, [('old', 'claimed'), ('new', 'claimed')])
+
+
+def ordered_sending():
+    queue, bodies = connect(), ['1' * 600, '2' * 600, '3']
+    queue.configure(groups='fifo', max_bytes=1000)
+    with raises(BurrowError, 'queue-full') as caught:
+        connect(deadline=2).send_many(bodies, group='g', idempotency_key='three')
+    equal(([bool(id) for id in caught.exception.sent], [job.text for job in drained(queue)]), ([True, False, False], bodies[:1]))
+    queue.send_many(bodies, group='g', idempotency_key='three')
+    equal([job.text for job in drained(queue)], bodies[1:])
+    spread = connect('-spread')
+    spread.configure(groups='fifo', partitions=3)
+    for groups in (5, 15):
+        ids = spread.send_many(Message(index, group=index % groups) for index in range(30))
+        equal([job.id for job in sorted(drained(spread), key=lambda job: int(job.group))], [id for g in range(groups) for id in ids[g::groups]])
+
+
+def several_queues():
+    first, second, idle, order, slots = connect(), connect('-second'), connect('-idle'), [], threading.Semaphore(2)
+
+    def handle(job):
+        order.append(job.text if slots.acquire(blocking=False) else 'too many')
+        time.sleep(0.01)
+        if job.text == 'last':
+            idle.send('follow-up')
+        slots.release()
+
+    first.send_many(['first'] * 20 + ['last'])
+    second.send_many(['second'] * 3)
+    work({first: handle, second: handle, idle: handle}, concurrency=2, exit_when_empty=True)
+    equal(sorted(order), ['first'] * 20 + ['follow-up', 'last'] + ['second'] * 3)
+    assert order.index('second') < order.index('last'), order
+
+
+def time_limit():
+    queue = connect()
+    queue.configure(retry_delay=600)
+    queue.send_many(Message('', id=name) for name in ('hung', 'polite', 'quick'))
+    actions = {'hung': lambda job: time.sleep(600), 'polite': hold, 'quick': lambda job: None}
+    queue.work(lambda job: actions[job.id](job), job_timeout=1, exit_when_empty=True)
+    equal([queue.get('hung').last_error, queue.get('polite').last_error, queue.get('quick')], ['timed out after 1 s'] * 2 + [None])
+
+
+def last_attempt():
+    queue, seen = connect(), []
+
+    def handle(job):
+        seen.append(job.is_last_attempt)
+        raise Retry(0)
+
+    queue.send('x')
+    equal(drained(queue)[0].is_last_attempt, False)
+    queue.configure(dead_letter={'queue': 'last-attempts', 'max_claims': 3}, partitions=3)
+    queue.send('x')
+    queue.work(handle, exit_when_empty=True)
+    equal(seen, [False, False, True])
+
+
+def retry_elsewhere(job):
+    raise Retry(600, job.text)
+
+
+def process_pool():
+    for error in (Retry(5, OSError('why')), Retry(), Reject(threading.Lock()), Release(7), DuplicateError(412, {'detail': 'why'}, 3)):
+        copy = pickle.loads(pickle.dumps(error))
+        equal((type(copy), str(copy), vars(copy)), (type(error), str(error), vars(error)))
+    queue = connect()
+    ids = queue.send_many(['a', 'b'])
+    with concurrent.futures.ProcessPoolExecutor(1) as pool:
+        queue.work(lambda job: pool.submit(retry_elsewhere, job).result(), exit_when_empty=True)
+    equal([queue.get(id).last_error for id in ids], ['a', 'b'])
+
+
+async def asynchronous():
+    queue, other, variable, seen = connect('', AsyncQueue), connect('-other', AsyncQueue), contextvars.ContextVar('variable'), []
+    started, proceed = asyncio.Event(), asyncio.Event()
+
+    async def handle(job):
+        try:
+            if job.id == 'retry':
+                raise Retry(600, variable.get())
+            started.set()
+            await proceed.wait()
+        finally:
+            seen.append(job.id)
+
+    variable.set('inherited')
+    await queue.configure(retry_delay=600)
+    await asyncio.gather(queue.send('', id='retry'), queue.send('', id='hung'), other.send_many(['blocking']))
+    await work_async({queue: handle, other: lambda job: seen.append(job.text)}, concurrency=3, job_timeout=1, exit_when_empty=True)
+    equal(sorted(seen), ['blocking', 'hung', 'retry'])
+    equal([(await queue.get(id)).last_error for id in ('retry', 'hung')], ['inherited', 'timed out after 1 s'])
+    await queue.send('', id='drained')
+    for is_cancelled_twice in (True, False):
+        started.clear()
+        worker = asyncio.create_task(queue.work(handle, grace=600))
+        await started.wait()
+        worker.cancel()
+        await asyncio.sleep(0.2)
+        (worker.cancel if is_cancelled_twice else proceed.set)()
+        await asyncio.wait([worker])
+        left = await queue.get('drained')
+        equal((worker.cancelled(), left and left.attempts), (True, 0 if is_cancelled_twice else None))
+    await queue.configure(max_messages=1)
+    with contextlib.suppress(asyncio.TimeoutError):  # if its retries continued, the process could not exit
+        await asyncio.wait_for(connect('', AsyncQueue, deadline=600).send('no room'), 0.3)
+
+
+def silent_node(silent):
+    queue = connect(urls=[silent, sys.argv[2], sys.argv[2]], deadline=10)
+    equal((queue.get(queue.send('x')).text, queue.get('missing'), queue.get('missing'), queue.stats()['visible']), ('x', None, None, 1))
+
+
+def warnings(url):
+    for _ in range(3):
+        connect(urls=url).send('x')
+
+
+def one_slot():
+    work({connect(): hold, connect('-second'): hold})
+
+
+def two_workers():
+    threading.Thread(target=connect('-second').work, args=(hold,), daemon=True).start()
+    connect().work(hold)
+    say('returned')
+    time.sleep(600)
+
+
+def own_signals():
+    stop = threading.Event()
+    signal.signal(signal.SIGTERM, lambda *_: say('handled'))
+    signal.signal(signal.SIGINT, lambda *_: stop.set())
+    connect().work(lambda job: None, signals=False, stop=stop)
+
+
+if __name__ == '__main__':
+    if coroutine := globals()[sys.argv[1]](*sys.argv[3:]):
+        asyncio.run(coroutine)
