@@ -97,6 +97,7 @@ void add_take_fields(http_response& out, const queue::take_reply& taken, bool is
   if (!is_claim || taken.items.empty()) return;
   constexpr auto modes = queue::setting_rows[queue::row_index(queue::setting::groups)].choices;
   out.fields.emplace_back("Burrow-Groups", modes.at(static_cast<std::size_t>(taken.groups)));
+  if (taken.max_claims) out.fields.emplace_back("Burrow-Max-Claims", std::to_string(*taken.max_claims));
 }
 
 std::string entry_refusal_detail(const plan& made, errc code) {

@@ -84,6 +84,7 @@ void write(proto::reply& out, const queue::take_reply& in) {
   m.set_replayed(in.replayed);
   m.set_first_count(in.first_count);
   m.set_groups(static_cast<std::uint32_t>(in.groups));
+  if (in.max_claims) m.set_max_claims(*in.max_claims);
   m.set_problem(code(in.problem));
   m.set_now_ms(in.now.ms);
   write_moves(*m.mutable_moves(), in.moves);
@@ -104,6 +105,7 @@ queue::take_reply read(reader& r, const proto::take_reply& in) {
   out.replayed = in.replayed();
   out.first_count = in.first_count();
   out.groups = r.one_of(in.groups(), queue::group_mode::fifo);
+  if (in.has_max_claims()) out.max_claims = r.narrow<std::uint16_t>(in.max_claims());
   out.problem = read_code(r, in.problem());
   out.now = {in.now_ms()};
   out.moves = read_moves(r, in.moves());

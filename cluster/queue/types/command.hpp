@@ -413,6 +413,8 @@ struct take_reply {
   std::vector<move_key> moves;   ///< to other shards, begun by what it released: it is answered when they have left
   group_mode groups = group_mode::none; ///< the queue's setting; reliable only if there are items
   duration rate_wait{0}; ///< if only the rate holds messages back: until it allows the next. Never forwarded
+  /// Of the dead-letter rule, or 0 without one. Absent if there are no items, or if the leader is older than 0.4.0.
+  std::optional<std::uint16_t> max_claims{};
 };
 
 /// What a `settle` has made of a message. Stored and forwarded: never renumber.

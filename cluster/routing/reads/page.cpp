@@ -42,6 +42,7 @@ void page::add_taken(const operation& whole, shard_id shard, operation_result& p
   for (auto& undo : undo_of(whole, *taken, part.step)) joined_.claimed_elsewhere.push_back({shard, std::move(undo)});
   count_ += taken->count;
   if (taken->count > 0) groups_ = taken->groups;
+  if (taken->max_claims) max_claims_ = taken->max_claims;
   counted_ += taken->replayed ? std::max(taken->count, taken->first_count) : taken->count;
   replayed_ = replayed_ || taken->replayed;
   now_ = std::max(now_, taken->now);
@@ -72,6 +73,7 @@ result_ptr page::join(const operation& whole, bool more) {
     fill(reply);
     reply.count = count_;
     reply.groups = groups_;
+    reply.max_claims = max_claims_;
     reply.replayed = replayed_;
     reply.first_count = replayed_ ? counted_ : 0;
   } else {

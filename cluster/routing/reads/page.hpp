@@ -40,6 +40,7 @@ class page {
   bool queue_exists_ = false;
   bool replayed_ = false;
   queue::group_mode groups_ = queue::group_mode::none;
+  std::optional<std::uint16_t> max_claims_;
 };
 
 } // namespace burrow::partitioning

@@ -132,6 +132,8 @@ message as_seen(const queue_record& q, message&& m, instant now) {
 
 void note_what_is_left(take_reply& out, const queue_record& queue, instant now) {
   out.groups = queue.rules.grouping();
+  const auto& rule = queue.rules.dead_letter;
+  if (!out.items.empty()) out.max_claims = rule ? rule->max_claims : std::uint16_t{0};
   if (queue.rules.has_rate() && queue.takeable() > 0) out.rate_wait = rate_wait(queue, now);
   out.visible_left = queue.takeable() > 0 && out.rate_wait.count() == 0;
 }
