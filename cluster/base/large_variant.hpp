@@ -15,7 +15,7 @@ namespace burrow {
 
 template <class Variant>
 class large_variant : public Variant {
-public:
+ public:
   using variant_type = Variant;
   using Variant::Variant;
   using Variant::operator=;

@@ -187,8 +187,8 @@ struct call_effect {
 };
 
 using replica_effect =
-    large_variant<std::variant<persist_effect, load_effect, reply_effect, answer_effect, notify_effect, usage_effect, role_effect,
-                 timer_effect, damaged_effect, time_ahead_effect, send_effect, pin_effect, unpin_effect, leader_effect,
-                 distrust_effect, call_effect, bodies_effect>>;
+    large_variant<std::variant<persist_effect, load_effect, reply_effect, answer_effect, notify_effect, usage_effect,
+                               role_effect, timer_effect, damaged_effect, time_ahead_effect, send_effect, pin_effect,
+                               unpin_effect, leader_effect, distrust_effect, call_effect, bodies_effect>>;
 
 } // namespace burrow

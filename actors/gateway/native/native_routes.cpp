@@ -13,11 +13,12 @@ using identity::right;
 
 constexpr std::uint32_t paged = with_limit | with_marker | with_cursor;
 constexpr std::uint32_t name_list = paged | with_detail | with_prefix | with_on_empty | names_only;
-constexpr std::uint32_t list =
+constexpr std::uint32_t message_listing =
     paged | with_match_hidden | with_detail | with_wait | with_order | with_on_empty | with_match_meta;
 constexpr std::uint32_t inserting = with_ttl | with_hide | hide_is_delay | with_at | with_if_claimed | with_persistent |
                                     with_priority | with_copies | with_keep_origin;
-constexpr std::uint32_t then_taking = with_take | with_ttl | with_hide | (list & ~std::uint32_t{with_on_empty});
+constexpr std::uint32_t then_taking =
+    with_take | with_ttl | with_hide | (message_listing & ~std::uint32_t{with_on_empty});
 constexpr std::uint32_t in_insert = in_group | in_meta | in_trace | in_key | in_producer | in_origin;
 constexpr std::uint32_t changed = out_count | out_durability;
 constexpr std::uint32_t out_claim = changed | out_replayed | out_groups;
@@ -270,7 +271,7 @@ constexpr native_method at_queue[] = {{get,
                                        right::read,
                                        "listMessages",
                                        "Read messages without changing them",
-                                       list,
+                                       message_listing,
                                        in_prefer | in_if_match | in_if_none_match | in_last_event,
                                        media::none,
                                        {},
@@ -281,7 +282,7 @@ constexpr native_method at_queue[] = {{get,
                                        right::take,
                                        "takeMessages",
                                        "Set ttl and hide of the matching messages; a hide above 0 claims them",
-                                       list | with_ttl | with_hide,
+                                       message_listing | with_ttl | with_hide,
                                        in_prefer | in_if_match | in_none_match | in_key,
                                        media::none,
                                        {},
@@ -292,7 +293,7 @@ constexpr native_method at_queue[] = {{get,
                                        right::take,
                                        "deleteMessages",
                                        "Delete the matching messages",
-                                       list,
+                                       message_listing,
                                        in_prefer | in_if_match | in_none_match,
                                        media::none,
                                        {},

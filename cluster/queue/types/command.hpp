@@ -347,9 +347,9 @@ struct hold_arrivals {
 template <class Type, class... Alternatives>
 concept one_of = (std::same_as<Type, Alternatives> || ...);
 
-using action = large_variant<std::variant<insert, take, change, remove, purge, unclaim, clock, registry_put, set_version, configure,
-                            redrive, cancel_task, redrive_step, arrive, left, begin_life, hold_arrivals, renew,
-                            subscribe, settle, change_schedule>>;
+using action = large_variant<std::variant<insert, take, change, remove, purge, unclaim, clock, registry_put,
+                                          set_version, configure, redrive, cancel_task, redrive_step, arrive, left,
+                                          begin_life, hold_arrivals, renew, subscribe, settle, change_schedule>>;
 
 struct command {
   queue_ref queue; ///< both empty for commands of the whole shard
@@ -475,7 +475,8 @@ struct refused_reply {
   errc problem = errc::session_lost;
 };
 
-using reply = large_variant<std::variant<insert_reply, take_reply, targets_reply, purge_reply, done_reply, settings_reply, task_reply,
-                           arrive_reply, refused_reply, subscription_reply, layout_mismatch>>;
+using reply =
+    large_variant<std::variant<insert_reply, take_reply, targets_reply, purge_reply, done_reply, settings_reply,
+                               task_reply, arrive_reply, refused_reply, subscription_reply, layout_mismatch>>;
 
 } // namespace burrow::queue

@@ -107,9 +107,10 @@ struct names_taken {
 
 struct query {
   queue_ref queue;
-  large_variant<std::variant<list_messages, get_message, queue_stats, look, list_queues, list_tenants, tenant_total, registry_get,
-               get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken, get_claim, list_subscriptions,
-               list_shard_subscriptions, list_purges, list_schedules, list_due_schedules>>
+  large_variant<
+      std::variant<list_messages, get_message, queue_stats, look, list_queues, list_tenants, tenant_total, registry_get,
+                   get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken, get_claim,
+                   list_subscriptions, list_shard_subscriptions, list_purges, list_schedules, list_due_schedules>>
       what;
   std::uint64_t revision = 0; ///< as in a command
 };
@@ -241,9 +242,9 @@ struct names_answer {
   std::vector<shard_id> other_partitions{}; ///< they may have the names too (version_arrivals)
 };
 
-using answer = large_variant<std::variant<messages_answer, message_answer, stats_answer, look_answer, queues_answer, tenants_answer,
-                            registry_answer, settings_answer, tasks_answer, task_answer, leaving_answer,
-                            look_ahead_answer, names_answer, subscriptions_answer, layout_mismatch, purges_answer,
-                            schedules_answer, due_schedules_answer>>;
+using answer = large_variant<std::variant<messages_answer, message_answer, stats_answer, look_answer, queues_answer,
+                                          tenants_answer, registry_answer, settings_answer, tasks_answer, task_answer,
+                                          leaving_answer, look_ahead_answer, names_answer, subscriptions_answer,
+                                          layout_mismatch, purges_answer, schedules_answer, due_schedules_answer>>;
 
 } // namespace burrow::queue

@@ -96,7 +96,7 @@ public:
    take(), take();
    if (from.report().lost_messages > 0) return "a message is lost";
    return sweeping ? std::string() : test::check_state(anew, bodies_); // who waits to be swept has its body still
-  }
+ }
 
 private:
   std::string step() {

@@ -29,6 +29,8 @@ void check_command_rows(std::type_identity<std::variant<Commands...>> /*unused*/
 
 } // namespace
 
-TEST_CASE("the traits of every command are consistent") { check_command_rows(std::type_identity<action::variant_type>{}); }
+TEST_CASE("the traits of every command are consistent") {
+  check_command_rows(std::type_identity<action::variant_type>{});
+}
 
 } // namespace burrow::queue
