@@ -1,6 +1,7 @@
 #include "actors/gateway/api/subscription_rules.hpp"
 
 #include "actors/filters/policy_text.hpp"
+#include "actors/gateway/api/subscription_table.hpp"
 #include "actors/text/json_write.hpp"
 #include "actors/webhooks/rules/target.hpp"
 #include "cluster/queue/types/version.hpp"
@@ -32,13 +33,10 @@ std::optional<invalid_option> check_queue_target(std::string_view source, const 
   if (!wanted.dead_letter.empty() && wanted.format != queue::delivery_format::sns)
     return invalid_option{"dead_letter", "Only a subscription to a URL can have a dead-letter queue."};
   if (auto why = check_receiving_queue("dead_letter", "The dead-letter queue", wanted.dead_letter, source)) return why;
-  const auto& controls = wanted.controls;
-  if (controls.concurrency != queue::webhook_concurrency_default)
-    return invalid_option{"concurrency", "Only a subscription to a URL can have a concurrency."};
-  if (controls.timeout_s != queue::webhook_timeout_s_default)
-    return invalid_option{"timeout", "Only a subscription to a URL can have a timeout."};
-  if (controls.sends_attributes)
-    return invalid_option{"send_attributes", "A target queue always gets the attributes. This option is for a URL."};
+  const queue::subscription_view view{.record = {.options = wanted}};
+  for (const auto& row : subscription_rows)
+    if (row.needs_url != nullptr && row.access.get(view) != row.default_value())
+      return invalid_option{row.name, row.needs_url};
   return check_receiving_queue("queue", "The target queue", wanted.queue, source);
 }
 

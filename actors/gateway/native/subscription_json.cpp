@@ -21,11 +21,10 @@ problem field_must_be(std::string_view field, const std::string& expected) {
 problem unknown_subscription_field(std::string_view name) {
   constexpr std::size_t quoted_bytes_max = 64;
   const auto shown = name.size() <= quoted_bytes_max ? "The field `" + std::string{name} + "`" : "A field";
-  return {problem_type::invalid_json,
-          shown + " is unknown. The fields are url, queue, headers, dead_letter, max_attempts, concurrency, timeout, "
-                  "rate, rate_period, max_backlog, copy_arrivals, send_attributes, filter, filter_scope, envelope, "
-                  "dialect_data, ttl, paused and secret.",
-          {}};
+  std::string detail = shown + " is unknown. The fields are url, queue, headers, dead_letter, max_attempts, ";
+  for (const auto& row : subscription_rows) detail.append(row.name).append(", ");
+  return {
+      problem_type::invalid_json, detail + "filter, filter_scope, envelope, dialect_data, ttl, paused and secret.", {}};
 }
 
 field_problem read_text_field(std::string_view field, std::string_view json, std::optional<std::string>& out) {
@@ -75,6 +74,19 @@ field_problem read_flag_field(std::string_view field, std::string_view json, std
   return std::nullopt;
 }
 
+field_problem read_control_field(const subscription_row& row, std::string_view json, subscription_fields& out) {
+  const std::string_view name = row.name;
+  const number_range range{row.min, row.max, row.default_value()};
+  if (name == "rate") return read_number_field(name, json, range, out.rate);
+  if (name == "rate_period") return read_number_field(name, json, range, out.rate_period_s);
+  std::optional<bool> flag;
+  std::optional<std::uint64_t> number;
+  if (auto why = row.is_switch() ? read_flag_field(name, json, flag) : read_number_field(name, json, range, number))
+    return why;
+  out.controls[&row] = number.value_or(flag == true ? 1 : 0);
+  return std::nullopt;
+}
+
 field_problem read_ttl_field(std::string_view json, subscription_fields& out) {
   const std::int64_t seconds = json == "null" ? 0 : json_natural(json).value_or(-1);
   if (seconds < 0 || seconds > limits::ttl_s_max)
@@ -115,19 +127,8 @@ field_problem read_subscription_field(std::string_view name, std::string_view js
   if (name == "max_attempts")
     return read_number_field(
         name, json, {1, limits::dead_letter_claims_max, queue::subscription_options{}.max_attempts}, out.max_attempts);
-  if (name == "concurrency")
-    return read_number_field(name, json, {1, queue::webhook_concurrency_max, queue::webhook_concurrency_default},
-                             out.concurrency);
-  if (name == "timeout")
-    return read_number_field(name, json, {1, queue::webhook_timeout_s_max, queue::webhook_timeout_s_default},
-                             out.timeout_s);
-  if (name == "rate") return read_number_field(name, json, {0, queue::webhook_rate_max, 0}, out.rate);
-  if (name == "rate_period")
-    return read_number_field(name, json, {1, queue::webhook_rate_period_s_max, 1}, out.rate_period_s);
-  if (name == "max_backlog")
-    return read_number_field(name, json, {0, queue::subscription_backlog_max, 0}, out.max_backlog);
-  if (name == "copy_arrivals") return read_flag_field(name, json, out.copy_arrivals);
-  if (name == "send_attributes") return read_flag_field(name, json, out.send_attributes);
+  for (const auto& row : subscription_rows)
+    if (name == row.name) return read_control_field(row, json, out);
   if (name == "filter") return read_filter_field(json, out);
   if (name == "filter_scope") return read_filter_scope_field(json, out);
   if (name == "envelope") return read_flag_field(name, json, out.envelope);
@@ -171,19 +172,17 @@ void append_topic_fields(std::string& out, const queue::subscription_options& op
 }
 
 void append_control_fields(std::string& out, const queue::subscription_view& view) {
-  const auto& controls = view.record.options.controls;
   const bool has_url = !view.record.options.url.empty();
-  const auto for_url = [&](std::string_view name, const std::string& json) {
-    next_field(out, name) += has_url ? json : "null";
-  };
-  for_url("concurrency", std::to_string(controls.concurrency));
-  for_url("timeout", std::to_string(controls.timeout_s));
-  append_number(next_field(out, "rate"), view.rate);
-  append_number(next_field(out, "rate_period"), view.rate_period_s);
-  for_url("send_attributes", controls.sends_attributes ? "true" : "false");
-  for_url("ordered", view.ordered ? "true" : "false");
-  append_number(next_field(out, "max_backlog"), controls.max_backlog);
-  next_field(out, "copy_arrivals") += controls.copies_arrivals ? "true" : "false";
+  for (const auto& row : subscription_rows) {
+    const std::uint64_t value = row.access.get(view);
+    if (row.needs_url != nullptr && !has_url)
+      next_field(out, row.name) += "null";
+    else if (row.is_switch())
+      next_field(out, row.name) += value != 0 ? "true" : "false";
+    else
+      append_number(next_field(out, row.name), value);
+  }
+  next_field(out, "ordered") += !has_url ? "null" : view.ordered ? "true" : "false";
 }
 
 /// Leaves the object open.
@@ -222,16 +221,11 @@ void subscription_fields::apply_to(burrow::queue::subscription_options& options)
   if (url) options.url = *url;
   if (queue) options.queue = *queue;
   if (dead_letter) options.dead_letter = *dead_letter;
-  auto& controls = options.controls;
   if (headers) {
     options.headers = *headers;
-    controls.sealed_headers.clear();
+    options.controls.sealed_headers.clear();
   }
-  if (concurrency) controls.concurrency = *concurrency;
-  if (timeout_s) controls.timeout_s = *timeout_s;
-  if (max_backlog) controls.max_backlog = *max_backlog;
-  if (copy_arrivals) controls.copies_arrivals = *copy_arrivals;
-  if (send_attributes) controls.sends_attributes = *send_attributes;
+  for (const auto& [row, value] : controls) row->access.set(options.controls, value);
   if (max_attempts) options.max_attempts = *max_attempts;
   if (filter) options.topic.filter = *filter;
   if (filter_scope) options.topic.scope = *filter_scope;

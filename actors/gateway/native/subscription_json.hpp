@@ -2,8 +2,10 @@
 #pragma once
 
 #include "actors/gateway/api/problem.hpp"
+#include "actors/gateway/api/subscription_table.hpp"
 #include "cluster/queue/types/subscription.hpp"
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,9 +23,7 @@ struct subscription_fields {
   std::optional<duration> ttl; ///< 0 = never
   std::optional<bool> paused;
   std::optional<std::string> secret;
-  std::optional<std::uint16_t> concurrency, timeout_s;
-  std::optional<std::uint64_t> max_backlog;
-  std::optional<bool> copy_arrivals, send_attributes;
+  std::map<const subscription_row*, std::uint64_t> controls; ///< only rows that are among the options
   std::optional<std::uint32_t> rate, rate_period_s;
   std::optional<std::string> filter; ///< empty = none
   std::optional<burrow::queue::filter_scope> filter_scope;
@@ -31,8 +31,8 @@ struct subscription_fields {
   std::optional<std::string> dialect_data; ///< what the SNS API has stored; it makes this an SNS subscription
 
   [[nodiscard]] bool sets_options() const {
-    return url || queue || dead_letter || headers || max_attempts || concurrency || timeout_s || max_backlog ||
-           copy_arrivals || send_attributes || filter || filter_scope || envelope || dialect_data;
+    return url || queue || dead_letter || headers || max_attempts || !controls.empty() || filter || filter_scope ||
+           envelope || dialect_data;
   }
   void apply_to(burrow::queue::subscription_options& options) const;
 };

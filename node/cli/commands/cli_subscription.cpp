@@ -1,5 +1,6 @@
 // `burrow subscription`: copies of a queue's messages for other queues and for webhooks.
 #include "actors/common/text_file.hpp"
+#include "actors/gateway/api/subscription_table.hpp"
 #include "actors/text/json_scan.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/queue/types/subscription.hpp"
@@ -14,6 +15,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <deque>
 #include <filesystem>
 #include <iterator>
 
@@ -91,23 +93,20 @@ bool add_subscription_secret(const cli_context& context, cli_json& body) {
 
 /// `create` has the flags that turn an option on, and `set` also those that turn it off.
 bool add_subscription_controls(const cli_context& context, cli_json& body) {
-  if (context.has("concurrency"))
-    body["concurrency"] = context.number("concurrency", 0, 1, queue::webhook_concurrency_max);
-  if (context.has("request-timeout"))
-    body["timeout"] = context.seconds("request-timeout", 0, 1, queue::webhook_timeout_s_max);
-  if (context.has("rate")) body["rate"] = context.number("rate", 0, 0, queue::webhook_rate_max);
-  if (context.has("rate-period"))
-    body["rate_period"] = context.seconds("rate-period", 0, 1, queue::webhook_rate_period_s_max);
-  if (context.has("max-backlog"))
-    body["max_backlog"] = context.number("max-backlog", 0, 0, queue::subscription_backlog_max);
-  for (const auto& [flag, field] :
-       {std::pair{"copy-arrivals", "copy_arrivals"}, {"send-attributes", "send_attributes"}}) {
-    const std::string negation = std::string("no-") + flag;
-    if (context.has(flag) && context.has(negation)) {
-      cli_error(exit_usage, fmt::format("specify either --{} or --{}", flag, negation));
+  for (const auto& row : subscription_rows) {
+    const std::string negation = std::string("no-") + row.flag;
+    const bool is_given = context.has(row.flag), is_negated = row.is_switch() && context.has(negation);
+    if (is_given && is_negated) {
+      cli_error(exit_usage, fmt::format("specify either --{} or --{}", row.flag, negation));
       return false;
     }
-    if (context.has(flag) || context.has(negation)) body[field] = context.has(flag);
+    if (!is_given && !is_negated) continue;
+    if (row.is_switch())
+      body[row.name] = is_given;
+    else if (row.type == queue::setting_type::seconds)
+      body[row.name] = context.seconds(row.flag, 0, row.min, row.max);
+    else
+      body[row.name] = context.number(row.flag, 0, row.min, row.max);
   }
   return true;
 }
@@ -192,8 +191,10 @@ std::optional<std::vector<cli_json>> subscriptions_in_scope(const cli_context& c
 int create_subscription(const cli_context& context) {
   if (context.has("url") == context.has("queue"))
     return cli_error(exit_usage, "specify either --url URL or --queue QUEUE");
-  for (const char* flag : {"header", "dead-letter", "max-attempts", "secret-file", "out", "concurrency",
-                           "request-timeout", "send-attributes"})
+  std::vector<const char*> url_flags{"header", "dead-letter", "max-attempts", "secret-file", "out"};
+  for (const auto& row : subscription_rows)
+    if (row.needs_url != nullptr) url_flags.push_back(row.flag);
+  for (const char* flag : url_flags)
     if (context.has(flag) && context.has("queue"))
       return cli_error(exit_usage, fmt::format("--{} needs --url; it does not apply to a queue", flag));
   if (context.has("rate-period") && !context.has("rate")) return cli_error(exit_usage, "--rate-period needs --rate");
@@ -312,6 +313,39 @@ int delete_subscription(const cli_context& context) {
   return exit_done;
 }
 
+enum class control_use : std::uint8_t { create_for_queue, create, set };
+
+std::string_view control_placeholder(const subscription_row& row) {
+  return row.is_switch() ? "" : row.type == queue::setting_type::seconds ? "DURATION" : "N";
+}
+
+std::string controls_usage(control_use use) {
+  std::string usage;
+  for (const auto& row : subscription_rows) {
+    if (use == control_use::create_for_queue && row.needs_url != nullptr) continue;
+    usage += fmt::format("[--{}", row.flag);
+    if (!row.is_switch()) usage += fmt::format(" {}", control_placeholder(row));
+    if (row.is_switch() && use == control_use::set) usage += fmt::format(" | --no-{}", row.flag);
+    usage += "] ";
+  }
+  return usage;
+}
+
+/// Inserts the flags of the table before --filter.
+std::vector<cli_flag> with_control_flags(std::span<const cli_flag> others, control_use use) {
+  static std::deque<std::string> negations; // a flag does not own its name
+  const auto filter = std::ranges::find(others, std::string_view("filter"), &cli_flag::name);
+  std::vector<cli_flag> flags(others.begin(), filter);
+  const bool sets = use == control_use::set;
+  for (const auto& row : subscription_rows) {
+    flags.push_back({row.flag, control_placeholder(row), sets && !row.is_switch() ? row.set_help : row.create_help});
+    if (sets && row.is_switch())
+      flags.push_back({negations.emplace_back(std::string("no-") + row.flag), "", row.set_help});
+  }
+  flags.insert(flags.end(), filter, others.end());
+  return flags;
+}
+
 constexpr cli_flag subscription_secret_flag{
     "secret-file", "FILE", "Use the whsec_ secret in this file, or - for standard input. Default: generate a secret."};
 constexpr cli_flag subscription_out_flag{"out", "FILE", "Write the secret to a private file. Default: print it."};
@@ -321,13 +355,6 @@ constexpr cli_flag subscription_create_flags[] = {
     {"header", "HEADER", "Add 'NAME: VALUE' to each request. Repeat for more headers. Default: none."},
     {"dead-letter", "QUEUE", "Move a message here after its last failed attempt. Default: drop the message."},
     {"max-attempts", "N", "Attempts per message, 1 to 1000. Default: 30."},
-    {"concurrency", "N", "Requests in flight, 1 to 256. Default: 8."},
-    {"request-timeout", "DURATION", "Time for each request, at most 5m. Default: 15s."},
-    {"rate", "N", "Send at most N requests or copies per --rate-period. Default: no limit."},
-    {"rate-period", "DURATION", "Period of --rate, at most 1d. Default: 1s."},
-    {"max-backlog", "N", "Beyond N waiting copies, dead-letter or discard the oldest. Default: no limit."},
-    {"copy-arrivals", "", "Also copy dead letters, redriven messages and copies that enter the queue."},
-    {"send-attributes", "", "Send the group, metadata and SQS attributes of each message as headers."},
     {"filter", "POLICY", "On a topic, copy only messages that match this JSON policy, or that in @FILE. Default: all."},
     {"filter-scope", "SCOPE", "What the filter looks at: attributes or body. Default: attributes."},
     {"ttl", "DURATION", "Delete the subscription after this time, such as 12h. Default: never."},
@@ -342,15 +369,6 @@ constexpr cli_flag subscription_set_flags[] = {
      "Replace all headers with 'NAME: VALUE'. Repeat for more; '' removes all. Default: unchanged."},
     {"dead-letter", "QUEUE", "Queue for failed messages; '' drops them. Default: unchanged."},
     {"max-attempts", "N", "Attempts per message, 1 to 1000. Default: unchanged."},
-    {"concurrency", "N", "Requests in flight, 1 to 256. Default: unchanged."},
-    {"request-timeout", "DURATION", "Time for each request, at most 5m. Default: unchanged."},
-    {"rate", "N", "Requests or copies per --rate-period; 0 means no limit. Default: unchanged."},
-    {"rate-period", "DURATION", "Period of --rate, at most 1d. Default: unchanged."},
-    {"max-backlog", "N", "Limit of waiting copies; 0 means no limit. Default: unchanged."},
-    {"copy-arrivals", "", "Also copy dead letters, redriven messages and copies that enter the queue."},
-    {"no-copy-arrivals", "", "Copy only messages that clients send."},
-    {"send-attributes", "", "Send the group, metadata and SQS attributes of each message as headers."},
-    {"no-send-attributes", "", "Stop sending them."},
     {"filter", "POLICY", "New JSON policy, or @FILE; '' removes the filter. Default: unchanged."},
     {"filter-scope", "SCOPE", "What the filter looks at: attributes or body. Default: unchanged."},
     {"ttl", "DURATION", "Time from now until the subscription is deleted; 0 means never. Default: unchanged."},
@@ -389,22 +407,33 @@ std::vector<cli_command> webhook_commands() {
   };
 }
 
+cli_command subscription_create_command() {
+  static const auto flags_of_create = with_control_flags(subscription_create_flags, control_use::create);
+  return {
+      "subscription create",
+      "burrow subscription create ACCOUNT/QUEUE --queue QUEUE " + controls_usage(control_use::create_for_queue) +
+          "[--filter POLICY] [--filter-scope SCOPE] [--ttl DURATION] [--paused]\n"
+          "burrow subscription create ACCOUNT/QUEUE --url URL [--header HEADER]... [--dead-letter QUEUE] "
+          "[--max-attempts N] " +
+          controls_usage(control_use::create) +
+          "[--filter POLICY] [--filter-scope SCOPE] "
+          "[--ttl DURATION] [--paused] [--secret-file FILE] [--out FILE]",
+      "Deliver a copy of each new message to a queue or a URL. The secret that signs the requests to a URL is shown "
+      "only once.",
+      "  burrow subscription create shop/orders --queue audit\n"
+      "  burrow subscription create shop/orders --url https://erp.example/hook --dead-letter orders-failed\n",
+      flags_of_create,
+      1,
+      1,
+      create_subscription};
+}
+
 } // namespace
 
 std::vector<cli_command> subscription_commands() {
+  static const auto flags_of_set = with_control_flags(subscription_set_flags, control_use::set);
   std::vector<cli_command> all{
-      {"subscription create",
-       "burrow subscription create ACCOUNT/QUEUE --queue QUEUE [--rate N] [--rate-period DURATION] [--max-backlog N] "
-       "[--copy-arrivals] [--filter POLICY] [--filter-scope SCOPE] [--ttl DURATION] [--paused]\n"
-       "burrow subscription create ACCOUNT/QUEUE --url URL [--header HEADER]... [--dead-letter QUEUE] "
-       "[--max-attempts N] [--concurrency N] [--request-timeout DURATION] [--rate N] [--rate-period DURATION] "
-       "[--max-backlog N] [--copy-arrivals] [--send-attributes] [--filter POLICY] [--filter-scope SCOPE] "
-       "[--ttl DURATION] [--paused] [--secret-file FILE] [--out FILE]",
-       "Deliver a copy of each new message to a queue or a URL. The secret that signs the requests to a URL is shown "
-       "only once.",
-       "  burrow subscription create shop/orders --queue audit\n"
-       "  burrow subscription create shop/orders --url https://erp.example/hook --dead-letter orders-failed\n",
-       subscription_create_flags, 1, 1, create_subscription},
+      subscription_create_command(),
       {"subscription list",
        "burrow subscription list [ACCOUNT | ACCOUNT/QUEUE]",
        "List subscriptions with their state and backlog. Without an argument, list those of all accounts. With a key "
@@ -424,11 +453,10 @@ std::vector<cli_command> subscription_commands() {
        show_subscription},
       {"subscription set",
        "burrow subscription set ACCOUNT/QUEUE ID [--url URL | --queue QUEUE] [--header HEADER]... "
-       "[--dead-letter QUEUE] [--max-attempts N] [--concurrency N] [--request-timeout DURATION] [--rate N] "
-       "[--rate-period DURATION] [--max-backlog N] [--copy-arrivals | --no-copy-arrivals] "
-       "[--send-attributes | --no-send-attributes] [--filter POLICY] [--filter-scope SCOPE] [--ttl DURATION]",
+       "[--dead-letter QUEUE] [--max-attempts N] " +
+           controls_usage(control_use::set) + "[--filter POLICY] [--filter-scope SCOPE] [--ttl DURATION]",
        "Change a subscription. It keeps its backlog and its secret.", subscription_example("set", " --max-attempts 10"),
-       subscription_set_flags, 2, 2, set_subscription},
+       flags_of_set, 2, 2, set_subscription},
       {"subscription pause",
        "burrow subscription pause ACCOUNT/QUEUE ID\nburrow subscription pause [ACCOUNT | ACCOUNT/QUEUE] --all",
        "Stop deliveries. New messages are added to the backlog.", subscription_example("pause"),

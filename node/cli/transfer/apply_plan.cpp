@@ -1,5 +1,6 @@
 // What `burrow apply` has to do. An old file must not undo a decision about security or delete messages, so it never
 // enables a key, resumes a tenant, a subscription or a schedule, or deletes a tenant.
+#include "actors/gateway/api/subscription_table.hpp"
 #include "actors/text/json_document.hpp"
 #include "actors/text/timestamp.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
@@ -432,9 +433,10 @@ void plan_existing_subscription(const apply_json& current, const apply_json& wan
                                 apply_plan& plan) {
   const auto name = subscription_name(current);
   auto before = apply_json::object(), patch = apply_json::object();
-  for (const auto* const field :
-       {"dead_letter", "max_attempts", "paused", "concurrency", "timeout", "rate", "rate_period", "max_backlog",
-        "copy_arrivals", "send_attributes", "filter", "filter_scope", "envelope"}) {
+  std::vector<const char*> changeable{"dead_letter", "max_attempts", "paused"};
+  for (const auto& row : subscription_rows) changeable.push_back(row.name);
+  changeable.insert(changeable.end(), {"filter", "filter_scope", "envelope"});
+  for (const auto* const field : changeable) {
     if (current.at(field) == wanted.at(field)) continue;
     before[field] = current.at(field);
     patch[field] = wanted.at(field);

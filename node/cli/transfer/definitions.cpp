@@ -2,6 +2,7 @@
 
 #include "actors/gateway/api/names.hpp"
 #include "actors/filters/policy_text.hpp"
+#include "actors/gateway/api/subscription_table.hpp"
 #include "actors/text/json_document.hpp"
 #include "actors/text/timestamp.hpp"
 #include "cluster/identity/credential.hpp"
@@ -59,8 +60,20 @@ definition schedule_defaults() {
           {"time_zone", nullptr}, {"overlap", "allow"}, {"paused", false}, {"message", definition::object()}};
 }
 /// The fields of a subscription that apply only to a URL.
-constexpr const char* webhook_only_fields[] = {"url",    "headers",     "dead_letter", "max_attempts",
-                                               "format", "concurrency", "timeout",     "send_attributes"};
+std::vector<const char*> webhook_only_fields() {
+  std::vector<const char*> fields{"url", "headers", "dead_letter", "max_attempts", "format"};
+  for (const auto& row : subscription_rows)
+    if (row.needs_url != nullptr) fields.push_back(row.name);
+  return fields;
+}
+
+/// The unit of a field whose default is a number.
+queue::setting_type number_type_of(const std::string& name) {
+  for (const auto& row : subscription_rows)
+    if (name == row.name) return row.type;
+  if (name == "stored_bytes" || name == "bytes") return queue::setting_type::bytes; // of a tenant
+  return name == "every" ? queue::setting_type::seconds : queue::setting_type::count;
+}
 
 definition with_defaults(const definition& item, definition out) {
   for (const auto& field : out.items())
@@ -128,11 +141,7 @@ std::string field_mistake(definition& item, const definition& defaults) {
     // In YAML this is what remains when the entries are commented out.
     if (like.is_object() && value.is_null()) value = like;
     using enum queue::setting_type;
-    const auto type = like.is_boolean()                                               ? boolean
-                      : !like.is_number()                                             ? choice
-                      : name.ends_with("bytes")                                       ? bytes
-                      : name == "timeout" || name == "rate_period" || name == "every" ? seconds
-                                                                                      : count;
+    const auto type = like.is_boolean() ? boolean : like.is_number() ? number_type_of(name) : choice;
     if (auto why = convert_at(item, name, type); !why.empty()) return why;
     if (name == "expires" && value.is_string() && !parse_timestamp(value.get<std::string>()))
       return "expires must be a time like 2031-04-02T09:00:00Z";
@@ -227,7 +236,7 @@ std::string add_subscription(definitions& to, definition item) {
   if (item.at("url").is_null() == item.at("queue").is_null()) return "specify either url or queue";
   const auto defaults = subscription_defaults();
   const bool is_sns = item.at("dialect_data").is_string();
-  for (const std::string field : webhook_only_fields) {
+  for (const std::string field : webhook_only_fields()) {
     if (item.at("url").is_string() || (is_sns && (field == "dead_letter" || field == "format"))) continue;
     if (item.at(field) != defaults.at(field)) return field + " needs url";
   }
@@ -241,13 +250,11 @@ std::string add_subscription(definitions& to, definition item) {
     item["format"] = "sns";
   else if (item.at("format") != "raw" && item.at("format") != "zaqar")
     return "format must be raw or zaqar";
-  using range = std::tuple<const char*, std::uint64_t, std::uint64_t>;
-  for (const auto& [field, least, most] :
-       {range{"max_attempts", 1, limits::dead_letter_claims_max},
-        range{"concurrency", 1, queue::webhook_concurrency_max}, range{"timeout", 1, queue::webhook_timeout_s_max},
-        range{"rate", 0, queue::webhook_rate_max}, range{"rate_period", 1, queue::webhook_rate_period_s_max},
-        range{"max_backlog", 0, queue::subscription_backlog_max}})
-    if (item.at(field) < least || item.at(field) > most) return fmt::format("{} must be {} to {}", field, least, most);
+  if (item.at("max_attempts") < 1U || item.at("max_attempts") > limits::dead_letter_claims_max)
+    return fmt::format("max_attempts must be 1 to {}", limits::dead_letter_claims_max);
+  for (const auto& row : subscription_rows)
+    if (!row.is_switch() && (item.at(row.name) < row.min || item.at(row.name) > row.max))
+      return fmt::format("{} must be {} to {}", row.name, row.min, row.max);
   const auto name = subscription_name(item);
   return to.subscriptions->emplace(name, std::move(item)).second ? "" : one_line(name, 200) + " is listed twice";
 }
@@ -280,7 +287,7 @@ definition exported_subscription(definition item) {
     item.erase("queue");
     return item;
   }
-  for (const std::string field : webhook_only_fields)
+  for (const std::string field : webhook_only_fields())
     if (field != "dead_letter" || item.at(field).is_null()) item.erase(field);
   return item;
 }
@@ -355,24 +362,19 @@ definition tenant_definition(const definition& tenant) {
 definition key_definition(const definition& key) { return with_defaults(key, key_defaults()); }
 
 definition subscription_control_defaults() {
-  return {{"concurrency", queue::webhook_concurrency_default},
-          {"timeout", queue::webhook_timeout_s_default},
-          {"rate", 0U},
-          {"rate_period", 1U},
-          {"max_backlog", 0U},
-          {"copy_arrivals", false},
-          {"send_attributes", false},
-          {"filter", nullptr},
-          {"filter_scope", "attributes"},
-          {"envelope", false},
-          {"dialect_data", nullptr}};
+  auto defaults = definition::object();
+  for (const auto& row : subscription_rows)
+    defaults[row.name] = row.is_switch() ? definition(row.default_value() != 0) : definition(row.default_value());
+  defaults.update(
+      definition{{"filter", nullptr}, {"filter_scope", "attributes"}, {"envelope", false}, {"dialect_data", nullptr}});
+  return defaults;
 }
 
 definition subscription_definition(const definition& subscription) {
   auto out = with_defaults(subscription, subscription_defaults());
   out["source"] = subscription.at("account").get<std::string>() + '/' + subscription.at("source").get<std::string>();
   const auto defaults = subscription_defaults();
-  for (const auto* const field : webhook_only_fields)
+  for (const auto* const field : webhook_only_fields())
     if (out.at(field).is_null()) out[field] = defaults.at(field);
   out["id"] = subscription.at("id");
   if (!subscription.value("confirmed", true)) {
