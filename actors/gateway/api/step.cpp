@@ -2,6 +2,13 @@
 
 namespace burrow {
 
+step on_failure(step first, std::function<step(const error&)> recover) {
+  first.then = [next = std::move(first.then), otherwise = std::move(recover)](const operation_result& outcome) {
+    return outcome.failed() != nullptr ? otherwise(*outcome.failed()) : next(outcome);
+  };
+  return first;
+}
+
 void step_sequence::start(std::unique_ptr<step_sequence> sequence, step first, const http_request& request, plan& out) {
   if (sequence->advance(std::move(first), request, out))
     out.context = std::move(sequence);

@@ -80,6 +80,9 @@ template <class Result, class Then>
   return perform<Result>(std::move(what), std::move(then));
 }
 
+/// If the operation of `first` fails, `recover` decides what follows.
+[[nodiscard]] step on_failure(step first, std::function<step(const error&)> recover);
+
 /// The progress of a request through its steps. A dialect derives from it to add what its handlers refer to, and calls
 /// start(), resume() and finish() from its begin(), goes_on() and finish().
 class step_sequence : public dialect_context {

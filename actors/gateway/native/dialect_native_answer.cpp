@@ -198,7 +198,7 @@ void change_fields(http_response& out) {
 http_response native_dialect::finish(const http_request& request, const plan& made, operation_result& outcome) const {
   http_response out;
   const auto& zone = outcome.zone.empty() ? options_.zone : outcome.zone; // of the leader
-  if (is_subscription_plan(made)) {
+  if (is_schedule_plan(made) || is_subscription_plan(made)) {
     out = step_sequence::finish(made);
     out.fields.emplace_back("Burrow-Zone", zone);
     return out;
@@ -208,8 +208,6 @@ http_response native_dialect::finish(const http_request& request, const plan& ma
   if (context.acknowledges && !ack_failed) {
     if (outcome.failed() == nullptr) out = listed(request, made, outcome);
     out = acknowledged_and_taken(made, outcome, std::move(out));
-  } else if (is_schedule_plan(made)) {
-    out = schedule_response(request, made, outcome);
   } else if (const auto* failed = outcome.failed()) {
     out = problem_response(request, failed->code == errc::invalid_settings && made.options.rule_kept != 0
                                         ? incomplete_rule(made.options.rule_kept)

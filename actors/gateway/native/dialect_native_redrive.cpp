@@ -80,8 +80,7 @@ plan native_dialect::task(const http_request& request, const queue_ref& queue, s
 }
 
 bool native_dialect::goes_on(const http_request& request, plan& made, operation_result& outcome) const {
-  if (is_schedule_plan(made)) return continue_schedule_request(made, outcome);
-  if (is_subscription_plan(made)) return step_sequence::resume(request, made, outcome);
+  if (is_schedule_plan(made) || is_subscription_plan(made)) return step_sequence::resume(request, made, outcome);
   if (continue_queue_deletion(made, outcome) || claim_after_acknowledgement(made, outcome)) return true;
   return options_.partial_redrives && continue_task_request(made.what, made.part, outcome);
 }

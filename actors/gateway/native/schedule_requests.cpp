@@ -1,22 +1,21 @@
 #include "actors/gateway/native/schedule_requests.hpp"
 
+#include "actors/gateway/api/step.hpp"
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/schedule_json.hpp"
 
 namespace burrow {
 namespace {
 
-struct schedule_context final : native_context {
-  bool is_new = false, asked_for_pause = false;
-  std::optional<queue::schedule_message> message; ///< of a PUT
+struct schedule_steps final : step_sequence {
+  [[nodiscard]] http_response failure_response(const error& why, const http_request& request) const override {
+    return problem_response(request, problem_from(why));
+  }
 };
 
-plan schedule_plan(const queue_ref& queue, operation_body body) {
+plan schedule_plan(const http_request& request, step first) {
   plan out;
-  out.what = std::make_shared<operation>();
-  out.what->queue = queue;
-  out.what->what = std::move(body);
-  out.context = std::make_unique<schedule_context>();
+  step_sequence::start(std::make_unique<schedule_steps>(), std::move(first), request, out);
   return out;
 }
 
@@ -59,6 +58,61 @@ http_response schedule_page(const http_request& request, const queue::list_sched
   return out;
 }
 
+http_response one_schedule(int status, const queue::schedule& item, bool is_full) {
+  http_response out{status, {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}}, {}, false};
+  append_schedule(out.body, item, is_full);
+  return out;
+}
+
+step show_schedules(const http_request& request, const queue_ref& queue, const queue::list_schedules& query,
+                    bool is_full) {
+  const auto respond = [&request, query, is_full](const queue::schedules_answer& page) {
+    if (query.name.empty()) return schedule_page(request, query, page, is_full);
+    if (page.items.empty()) return problem_response(request, {problem_type::schedule_not_found, {}, {}});
+    return one_schedule(200, page.items.front(), is_full);
+  };
+  return on_failure(perform<queue::schedules_answer>(queue, query, respond), [respond](const error& why) -> step {
+    if (why.cause != error_cause::upgrade_pending) return why;
+    return respond({}); // a leader that is too old for the query has no schedules
+  });
+}
+
+step read_schedule_back(const http_request& request, const queue_ref& queue, const queue::change_schedule& command,
+                        bool is_new) {
+  const auto unreadable = [&request](const error&) {
+    return problem_response(
+        request,
+        {problem_type::commit_unknown, "The change was stored, but could not be read back. Repeat the request.", {}});
+  };
+  const auto respond = [=, &request](const queue::schedules_answer& page) {
+    if (page.items.empty()) return unreadable(error{errc::unknown_outcome});
+    const bool is_put = command.action == queue::schedule_action::put;
+    queue::schedule item = page.items.front();
+    if (is_put) item.message = command.message;
+    http_response out = one_schedule(is_new ? 201 : 200, item, false);
+    if (is_put && item.is_held && !command.paused)
+      add_warning(out, warning_code::still_paused,
+                  "An operator has paused the schedule. To resume it, set paused to false.");
+    if (is_new) out.fields.emplace_back("Location", request.public_path());
+    change_fields(out);
+    return out;
+  };
+  return on_failure(perform<queue::schedules_answer>(queue, queue::list_schedules{.name = command.run.name}, respond),
+                    unreadable);
+}
+
+step store_schedule(const http_request& request, const queue_ref& queue, const queue::change_schedule& command) {
+  return perform<queue::done_reply>(queue, command, [=, &request](const queue::done_reply& reply) -> step {
+    if (reply.problem != errc::ok) return problem_response(request, schedule_refusal(reply.problem));
+    if (command.action != queue::schedule_action::erase)
+      return read_schedule_back(request, queue, command, reply.changed);
+    http_response out;
+    out.status = 204;
+    change_fields(out);
+    return out;
+  });
+}
+
 } // namespace
 
 plan begin_schedule_request(const native_options& options, const http_request& request, const parameters& given,
@@ -71,17 +125,16 @@ plan begin_schedule_request(const native_options& options, const http_request& r
         std::min<std::uint64_t>(given.limit.value_or(queue::schedules_page_max), queue::schedules_page_max);
     if (given.marker && given.marker->size() > limits::name_bytes_max)
       return at_once(request, {problem_type::invalid_parameter, "`marker` must be the name of a schedule.", {}});
-    plan out =
-        schedule_plan(queue, queue::list_schedules{name, given.marker.value_or(""), static_cast<std::uint32_t>(limit),
-                                                   detail != detail_level::attributes});
-    context_of(out).detail = detail;
-    return out;
+    const queue::list_schedules query{name, given.marker.value_or(""), static_cast<std::uint32_t>(limit),
+                                      detail != detail_level::attributes};
+    return schedule_plan(request, show_schedules(request, queue, query, detail == detail_level::full));
   }
   if (!request.field("if-match").empty() || !request.field("if-none-match").empty())
     return at_once(request,
                    {problem_type::invalid_parameter, "A schedule has no ETag, so a change cannot be conditional.", {}});
   if (request.method == http_method::delete_)
-    return schedule_plan(queue, queue::change_schedule{.action = queue::schedule_action::erase, .run = {.name = name}});
+    return schedule_plan(
+        request, store_schedule(request, queue, {.action = queue::schedule_action::erase, .run = {.name = name}}));
   const bool is_patch = request.method == http_method::patch;
   if (!is_json_or_none(request) && !(is_patch && is_merge_patch(request.field("content-type"))))
     return at_once(request, {problem_type::unsupported_media_type, {}, {}});
@@ -91,57 +144,7 @@ plan begin_schedule_request(const native_options& options, const http_request& r
   command.sets_hold = can_hold_pauses(options) && (command.paused ? asks_to_hold_pause(request) : command.sets_hold);
   command.fallback = options.defaults;
   command.schedules_max = options.schedules_max;
-  return schedule_plan(queue, std::move(command));
-}
-
-bool continue_schedule_request(plan& made, const operation_result& outcome) {
-  const auto* const command = std::get_if<queue::change_schedule>(&made.what->what);
-  const auto* const reply = std::get_if<queue::done_reply>(&outcome.what);
-  if (command == nullptr || reply == nullptr || reply->problem != errc::ok ||
-      command->action == queue::schedule_action::erase)
-    return false;
-  auto& context = static_cast<schedule_context&>(*made.context);
-  context.is_new = reply->changed;
-  context.asked_for_pause = command->paused;
-  if (command->action == queue::schedule_action::put) context.message = command->message;
-  made.what = schedule_plan(made.what->queue, queue::list_schedules{.name = command->run.name}).what;
-  return true;
-}
-
-http_response schedule_response(const http_request& request, const plan& made, operation_result& outcome) {
-  const auto& context = static_cast<const schedule_context&>(*made.context);
-  const auto* const query = std::get_if<queue::list_schedules>(&made.what->what);
-  http_response out;
-  if (const auto* const reply = std::get_if<queue::done_reply>(&outcome.what)) {
-    if (reply->problem != errc::ok) return problem_response(request, schedule_refusal(reply->problem));
-    out.status = 204;
-    change_fields(out);
-    return out;
-  }
-  const bool is_change = !is_safe(request.method);
-  // A leader that is too old for the query has no schedules.
-  if (!is_change && outcome.failed() != nullptr && outcome.failed()->cause == error_cause::upgrade_pending)
-    outcome.what = queue::schedules_answer{};
-  auto* const page = std::get_if<queue::schedules_answer>(&outcome.what);
-  if (is_change && query != nullptr && (page == nullptr || page->items.empty()))
-    return problem_response(
-        request,
-        {problem_type::commit_unknown, "The change was stored, but could not be read back. Repeat the request.", {}});
-  if (page == nullptr || query == nullptr)
-    return problem_response(request, problem_from(outcome.failed() ? *outcome.failed() : error{errc::corrupt}));
-  const bool is_full = context.detail == detail_level::full;
-  if (query->name.empty()) return schedule_page(request, *query, *page, is_full);
-  if (page->items.empty()) return problem_response(request, {problem_type::schedule_not_found, {}, {}});
-  queue::schedule& item = page->items.front();
-  if (context.message) item.message = context.message;
-  out = {context.is_new ? 201 : 200, {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}}, {}, false};
-  append_schedule(out.body, item, is_full);
-  if (context.message && item.is_held && !context.asked_for_pause)
-    add_warning(out, warning_code::still_paused,
-                "An operator has paused the schedule. To resume it, set paused to false.");
-  if (context.is_new) out.fields.emplace_back("Location", request.public_path());
-  if (is_change) change_fields(out);
-  return out;
+  return schedule_plan(request, store_schedule(request, queue, command));
 }
 
 } // namespace burrow

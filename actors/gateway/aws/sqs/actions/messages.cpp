@@ -299,11 +299,7 @@ step after_empty_take(request& r) {
     if (wait_of(r, found.value) == duration{0}) return r.no_result();
     return receive_with(r, found, settings_from::leader);
   });
-  read.then = [&r, next = std::move(read.then)](const operation_result& outcome) -> step {
-    if (outcome.failed() != nullptr) return r.no_result(); // the take itself has succeeded
-    return next(outcome);
-  };
-  return read;
+  return on_failure(std::move(read), [&r](const error&) { return r.no_result(); }); // the take itself has succeeded
 }
 
 step receive_with(request& r, const queue::settings_answer& settings, settings_from source) {
