@@ -24,7 +24,7 @@ const MAX_ATTEMPT_TIME = 15;
 const MAX_RETRY_AFTER = 60;
 const MAX_WARNINGS = 1000;
 
-const loggedWarnings = new Set(); // by queue and code
+const loggedWarnings = new Set(); // with the queue's name
 
 /** Uses one node until it fails, and then the next. */
 class Transport {
@@ -124,7 +124,7 @@ class Transport {
     // fetch() joins the lines of a header with commas. Each line is a code and a sentence.
     for (const warning of response.headers.get('Burrow-Warning')?.split(/(?<=[.?]), (?=[a-z0-9_-]+ )/) ?? []) {
       const [code] = warning.split(' ', 1);
-      const identity = `${this.queueName} ${code}`;
+      const identity = `${this.queueName} ${warning}`;
       if (loggedWarnings.has(identity) || loggedWarnings.size >= MAX_WARNINGS) continue;
       loggedWarnings.add(identity);
       log(`${this.queueName}: ${warning.slice(code.length + 1)} (${code})`);

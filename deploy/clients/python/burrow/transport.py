@@ -22,7 +22,7 @@ MAX_WARNINGS = 1000
 call_cancelled = contextvars.ContextVar('call_cancelled', default=threading.Event())
 
 log = logging.getLogger('burrow')
-_logged_warnings: set[tuple[str, str]] = set()  # by queue and code
+_logged_warnings: set[tuple[str, str]] = set()  # with the queue's name
 
 
 def back_off(failures: int) -> float:
@@ -98,8 +98,8 @@ class Transport:
     def _log_warnings(self, response: Response) -> None:
         for warning in response.headers.get_all('Burrow-Warning', []):
             code, _, sentence = warning.partition(' ')
-            if (self.queue_name, code) not in _logged_warnings and len(_logged_warnings) < MAX_WARNINGS:
-                _logged_warnings.add((self.queue_name, code))
+            if (self.queue_name, warning) not in _logged_warnings and len(_logged_warnings) < MAX_WARNINGS:
+                _logged_warnings.add((self.queue_name, warning))
                 log.warning('%s: %s (%s)', self.queue_name, sentence, code)
 
 
