@@ -90,10 +90,10 @@ constexpr native_answer of_limits[] = {
 constexpr native_answer of_settings[] = {{200, "All settings in effect", media::json, "Settings", out_etag},
                                          not_modified};
 constexpr native_answer of_settings_put[] = {
-    {200, "Replaced", media::json, "Settings", out_etag | out_durability},
-    {201, "The settings were created", media::json, "Settings", out_etag | out_durability}};
+    {200, "Replaced", media::json, "SettingsValues", out_etag | out_durability},
+    {201, "The settings were created", media::json, "SettingsValues", out_etag | out_durability}};
 constexpr native_answer of_settings_patch[] = {
-    {200, "All settings in effect", media::json, "Settings", out_etag | out_durability}};
+    {200, "All settings in effect", media::json, "SettingsValues", out_etag | out_durability}};
 constexpr native_answer of_settings_gone[] = {{204, "The defaults were restored", media::none, {}, out_durability}};
 constexpr native_answer of_redrive[] = {
     {200, "With `dry_run`: the number of messages that would be moved", media::json, "RedriveForecast", out_no_store},

@@ -35,8 +35,8 @@ export namespace admin {
   export type KeyChanged = { id?: Name; missing: Missing; secret?: string; token?: string; certificate?: string; changed?: number; next?: number | null; locked?: number; };
   export type Missing = (string)[];
   export type Tenants = { tenants: (Tenant)[]; };
-  export type Tenant = { tenant: Name; number: Count; suspended: boolean; stored_bytes: number; requests: number; bytes: Count; weight: number; queues: Count; label: string; created: MaybeTime; deleted: boolean; urls_revoked?: MaybeTime; };
-  export type TenantOrder = { action: "create" | "set" | "suspend" | "resume" | "delete"; tenant: string; stored_bytes?: Count; queues?: Count; requests?: Count; bytes?: Count; weight?: number; label?: string; };
+  export type Tenant = { tenant: Name; number: Count; suspended: boolean; stored_bytes: number; requests: number; bytes: Count; weight: number; queues: Count; label: string; created: MaybeTime; deleted: boolean; aliases?: (string)[]; urls_revoked?: MaybeTime; };
+  export type TenantOrder = { action: "create" | "set" | "suspend" | "resume" | "delete"; tenant: string; stored_bytes?: Count; queues?: Count; requests?: Count; bytes?: Count; weight?: number; aliases?: (string)[]; label?: string; };
   export type TenantChanged = { tenant: string; missing: Missing; };
   export type Orphans = { orphans: ({ tenant: Name; label: string; certain: boolean; })[]; next: string | null; };
   export type UrlRevocation = { tenant?: string; };
@@ -82,9 +82,9 @@ export namespace native {
   export type Time = string;
   export type Named = { id: Id; };
   export type AccountFull = { id: Id; queues: Count; messages: Count; bytes: Count; };
-  export type Accounts = (Id | Named | AccountFull)[];
+  export type Accounts = (Id | AccountFull | Named)[];
   export type QueueFull = { id: Id; visible: Count; hidden: Count; bytes: Count; oldest_age: Seconds; has_settings: boolean; schedules?: number; topic?: true; };
-  export type Queues = (Id | Named | QueueFull)[];
+  export type Queues = (Id | QueueFull | Named)[];
   export type MessageAttributes = { id: Id; ttl: Seconds; hide: Seconds; };
   export type MessageBody = { body: string; body_encoding: "base64"; };
   export type MessageAll = { id: Id; ttl: Seconds; hide: Seconds; body: string; body_encoding?: "base64"; };
@@ -93,8 +93,8 @@ export namespace native {
   export type LastError = { text: string; at: Time; };
   export type TopicOrigin = { name: Id; subscription: string; id: string; subject: string | null; envelope: boolean; structured: boolean; fifo: boolean; confirmation: boolean; sha256: boolean; };
   export type MessageFull = { id: Id; ttl: Seconds; hide: Seconds; body: string; body_encoding?: "base64"; dialect_data?: string; content_type: string; created: Time; expires: Time | null; claims: Count; claims_total: Count; receipt?: string; cursor: string; priority: number; group: string | null; persistent: boolean | null; meta: Record<string, string>; sender: string | null; producer: string | null; trace: Trace | null; etag: string; due?: Time; last_error?: LastError; replacement_hide?: Seconds; topic?: TopicOrigin; dead_letter: DeadLetter | null; };
-  export type Message = MessageAttributes | MessageAll | MessageFull;
-  export type Messages = (string | MessageBody | Message)[];
+  export type Message = MessageFull | MessageAll | MessageAttributes;
+  export type Messages = (string | Message | MessageBody)[];
   export type Entry = { id?: Id; body?: unknown; body_base64?: string | null; content_type?: string | null; ttl?: number | null; hide?: number | null; at?: string | null; meta?: Record<string, string> | null; priority?: number | null; group?: string | null; persistent?: boolean | null; traceparent?: string | null; tracestate?: string | null; dialect_data?: string | null; dead_letter?: Record<string, unknown> | null; last_error?: Record<string, unknown> | null; topic?: unknown; producer?: string; sequence?: number; };
   export type Batch = { atomic?: boolean | null; messages: (Entry)[]; };
   export type Receipt = { id: string; receipt?: string | null; };
@@ -128,7 +128,7 @@ export namespace native {
   export type Schedules = (Schedule)[];
   export type SettingsSources = Record<string, { value: unknown; from: "queue" | "server" | "shipped"; }>;
   export type Settings = SettingsValues | SettingsSources;
-  export type SettingsChange = Record<string, unknown>;
+  export type DeadLetterChange = { queue?: Id; max_claims?: number; expired?: boolean | null; };
   export type Problem = { type: string; title: string; status: number; detail?: string; instance?: string; request_id: string; retryable: boolean; parameter?: string; id?: string; policy?: "requests" | "bytes"; limit?: Count; reasons?: (string)[]; upgrade_pending?: boolean; errors?: ({ pointer: string; detail: string; })[]; };
   export type ProblemPage = { type: string; title: string; status: number; retryable: boolean; meaning: string; what_to_do: string; };
   export type Document = { openapi: "3.1.0"; };

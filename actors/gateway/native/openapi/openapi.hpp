@@ -25,5 +25,7 @@ struct openapi_schema {
 [[nodiscard]] std::span<const openapi_schema> openapi_schemas();
 /// The schema SettingsValues.
 [[nodiscard]] std::string settings_schema();
+/// The schema SettingsChange.
+[[nodiscard]] std::string settings_change_schema();
 
 } // namespace burrow

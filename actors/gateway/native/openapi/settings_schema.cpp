@@ -68,11 +68,17 @@ void append_setting_schema(std::string& out, const queue::setting_row& row) {
   out += "}";
 }
 
+/// Empty unless the row is directly within `parent`, or at the top level if that is null.
+std::string_view setting_field_name(const queue::setting_row& row, const queue::setting_row* parent) {
+  if (parent != nullptr) return row.name_in(*parent);
+  return row.is_nested() ? std::string_view{} : row.name;
+}
+
 /// The keywords of an object whose fields are the rows within `parent`, or the top-level rows if it is null.
 void append_setting_fields(std::string& out, const queue::setting_row* parent) {
   std::string names, properties;
   for (const auto& row : queue::setting_rows) {
-    const auto name = parent != nullptr ? row.name_in(*parent) : row.is_nested() ? std::string_view{} : row.name;
+    const auto name = setting_field_name(row, parent);
     if (name.empty()) continue;
     for (auto* list : {&names, &properties}) {
       if (!list->empty()) *list += ", ";
@@ -81,8 +87,41 @@ void append_setting_fields(std::string& out, const queue::setting_row* parent) {
     properties += ": ";
     append_setting_schema(properties, row);
   }
-  out += R"("type": "object", "additionalProperties": false, "required": [)" + names + R"(], "properties": {)" +
-         properties + "}";
+  out += R"("type": "object", "required": [)" + names + R"(], "properties": {)" + properties + "}";
+}
+
+void append_change_fields(std::string& out, const queue::setting_row* parent);
+
+/// A merge patch can give a part of an object, and removes a label with null.
+void append_change_type(std::string& out, const queue::setting_row& row) {
+  if (row.type == queue::setting_type::flags)
+    append_change_fields(out, &row);
+  else if (row.type == queue::setting_type::dead_letter)
+    out += R"("$ref": "#/components/schemas/DeadLetterChange")";
+  else if (row.type == queue::setting_type::labels)
+    out += R"("type": "object", "additionalProperties": {"type": ["string", "null"]})";
+  else
+    append_setting_type(out, row);
+}
+
+/// Like append_setting_fields(), but each field is optional and can be null. None has a default, because generated
+/// clients would send it.
+void append_change_fields(std::string& out, const queue::setting_row* parent) {
+  out += R"("type": "object", "additionalProperties": false, "properties": {)";
+  if (parent == nullptr)
+    out += R"("dialect_data": {"description": "Only for PUT", "type": "object", "additionalProperties": true})";
+  for (const auto& row : queue::setting_rows) {
+    const auto name = setting_field_name(row, parent);
+    if (name.empty()) continue;
+    if (out.back() != '{') out += ", ";
+    json_string(out, name);
+    out += R"(: {"description": )";
+    json_string(out, row.description);
+    out += R"(, "anyOf": [{)";
+    append_change_type(out, row);
+    out += R"(}, {"type": "null"}]})";
+  }
+  out += "}";
 }
 
 } // namespace
@@ -90,6 +129,12 @@ void append_setting_fields(std::string& out, const queue::setting_row* parent) {
 std::string settings_schema() {
   std::string out = "{";
   append_setting_fields(out, nullptr);
+  return out + "}";
+}
+
+std::string settings_change_schema() {
+  std::string out = R"({"description": "Null restores a default", )";
+  append_change_fields(out, nullptr);
   return out + "}";
 }
 
