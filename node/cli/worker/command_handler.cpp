@@ -8,6 +8,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -29,6 +30,8 @@ namespace {
 using process_clock = std::chrono::steady_clock;
 
 constexpr std::chrono::seconds kill_delay{3};
+/// For the processes that outlive a command, such as a filter of its output, to finish by themselves.
+constexpr std::chrono::seconds linger_time{2};
 /// The interval of checks for what poll() cannot report.
 constexpr int check_interval_ms = 10;
 /// Leaves room for the exit status in what a node keeps.
@@ -114,6 +117,13 @@ struct child_setup {
   std::atomic<int> failure{0}; ///< errno
 };
 
+/// A background group that reads its terminal is suspended. Without a terminal, opening /dev/tty fails instead.
+/// setsid() would do that too, but a command could then not call setpgid().
+void detach_from_terminal() {
+  const int terminal = ::open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+  if (terminal >= 0) ::ioctl(terminal, TIOCNOTTY);
+}
+
 /// Runs in the parent's memory, so it makes only system calls. The worker has no signal handlers.
 [[noreturn]] void execute_child(child_setup& setup) {
   sigset_t none;
@@ -122,6 +132,7 @@ struct child_setup {
       ::dup2(setup.input, STDIN_FILENO) >= 0 && ::dup2(setup.output, STDOUT_FILENO) >= 0 &&
       ::dup2(setup.errors, STDERR_FILENO) >= 0) {
     setup.group->store(::getpid());
+    detach_from_terminal();
     // libcurl's sockets lack FD_CLOEXEC. A command that inherited the poll's would keep it open.
     if (::syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0) != 0)
       for (int number = STDERR_FILENO + 1; number < descriptors_max; ++number) ::close(number);
@@ -180,6 +191,9 @@ class error_relay {
     pipe_.reset();
   }
 
+  /// Prints a line of ours after the command's.
+  void append(std::string_view line) { pending_ += line; }
+
   [[nodiscard]] std::string tail() const {
     const auto is_continuation = [](char byte) { return (static_cast<unsigned char>(byte) & 0xC0U) == 0x80U; };
     std::string text(std::ranges::find_if_not(tail_, is_continuation), tail_.end());
@@ -219,33 +233,37 @@ bool reap_group(pid_t leader, std::optional<int>& leader_status) {
 struct command_end {
   int status = 0; ///< of the leader
   bool was_interrupted = false;
+  bool was_signalled = false;
 };
 
-/// Waits for the group, which is stopped on `cancel`, and after its leader ends.
+/// Waits for the group, which is stopped on `cancel`, and `linger_time` after its leader ends.
 command_end supervise(pid_t leader, error_relay& errors, const poll_flag& cancel) {
   const descriptor exit_event(static_cast<int>(::syscall(SYS_pidfd_open, leader, 0)));
   std::optional<int> status;
-  std::optional<process_clock::time_point> kill_at;
+  std::optional<process_clock::time_point> stop_at, kill_at;
   bool was_interrupted = false;
   const auto send_signal = [&](int number) {
     if (::kill(-leader, number) != 0 && !status) ::kill(leader, number);
   };
   for (;;) {
-    std::array<pollfd, 3> events{{{kill_at ? -1 : cancel.get(), POLLIN, 0},
+    std::array<pollfd, 3> events{{{stop_at ? -1 : cancel.get(), POLLIN, 0},
                                   {status ? -1 : exit_event.get(), POLLIN, 0},
                                   {errors.source(), POLLIN, 0}}};
-    const bool must_check = kill_at || exit_event.get() < 0 || errors.is_blocked();
+    const bool must_check = stop_at || exit_event.get() < 0 || errors.is_blocked();
     ::poll(events.data(), events.size(), must_check ? check_interval_ms : -1);
     errors.step();
-    if (!reap_group(leader, status)) return {status.value_or(0), was_interrupted};
-    if (!kill_at && (status || events[0].revents != 0)) {
+    if (!reap_group(leader, status)) return {status.value_or(0), was_interrupted, kill_at.has_value()};
+    if (!stop_at && (status || events[0].revents != 0)) {
       was_interrupted = !status;
+      stop_at = process_clock::now() + (was_interrupted ? std::chrono::seconds{0} : linger_time);
+    }
+    if (!kill_at && stop_at && process_clock::now() >= *stop_at) {
       send_signal(SIGTERM);
       kill_at = process_clock::now() + kill_delay;
     } else if (kill_at && process_clock::now() >= *kill_at) {
       send_signal(SIGKILL);
       // A member that runs as another user cannot be killed.
-      if (status && process_clock::now() >= *kill_at + kill_delay) return {*status, was_interrupted};
+      if (status && process_clock::now() >= *kill_at + kill_delay) return {*status, was_interrupted, true};
     }
   }
 }
@@ -257,6 +275,7 @@ job_result result_of_status(int status, const std::string& errors) {
   if (code == EX_TEMPFAIL) return {.kind = outcome::release, .after = release_delay_s};
   auto text = code > 0 ? fmt::format("exit status {}", code) : fmt::format("killed by signal {}", WTERMSIG(status));
   if (!errors.empty()) text += ": " + errors;
+  if (errors.find("/dev/tty") != std::string::npos) text += " (a job has no terminal)";
   return {.kind = code == EX_DATAERR ? outcome::reject : outcome::retry, .error = std::move(text)};
 }
 
@@ -311,6 +330,10 @@ class command_handler final : public job_handler {
     group = 0;
     if (setup.failure != 0) return start_failure(setup.failure);
     errors.close();
+    if (end.was_signalled && !end.was_interrupted)
+      errors.append(fmt::format("warning: stopped the processes that job {} left running; its command should wait for "
+                                "them\n",
+                                one_line(message.id, 255)));
     pollfd cancelled{cancel.get(), POLLIN, 0};
     errors.step();
     while (errors.is_blocked() && ::poll(&cancelled, 1, check_interval_ms) <= 0) errors.step();

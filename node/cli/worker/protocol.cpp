@@ -86,7 +86,9 @@ claimed_message read_message(const cli_json& item) {
           .group = string_field(item, "group"),
           .meta = meta.is_object() ? meta.dump(-1, ' ', true, cli_json::error_handler_t::replace) : "{}",
           .traceparent = string_field(field_of(item, "trace"), "traceparent"),
-          .attempt = count_in(item, "claims")};
+          .attempt = count_in(item, "claims"),
+          .content_encoding = string_field(meta, "content-encoding"),
+          .tracestate = string_field(field_of(item, "trace"), "tracestate")};
 }
 
 /// Returns false if `document` does not answer `outgoing`.

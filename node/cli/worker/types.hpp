@@ -20,6 +20,7 @@ inline constexpr std::size_t error_bytes_max = 1024;
 struct claimed_message {
   std::string id, receipt, body, content_type, group, meta, traceparent;
   std::uint64_t attempt = 0;
+  std::string content_encoding{}, tracestate{};
 };
 
 enum class outcome : std::uint8_t { done, retry, reject, release };

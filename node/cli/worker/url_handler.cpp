@@ -1,4 +1,5 @@
 // Posts each job to a URL. The request has no time limit, and only the start of the response is read.
+#include "actors/webhooks/request.hpp"
 #include "actors/webhooks/rules/retry.hpp"
 #include "actors/transport/outbound/curl_request.hpp"
 #include "node/base/text.hpp"
@@ -34,16 +35,19 @@ std::string header_text(std::string_view text) {
 }
 
 outbound_headers job_headers(const claimed_message& message, const std::string& queue) {
-  const bool has_type =
-      !message.content_type.empty() && message.content_type.find_first_of("\r\n") == std::string::npos;
-  outbound_headers headers{{"Content-Type", has_type ? message.content_type : "application/octet-stream"},
-                           {"Burrow-Message-Id", header_text(message.id)},
-                           {"Burrow-Queue", header_text(queue)},
-                           {"Burrow-Attempt", std::to_string(message.attempt)},
-                           {"Burrow-Meta", message.meta}};
-  if (!message.group.empty()) headers.emplace_back("Burrow-Group", header_text(message.group));
-  if (!message.traceparent.empty()) headers.emplace_back("traceparent", header_text(message.traceparent));
-  return headers;
+  outbound_request post{.url = {},
+                        .headers = {{"Burrow-Message-Id", header_text(message.id)},
+                                    {"Burrow-Queue", header_text(queue)},
+                                    {"Burrow-Attempt", std::to_string(message.attempt)},
+                                    {"Burrow-Meta", message.meta}}};
+  if (!message.group.empty()) post.headers.emplace_back("Burrow-Group", header_text(message.group));
+  const bool has_type = !message.content_type.empty() && webhooks::is_header_value(message.content_type);
+  post.headers.emplace_back("Content-Type", has_type ? message.content_type : "application/octet-stream");
+  if (webhooks::are_content_codings(message.content_encoding))
+    webhooks::add_default_header(post, "content-encoding", message.content_encoding);
+  webhooks::add_default_header(post, "traceparent", message.traceparent);
+  webhooks::add_default_header(post, "tracestate", message.tracestate);
+  return std::move(post.headers);
 }
 
 CURLcode run_transfer(CURL* transfer, const poll_flag& cancel) {
@@ -62,21 +66,23 @@ CURLcode run_transfer(CURL* transfer, const poll_flag& cancel) {
   return code;
 }
 
-std::uint64_t release_delay(const outbound_headers& headers) {
-  const auto header = std::ranges::find_if(headers, [](const auto& one) { return one.first == "retry-after"; });
-  if (header == headers.end()) return release_delay_s;
-  if (const auto seconds = parse_number(header->second)) return std::clamp<std::uint64_t>(*seconds, 1, seconds_max);
+/// In seconds. A number may exceed the hour to which webhooks limit it, because it delays only this job.
+std::optional<std::uint64_t> requested_delay(const outbound_response& reply) {
+  const auto header = reply.header("retry-after");
+  if (const auto seconds = parse_number(header)) return std::clamp<std::uint64_t>(*seconds, 1, seconds_max);
   const auto now = std::chrono::duration_cast<duration>(std::chrono::system_clock::now().time_since_epoch());
-  const auto delay = webhooks::parse_retry_after(header->second, instant{now.count()});
-  return delay ? static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::seconds>(*delay).count()) : release_delay_s;
+  const auto delay = webhooks::parse_retry_after(header, instant{now.count()});
+  if (!delay) return std::nullopt;
+  return static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::seconds>(*delay).count());
 }
 
 job_result result_of_response(const outbound_response& reply) {
   if (reply.status >= 200 && reply.status < 300) return {};
-  if (reply.status == 429) return {.kind = outcome::release, .after = release_delay(reply.headers)};
+  if (reply.status == 429) return {.kind = outcome::release, .after = requested_delay(reply).value_or(release_delay_s)};
   auto text = fmt::format("status {}: {}", reply.status, std::string_view(reply.body).substr(0, error_bytes_max));
   text.erase(text.find_last_not_of(": \t\r\n") + 1);
-  return {.kind = reply.status == 422 ? outcome::reject : outcome::retry, .error = std::move(text)};
+  if (reply.status == 422) return {.kind = outcome::reject, .error = std::move(text)};
+  return {.kind = outcome::retry, .after = requested_delay(reply), .error = std::move(text)};
 }
 
 int note_connection(void* is_connected, char* /*remote_ip*/, char* /*local_ip*/, int /*remote_port*/,
