@@ -107,7 +107,8 @@ std::string missing_word(const cli_command& command, std::size_t given) {
 
 constexpr cli_flag shared[] = {
     {"endpoint", "URL",
-     "Node to connect to. Default: BURROW_ENDPOINT, else the context's endpoint, else http://127.0.0.1:8081."},
+     "Node to connect to, or several separated by commas. "
+     "Default: BURROW_ENDPOINT, else the context's endpoint, else http://127.0.0.1:8081."},
     {"context", "NAME",
      "Saved endpoint to use. Default: BURROW_CONTEXT, else the one selected with burrow context use."},
     {"tls-ca", "FILE",

@@ -97,9 +97,9 @@ std::vector<cli_command> completion_commands();
 [[nodiscard]] std::span<const cli_flag> shared_flags();
 
 /// Which node is meant: --endpoint, --context, BURROW_ENDPOINT, BURROW_CONTEXT, the context in use, this machine's.
+/// Of a list, it is the first node that is ready.
 /// Nothing, after an error on stderr and with `code` set, if a context is named that is not there.
-[[nodiscard]] std::optional<std::string> endpoint_of(const cli_context& context, int& code,
-                                                     std::string* from = nullptr);
+[[nodiscard]] std::optional<std::string> endpoint_of(const cli_context& context, int& code);
 
 /// `error: ...` on standard error; returns `code`.
 int cli_error(int code, std::string_view text);

@@ -250,12 +250,20 @@ result<void> http_client::show_certificate(const std::string& file) {
 result<http_reply> http_client::call(std::string_view method, std::string_view target, std::string_view body,
                                      const fields& more, double timeout_s) {
   const std::chrono::duration<double> timeout(timeout_s > 0 ? timeout_s : timeout_s_);
-  auto headers = more;
-  if (!token_.empty()) headers.emplace(headers.begin(), "Authorization", "Bearer " + token_);
-  const auto code =
-      session_->send(method, target, body, headers, std::chrono::ceil<std::chrono::milliseconds>(timeout));
-  if (code != CURLE_OK) return session_->describe(code, url_);
-  return session_->take_reply();
+  const auto attempt = [&]() -> result<http_reply> {
+    auto headers = more;
+    if (!token_.empty()) headers.emplace(headers.begin(), "Authorization", "Bearer " + token_);
+    const auto code =
+        session_->send(method, target, body, headers, std::chrono::ceil<std::chrono::milliseconds>(timeout));
+    if (code != CURLE_OK) return session_->describe(code, url_);
+    return session_->take_reply();
+  };
+  auto reply = attempt();
+  if (!reply || reply->status != 401 || !token_source_) return reply;
+  auto renewed = token_source_();
+  if (renewed.empty() || renewed == token_) return reply;
+  token_ = std::move(renewed);
+  return attempt();
 }
 
 } // namespace burrow

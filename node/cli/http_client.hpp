@@ -1,9 +1,10 @@
 // The CLI's blocking HTTP/1.1 client, built on libcurl: one connection, one request at a time. It ignores proxy
-// variables, follows no redirects and never sends a request twice. The node itself does not use it.
+// variables, follows no redirects and never repeats a request that may have taken effect. A node does not use it.
 #pragma once
 
 #include "cluster/base/result.hpp"
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -38,6 +39,8 @@ class http_client {
                                         const fields& more = {}, double timeout_s = 0);
   /// Sent with each request from now on; empty: none is.
   void authorize(std::string token) { token_ = std::move(token); }
+  /// After a 401, `source` is called. If it returns another token that is not empty, the request is sent with that one.
+  void renew_token_with(std::function<std::string()> source) { token_source_ = std::move(source); }
   /// Shown to an https node that asks for one: a file with certificate and key, or with a NAME.key beside NAME.pem.
   /// Errors: config_invalid.
   [[nodiscard]] result<void> show_certificate(const std::string& file);
@@ -48,6 +51,7 @@ class http_client {
   http_client();
 
   std::string url_, token_;
+  std::function<std::string()> token_source_;
   double timeout_s_ = 30;
   std::unique_ptr<session> session_; ///< on the heap, because libcurl's callbacks keep its address
 };

@@ -3,11 +3,13 @@
 #include "actors/common/text_file.hpp"
 #include "node/base/files/operator_key.hpp"
 #include "node/cli/contexts.hpp"
+#include "node/cli/endpoints.hpp"
 
 #include <fmt/format.h>
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
@@ -51,7 +53,8 @@ saved_context saved_for(const cli_context& context, const std::string& endpoint)
   auto name = context.named_context;
   if (name.empty()) name = variable("BURROW_CONTEXT").empty() ? all->current : variable("BURROW_CONTEXT");
   const auto found = all->by_name.find(name);
-  return found != all->by_name.end() && found->second.endpoint == endpoint ? found->second : saved_context{};
+  if (found == all->by_name.end()) return {};
+  return std::ranges::count(split_endpoints(found->second.endpoint), endpoint) > 0 ? found->second : saved_context{};
 }
 
 /// The flag, then the environment, then the context. Only an https:// endpoint can ask for a certificate.
@@ -77,17 +80,30 @@ result<std::string> key_of(const cli_context& context, const std::string& endpoi
   return std::string{};
 }
 
-result<http_client> client_of(const cli_context& context, const std::string& endpoint, double timeout_s) {
+result<http_client> keyless_client_of(const cli_context& context, const std::string& endpoint, double timeout_s) {
   const auto ca = context.tls_ca.empty() ? saved_for(context, endpoint).tls_ca : context.tls_ca;
   auto made = http_client::make(endpoint, timeout_s, ca);
   if (!made) return error{errc::config_invalid, "--endpoint: " + made.error().context};
   if (const auto certificate = certificate_of(context, endpoint); !certificate.empty())
     if (auto shown = made->show_certificate(certificate); !shown)
       return error{errc::config_invalid, "--client-certificate: " + shown.error().context};
-  auto key = key_of(context, endpoint);
-  if (!key) return key.error();
-  made->authorize(std::move(key).value());
   return made;
+}
+
+result<http_client> client_of(const cli_context& context, const std::string& endpoint, double timeout_s) {
+  auto client = keyless_client_of(context, endpoint, timeout_s);
+  if (!client) return client;
+  const auto key = key_of(context, endpoint);
+  if (!key) return key.error();
+  client->authorize(*key);
+  const auto file = variable("BURROW_KEY_FILE");
+  std::error_code ignored;
+  if (!key->empty() && std::filesystem::is_regular_file(file, ignored)) // a pipe can be read only once
+    client->renew_token_with([file, endpoint] {
+      const auto token = token_in(file, endpoint);
+      return token ? *token : std::string{};
+    });
+  return client;
 }
 
 std::string key_hint() {

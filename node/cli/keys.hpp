@@ -10,7 +10,10 @@ namespace burrow {
 /// node on this machine (operator.key in BURROW_DATA, ./burrow-data or /var/lib/burrow); none is no error. Errors:
 /// config_invalid.
 [[nodiscard]] result<http_client> client_of(const cli_context& context, const std::string& endpoint, double timeout_s);
-/// The token of that client; empty: it has none, or shows a certificate. Errors: config_invalid.
+/// Like client_of(), but it reads and sends no key.
+[[nodiscard]] result<http_client> keyless_client_of(const cli_context& context, const std::string& endpoint,
+                                                    double timeout_s);
+/// The token of client_of(); empty: it has none, or shows a certificate. Errors: config_invalid.
 [[nodiscard]] result<std::string> key_of(const cli_context& context, const std::string& endpoint);
 /// What to do where a node refuses this user for want of a key; empty: nothing is known.
 [[nodiscard]] std::string key_hint();

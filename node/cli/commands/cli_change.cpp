@@ -3,6 +3,7 @@
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/progress.hpp"
+#include "node/cli/endpoints.hpp"
 
 #include <fmt/format.h>
 
@@ -203,6 +204,10 @@ int empty_for_good(const cli_context& context, cli_client& client, const std::st
 
 int node_leave(const cli_context& context) {
   int code = exit_done;
+  const auto endpoints = endpoint_list_of(context, code);
+  if (!endpoints) return code;
+  if (split_endpoints(*endpoints).size() > 1)
+    return cli_error(exit_usage, "this command removes the node that it connects to; pass only that one as --endpoint");
   auto client = cli_client::make(context, code);
   if (!client) return code;
   const auto status = own_status(*client);

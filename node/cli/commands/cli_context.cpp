@@ -4,6 +4,7 @@
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/contexts.hpp"
+#include "node/cli/endpoints.hpp"
 
 #include <fmt/format.h>
 
@@ -49,14 +50,16 @@ result<std::string> path_to_save(std::string_view flag, const std::string& file)
 /// Loads the TLS files as a later command will, so that a wrong file is reported now.
 result<saved_context> connection_to_save(const cli_context& context, const std::string& url) {
   // BURROW_TLS_CA is also set for commands that use no TLS.
-  const auto ca = path_to_save("--tls-ca", url.starts_with("https://") ? context.tls_ca : "");
+  const auto ca = path_to_save("--tls-ca", url.find("https://") != std::string::npos ? context.tls_ca : "");
   if (!ca) return ca.error();
   const auto certificate = path_to_save("--client-certificate", context.certificate);
   if (!certificate) return certificate.error();
-  auto client = http_client::make(url, 1, *ca);
-  if (!client) return client.error();
-  if (!certificate->empty())
-    if (const auto loaded = client->show_certificate(*certificate); !loaded) return loaded.error();
+  for (const auto& endpoint : split_endpoints(url)) {
+    auto client = http_client::make(endpoint, 1, *ca);
+    if (!client) return client.error();
+    if (!certificate->empty())
+      if (const auto loaded = client->show_certificate(*certificate); !loaded) return loaded.error();
+  }
   return saved_context{url, "", *ca, *certificate};
 }
 
@@ -128,7 +131,7 @@ int show_context(const cli_context& context) {
   if (!context.words.empty()) with.named_context = context.words[0];
   int code = exit_done;
   std::string from;
-  const auto endpoint = endpoint_of(with, code, &from);
+  const auto endpoint = endpoint_list_of(with, code, &from);
   if (!endpoint) return code;
   const cli_json out{{"endpoint", *endpoint}, {"from", from}};
   if (!print_json_list(context, out)) fmt::print("{}  from {}\n", *endpoint, from);
@@ -142,7 +145,7 @@ constexpr cli_flag context_add_flags[] = {
 
 } // namespace
 
-std::optional<std::string> endpoint_of(const cli_context& context, int& code, std::string* from) {
+std::optional<std::string> endpoint_list_of(const cli_context& context, int& code, std::string* from) {
   const auto said = [&](std::string text) {
     if (from) *from = std::move(text);
   };

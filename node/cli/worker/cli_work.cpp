@@ -2,12 +2,12 @@
 
 #include "node/base/files/data_directory.hpp"
 #include "node/cli/cli_client.hpp"
+#include "node/cli/endpoints.hpp"
 #include "node/cli/keys.hpp"
 #include "node/cli/worker/worker_process.hpp"
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <limits>
 
 namespace burrow {
@@ -36,14 +36,12 @@ work::loop_options read_work_options(const cli_context& context) {
 
 /// `endpoints` is a comma-separated list.
 result<void> add_work_clients(const cli_context& context, const std::string& endpoints, work::worker_setup& setup) {
-  for (std::size_t start = 0; start <= endpoints.size();) {
-    const auto end = std::min(endpoints.find(',', start), endpoints.size());
+  for (const auto& endpoint : split_endpoints(endpoints)) {
     for (auto& clients : setup.clients) {
-      auto client = client_of(context, endpoints.substr(start, end - start), context.timeout_s);
+      auto client = client_of(context, endpoint, context.timeout_s);
       if (!client) return client.error();
       clients.push_back(std::move(*client));
     }
-    start = end + 1;
   }
   setup.options.endpoints = setup.clients.front().size();
   return {};
@@ -69,7 +67,7 @@ int work_command(const cli_context& context) {
     return cli_error(handler.code() == errc::config_invalid ? exit_usage : exit_failed, handler.error().context);
   setup.handler = std::move(*handler);
   int code = exit_done;
-  const auto endpoints = endpoint_of(context, code);
+  const auto endpoints = endpoint_list_of(context, code);
   if (!endpoints) return code;
   if (const auto added = add_work_clients(context, *endpoints, setup); !added)
     return cli_error(exit_usage, added.error().context);
