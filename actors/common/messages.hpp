@@ -63,10 +63,9 @@ struct shard_results {
   std::vector<answer_effect> answers;
   std::vector<bodies_effect> bodies{};
 };
-/// To the router of calls between shards (forwarding/shard_calls.hpp). Each proposal and question in it is answered to
-/// `work.from` by shard_results, as a replica would. Errors of its own: not_leader (nothing was done: nobody is known
-/// to lead, or who was asked does not), busy (too much is under way with that node; nothing was done), unknown_outcome
-/// (the node was lost).
+/// To the node's dispatcher (actors/dispatch/dispatcher.hpp). It sends the result of each proposal and question to
+/// `work.from` as shard_results, as a replica would. Its own errors are not_leader, busy and timed_out, after which
+/// nothing was done, and unknown_outcome.
 struct routed_work {
   shard_id shard;
   shard_work work;

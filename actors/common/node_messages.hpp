@@ -140,7 +140,7 @@ struct use_scheduler {
 /// node supervisor → replica, tenant and queue actors: the node's helpers as they are now, after one was restarted.
 struct services {
   caf::actor log_writer, ticker;
-  caf::actor router; ///< shard_calls.hpp; null on a lone node: calls between shards stay here
+  caf::actor router; ///< takes routed_work; null on a lone node: calls between shards stay here
   std::vector<caf::actor> readers;
   use_webhooks webhooks{}; ///< empty until the node serves requests
   caf::actor scheduler{};  ///< likewise

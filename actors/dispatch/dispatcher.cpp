@@ -81,7 +81,8 @@ caf::behavior dispatcher_state::make_behavior() {
         deliver();
       },
       [this](const resolved& m) { read_clock(), on_resolved(m), deliver(); },
-      [this](const shard_results& m) { read_clock(), on_results(m), deliver(); },
+      [this](routed_work& m) { read_clock(), on_routed(m), deliver(); },
+      [this](shard_results& m) { read_clock(), on_results(m), deliver(); },
       [this](const replicas& m) { read_clock(), on_replicas(m), deliver(); },
       [this](const forward_in& m) { read_clock(), on_frame(m), run_effects(), deliver_soon(); },
       [this](flush_atom) { read_clock(), delivering_ = false, deliver(); },
@@ -125,10 +126,6 @@ void dispatcher_state::send(std::shared_ptr<operation> what, job_ptr job) {
   core_.start(std::move(what), {std::move(job), job_handle});
 }
 
-void dispatcher_state::ask(shard_id shard, decltype(queue::query::what) what, job_ptr job) {
-  core_.start_query(shard, std::move(what), {std::move(job), job_handle});
-}
-
 void dispatcher_state::finish(const call_ptr& what, std::shared_ptr<operation_result> outcome) {
   what->outcome = std::move(outcome);
   ready_.push_back(what);
@@ -143,10 +140,6 @@ void dispatcher_state::carry_out(const dispatching::finish_request& effect) {
   if (!effect.to.handle) return;
   if (effect.to.kind == call_handle) return finish(std::static_pointer_cast<call>(effect.to.handle), effect.outcome);
   static_cast<dispatcher_job*>(effect.to.handle.get())->completed(*this, effect.outcome);
-}
-
-void dispatcher_state::carry_out(const dispatching::finish_query& effect) {
-  static_cast<dispatcher_job*>(effect.to.handle.get())->answered(*this, effect.shard, std::move(*effect.outcome));
 }
 
 // ---- after each message ---------------------------------------------------------------------------------------------
@@ -173,6 +166,7 @@ void dispatcher_state::deliver() {
     core_.run_router();
     run_effects();
   }
+  flush_calls();
   report_counters();
   set_timer();
   if (!ready_.empty()) options_.deliver(std::exchange(ready_, {}));

@@ -33,7 +33,10 @@ struct dispatcher_options {
   partition_options partitions{};
 };
 
-/// Understands dispatcher_work and drain_dispatcher_atom, and what forward_net sends to ports.
+/// Understands dispatcher_work, routed_work and drain_dispatcher_atom, and what forward_net sends to ports.
 [[nodiscard]] caf::actor spawn_dispatcher(caf::actor_system& system, dispatcher_options options);
+/// The dispatcher that takes the routed_work of a node in a cluster.
+[[nodiscard]] caf::actor spawn_node_dispatcher(caf::actor_system& system, caf::actor supervisor,
+                                               const placement::routing& routing, std::shared_ptr<forward_net> net);
 
 } // namespace burrow

@@ -1,4 +1,4 @@
-// The dispatcher's traffic with other nodes: forwarded operations and queries, and the bodies that leaders leave out.
+// The dispatcher's traffic with other nodes: forwarded operations, and the bodies that leaders leave out.
 #include "actors/dispatch/dispatcher_state.hpp"
 
 namespace burrow {
@@ -29,13 +29,6 @@ void dispatcher_state::carry_out(const dispatching::forward_operation& effect) {
   if (effect.is_repeat) net().metrics().forward_repeated();
 }
 
-void dispatcher_state::carry_out(const dispatching::forward_query& effect) {
-  const question asked{{}, {{}, *effect.query}, false};
-  const errc sent = calls_->ask({effect.number, effect.to, effect.shard, 1, effect.patience}, asked);
-  if (sent != errc::ok) return core_.send_failed(effect.number, sent);
-  net().metrics().forwarded(forward_kind::question);
-}
-
 void dispatcher_state::carry_out(const dispatching::withdraw_remote& effect) { calls_->withdraw(effect.number); }
 
 void dispatcher_state::carry_out(const dispatching::forget_remote& effect) {
@@ -52,10 +45,11 @@ void dispatcher_state::on_frame(const forward_in& m) {
   if (body_calls::owns(number)) return bodies_->received(number, std::move(response->what));
   if (!remote_watches_.empty()) remote_watches_.erase(number);
   auto& [head, content] = response->what;
+  if (shard_calls_.contains(number))
+    return on_call_result(number, response->by, std::get_if<reply_effect>(&content), std::get_if<answer_effect>(&content));
   if (auto* const outcome = std::get_if<std::shared_ptr<operation_result>>(&content))
     return core_.operation_returned(number, {response->by, head.leader, std::move(head.zone)}, std::move(*outcome));
-  auto* const answer = std::get_if<answer_effect>(&content);
-  core_.query_returned(number, response->by, answer != nullptr ? std::move(answer->outcome) : errc::malformed);
+  core_.call_lost(number); // a response of the wrong kind
 }
 
 void dispatcher_state::on_lost(const forward_lost& m) {

@@ -79,8 +79,12 @@ void dispatcher_state::carry_out(const dispatching::count_operation& effect) {
 void dispatcher_state::on_down(const caf::down_msg& down) {
   const auto name = by_address_.extract(down.source);
   if (name.empty()) { // a replica actor
-    core_.replica_lost();
-    return forget_replicas();
+    for (std::size_t shard = 0; shard < replicas_.size(); ++shard) {
+      if (!replicas_[shard] || replicas_[shard].address() != down.source) continue;
+      replicas_[shard] = nullptr;
+      core_.replica_lost({static_cast<std::uint16_t>(shard)});
+    }
+    return;
   }
   auto& q = queues_.at(name.mapped());
   q.handle = nullptr;
@@ -94,33 +98,19 @@ void dispatcher_state::on_down(const caf::down_msg& down) {
 
 // ---- replicas -------------------------------------------------------------------------------------------------------
 
-void dispatcher_state::carry_out(const dispatching::query_here& effect) {
-  if (effect.shard.value >= replicas_.size() || !replicas_[effect.shard.value]) {
-    core_.query_not_sent(effect.number);
-    if (replicas_.empty() && !std::exchange(replicas_asked_, true))
-      self_->send(options_.supervisor, get_replicas{me()});
-    return;
-  }
-  shard_work work;
-  work.questions.push_back({correlation_id{effect.number}, {{}, *effect.query}, false});
-  work.from = me();
-  self_->send(replicas_[effect.shard.value], std::move(work));
-}
-
 void dispatcher_state::carry_out(const dispatching::find_replicas&) {
   replicas_asked_ = true;
   self_->send(options_.supervisor, get_replicas{me()});
 }
 
-void dispatcher_state::forget_replicas() {
-  for (const auto& replica : replicas_)
-    if (replica) self_->demonitor(replica);
-  replicas_.clear();
-}
-
 void dispatcher_state::on_replicas(const replicas& m) {
   replicas_asked_ = false;
-  forget_replicas();
+  for (std::size_t shard = 0; shard < replicas_.size(); ++shard) {
+    if (!replicas_[shard]) continue;
+    self_->demonitor(replicas_[shard]);
+    if (shard >= m.by_shard.size() || m.by_shard[shard] != replicas_[shard])
+      core_.replica_lost({static_cast<std::uint16_t>(shard)});
+  }
   replicas_ = m.by_shard;
   if (bodies_) bodies_->adopt(m);
   for (const auto& replica : replicas_)
@@ -128,9 +118,10 @@ void dispatcher_state::on_replicas(const replicas& m) {
   core_.replicas_found();
 }
 
-void dispatcher_state::on_results(const shard_results& m) {
+void dispatcher_state::on_results(shard_results& m) {
   for (const auto& served : m.bodies) bodies_->received(served);
-  for (const auto& answer : m.answers) core_.query_returned(answer.to.value, {}, answer.outcome);
+  for (auto& reply : m.replies) on_call_result(reply.to.value, {}, &reply, nullptr);
+  for (auto& answer : m.answers) on_call_result(answer.to.value, {}, nullptr, &answer);
 }
 
 } // namespace burrow

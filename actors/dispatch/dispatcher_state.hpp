@@ -1,6 +1,7 @@
 // The inside of the dispatcher actor. It turns messages into events of dispatching::dispatcher, and carries out the
 // effects. dispatcher.cpp has the connections and the timer, dispatcher_local.cpp the queue actors and replicas of this
-// node, dispatcher_forward.cpp the other nodes, and dispatcher_waiters.cpp the accounts' limits on held requests.
+// node, dispatcher_forward.cpp the other nodes, dispatcher_calls.cpp the calls to replicas, and dispatcher_waiters.cpp
+// the accounts' limits on held requests.
 //
 // steps/ has the requests that need several operations in a row, and scatter_gather.cpp those that need many shards.
 #pragma once
@@ -18,6 +19,7 @@
 #include <caf/event_based_actor.hpp>
 
 #include <list>
+#include <map>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -56,6 +58,14 @@ class dispatcher_state final : private dispatching::environment {
     caf::actor handle; ///< null while it is being resolved
     std::list<partition_name>::iterator used;
   };
+  struct shard_call {
+    shard_id shard;
+    std::variant<proposal, question> content;
+    job_ptr job;       ///< receives the result; null if `sender` does
+    caf::actor sender;
+    reply_effect reply{{}, errc::not_leader, {}};
+    answer_effect answer{{}, errc::not_leader, {}};
+  };
 
   // dispatcher.cpp
   [[nodiscard]] caf::actor me() const { return caf::actor_cast<caf::actor>(self_); }
@@ -70,21 +80,18 @@ class dispatcher_state final : private dispatching::environment {
   void set_timer();
   void report_counters();
   void carry_out(const dispatching::finish_request& effect);
-  void carry_out(const dispatching::finish_query& effect);
 
   // dispatcher_local.cpp
   [[nodiscard]] dispatching::queue_entry& entry_of(const operation& op) override;
   [[nodiscard]] known_queue& queue_named(const queue_ref& name, shard_id partition);
   void drop_old_queues();
-  void forget_replicas();
   void on_resolved(const resolved& m);
-  void on_results(const shard_results& m);
+  void on_results(shard_results& m);
   void on_replicas(const replicas& m);
   void on_down(const caf::down_msg& down);
   void carry_out(const dispatching::open_queue& effect);
   void carry_out(const dispatching::submit_here& effect);
   void carry_out(const dispatching::withdraw_here& effect);
-  void carry_out(const dispatching::query_here& effect);
   void carry_out(const dispatching::find_replicas& effect);
   void carry_out(const dispatching::count_operation& effect);
 
@@ -99,11 +106,19 @@ class dispatcher_state final : private dispatching::environment {
   void on_lost(const forward_lost& m);
   void on_fetched(body_fetcher::finished fetched);
   void carry_out(const dispatching::forward_operation& effect);
-  void carry_out(const dispatching::forward_query& effect);
   void carry_out(const dispatching::withdraw_remote& effect);
   void carry_out(const dispatching::forget_remote& effect);
   void carry_out(const dispatching::wake_shard& effect);
   void carry_out(const dispatching::fetch_bodies& effect);
+
+  // dispatcher_calls.cpp
+  void on_routed(routed_work& routed);
+  /// Both results are null if the other node could not decode the call.
+  void on_call_result(request_number number, node_id from, reply_effect* reply, answer_effect* answer);
+  void flush_calls();
+  void carry_out(const dispatching::call_here& effect);
+  void carry_out(const dispatching::forward_call& effect);
+  void carry_out(const dispatching::finish_call& effect);
 
   // dispatcher_waiters.cpp
   /// If the account has too many waiters, the share is empty and the request will fail.
@@ -124,6 +139,9 @@ class dispatcher_state final : private dispatching::environment {
   std::unordered_map<caf::actor_addr, partition_name> by_address_;
   std::vector<caf::actor> replicas_;
   std::vector<call_ptr> ready_;
+  std::unordered_map<request_number, shard_call> shard_calls_;
+  std::map<caf::actor, shard_work> replica_work_;    ///< until flush_calls()
+  std::map<caf::actor, shard_results> call_results_; ///< likewise
   std::unique_ptr<forward_calls> calls_; ///< null: all shards lead here
   std::unique_ptr<body_calls> bodies_;   ///< likewise
   std::unordered_map<request_number, long_poll> polls_;

@@ -47,7 +47,7 @@ public:
         [this](shard_results& m) { results(m); },
         [this](const forward_lost& m) {
           for (const auto id : calls_.lost(m.peer))
-            if (const auto e = close(id)) refuse(*e, errc::not_leader);
+            if (const auto e = close(id)) refuse(*e, e->proposes ? errc::unknown_outcome : errc::not_leader);
           if (m.link) lost(m.peer);
         },
         [this](const replicas& m) { replicas_.adopt(m); },
@@ -100,6 +100,7 @@ private:
     const bool here = o_.net->table().leads_here(head.shard);
     const auto replica = replicas_.of(head.shard);
     if (const auto* const q = std::get_if<question>(&got->what); q != nullptr && !here && pass_on(e, *q)) return;
+    if (proposed != nullptr && !here && pass_on(e, *proposed)) return;
     if (what == nullptr && (!here || !replica)) return refuse(e, errc::not_leader);
     o_.net->metrics().forward_served();
     const auto id = ++last_id_;
@@ -137,12 +138,13 @@ private:
     self_->send(replica, std::move(work));
   }
 
-  /// Operations are passed on by the dispatcher. Proposals are not: the replica whose they are sends them again.
-  bool pass_on(entry& e, const question& what) {
+  /// Operations are passed on by the dispatcher.
+  template <class Call>
+  bool pass_on(entry& e, const Call& what) {
     const auto to = o_.net->table().leader_of(e.head.shard);
     if (e.head.hops >= limits::forward_hops_max || to.value == 0 || to == e.from) return false;
     if (calls_.ask({last_id_ + 1, to, e.head.shard, e.head.hops + 1, e.head.patience}, what) != errc::ok) return false;
-    o_.net->metrics().forwarded(forward_kind::question);
+    o_.net->metrics().forwarded(e.proposes ? forward_kind::proposal : forward_kind::question);
     ++flight_[e.from];
     open_.emplace(++last_id_, std::move(e));
     return true;
@@ -152,6 +154,11 @@ private:
     const auto got = calls_.take(m);
     const auto e = got ? close(got->id) : std::nullopt;
     if (!e) return;
+    if (e->proposes) {
+      const auto* const reply = std::get_if<reply_effect>(&got->what.what);
+      if (reply == nullptr) return refuse(*e, errc::unknown_outcome);
+      return static_cast<void>(tell(e->from, e->head, *reply, got->what.head.zone));
+    }
     const auto* const answer = std::get_if<answer_effect>(&got->what.what);
     if (answer != nullptr) tell(e->from, e->head, *answer, got->what.head.zone);
     else refuse(*e, errc::malformed);
@@ -263,7 +270,7 @@ private:
   shell<forward_server>* self_;
   forward_server_options o_;
   replica_handles replicas_;
-  forward_calls calls_; ///< questions that are passed on, by their ids in open_
+  forward_calls calls_; ///< proposals and questions that are passed on, by their ids in open_
   caf::actor dispatcher_;
   std::vector<call_ptr> arrived_; ///< not yet with the dispatcher
   std::unordered_map<std::uint64_t, entry> open_;

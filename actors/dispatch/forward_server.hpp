@@ -1,5 +1,5 @@
 // Where other nodes' questions are answered: operations by a dispatcher of its own, proposals, questions and body
-// reads by this node's replicas. An operation or question whose shard leads elsewhere goes there if it has a hop left;
+// reads by this node's replicas. A request whose shard leads elsewhere goes there if it has a hop left;
 // nobody waits here for a leader, the asker does. What a node asked whose stream has ended is given up, and its claims
 // are undone.
 #pragma once

@@ -1,5 +1,5 @@
 // What one port of this node has asked others and not been told yet, and the bounds on it. Part of an actor (a
-// dispatcher, the router of shards), not one by itself. Repeats nothing: whoever asked decides.
+// dispatcher, the forward server), not one by itself. Repeats nothing: whoever asked decides.
 #pragma once
 
 #include "actors/forwarding/forward_codec.hpp"

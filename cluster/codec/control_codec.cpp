@@ -35,6 +35,8 @@ struct control_writer {
   void operator()(const control_order& m) const {
     out.mutable_order()->set_kind(m.kind);
     out.mutable_order()->set_what(m.bytes);
+    out.mutable_order()->set_relay_to(m.relay_to.value);
+    out.mutable_order()->set_relayed_from(m.relayed_from.value);
   }
   void operator()(const control_credit& m) const { out.set_credit(m.messages); }
 };
@@ -56,7 +58,7 @@ std::optional<control_message> read(const proto::control_message& in) {
   case proto::control_message::kGossip: return control_gossip{in.gossip()};
   case proto::control_message::kOrder:
     if (in.order().what().size() > limits::control_order_bytes_max) return std::nullopt;
-    return control_order{in.order().kind(), in.order().what()};
+    return control_order{in.order().kind(), in.order().what(), {in.order().relay_to()}, {in.order().relayed_from()}};
   case proto::control_message::kCredit:
     if (in.credit() == 0 || in.credit() > limits::control_credit) return std::nullopt;
     return control_credit{in.credit()};

@@ -37,6 +37,8 @@ struct control_gossip {
 struct control_order {
   std::uint32_t kind = 0;
   std::string bytes;
+  node_id relay_to{};     ///< the receiver is to pass it on to this node; 0 = it is for the receiver
+  node_id relayed_from{}; ///< the sender passes it on for this node; 0 = it is its own
   bool operator==(const control_order&) const = default;
 };
 struct control_credit {

@@ -2,7 +2,7 @@
 
 #include "actors/common/loop_scheduler.hpp"
 #include "actors/common/traffic_table.hpp"
-#include "actors/forwarding/shard_calls.hpp"
+#include "actors/dispatch/dispatcher.hpp"
 #include "actors/identity/rates_actor.hpp"
 #include "actors/membership/membership_actor.hpp"
 #include "actors/transport/control/control_transport.hpp"
@@ -220,7 +220,7 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   net_->attach(transport_);
   const placement::routing routing{identity_.shards, identity_.shards_per_tenant};
   forward_server_ = spawn_forward_server(system, {net_, supervisor, routing, read_clocks});
-  router_ = spawn_shard_router(system, {net_, supervisor, read_clocks});
+  router_ = spawn_node_dispatcher(system, supervisor, routing, net_);
   caf::anon_send(supervisor, use_router{router_});
 
   auto o = placement_options_of(with_, identity_);
@@ -328,6 +328,7 @@ result<void> cluster_services::start_membership(caf::actor_system& system) {
   c.clock = read_clocks;
   c.metrics = metrics_;
   c.warn = warn;
+  c.may_relay = [version = version_] { return version->in_force() >= queue::version_0_4; };
   auto control = start_control_transport(system, std::move(c));
   if (!control) return error{errc::config_invalid, "cluster: " + control.error().context};
   control_ = control->actor;

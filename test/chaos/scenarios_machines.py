@@ -3,6 +3,8 @@ import time
 
 from chaos import faults
 from chaos.scenario_registry import scenario
+from chaos.scenario_run import Run
+from support.waiting import eventually
 
 # --- processes
 
@@ -143,6 +145,31 @@ def partial_cut(run):
         for m in (leader, other):
             run.serves(m)
         run.last(2)
+
+
+@scenario(network=True, dead=True)
+def partial_cut_services(run: Run) -> None:
+    """The same cut, beside the leader of shard 0: copies, admin reads, keys, backups and status work on every node."""
+    run.steady_leader()
+    members = run.world.members
+    planner = next(m for m in members if m.name == members[0].ask('/admin/v1/shards')['shards'][0]['leader'])
+    other, third = run.world.others(planner)
+    names = [f'{run.account}/source-{n}' for n in range(20)]
+    for name in names:
+        third.client().call('POST', f'/v1.0/{name}/~subscriptions', {'queue': name.split('/')[1] + '-copy'})
+    with faults.parted(run.world, [planner], [other]):
+        time.sleep(8)  # the streams are given up, and the last reports that crossed the link expire
+        for name in names:
+            third.client().call('PUT', f'/v1.0/{name}/m', 'body')
+        run.check('all copies arrive', eventually(
+            lambda: all(third.client().call('GET', f'/v1.0/{name}-copy').status == 200 for name in names), 20))
+        for m in (planner, other):
+            page = m.ask('/admin/v1/shards') or {}
+            run.check(f'{m.name} knows every leader', page.get('complete') and all(s['leader'] for s in page['shards']))
+            for words in (('queue', 'why', names[0], 'm'), ('tenant', 'create', f'{run.account}-{m.name}'.replace('_', '-')),
+                          ('backup', 'create', f'{run.world.directory}/backup-{run.account}-{m.name}')):
+                status, output = run.world.command(m, *words, timeout=60)
+                run.check(f'{words[0]} {words[1]} on {m.name}', status == 0, output)
 
 
 @scenario(network=True)

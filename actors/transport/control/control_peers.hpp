@@ -11,6 +11,7 @@
 #include <deque>
 #include <map>
 #include <string>
+#include <vector>
 
 namespace burrow {
 
@@ -27,6 +28,11 @@ struct control_out {
   std::size_t credit = 0;
   std::deque<std::string> backlog; ///< encoded; at most limits::control_backlog_max
   std::size_t backlog_bytes = 0;
+  node_id relay;                 ///< through which its last relayed order came
+  duration relay_valid_until{0};
+  std::size_t relays_tried = 0;
+
+  [[nodiscard]] bool is_linked() const { return welcome && reachable; }
 
   /// False: too much waits.
   bool add(std::string bytes) {
@@ -79,6 +85,18 @@ struct control_peers {
     for (auto& item : out)
       if (item.second.handle && item.second.handle.address() == address) return &item;
     return nullptr;
+  }
+
+  /// A peer through which to send to one that is not linked: the one that worked in the other direction, or else each
+  /// in turn. 0 if there is none.
+  [[nodiscard]] node_id choose_relay(control_out& target, duration now) const {
+    std::vector<node_id> linked;
+    for (const auto& [id, peer] : out) {
+      if (!peer.is_linked()) continue;
+      if (id == target.relay && now < target.relay_valid_until) return id;
+      linked.push_back(id);
+    }
+    return linked.empty() ? node_id{} : linked[target.relays_tried++ % linked.size()];
   }
 };
 

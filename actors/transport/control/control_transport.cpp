@@ -17,6 +17,7 @@ namespace burrow {
 namespace {
 
 constexpr duration pause_min{100}, pause_max{2'000}, welcome_patience{2'000}, visit_patience{1'500};
+constexpr duration relay_valid_for{5'000};
 constexpr std::size_t credit_step = limits::control_credit / 2;
 
 class control_shell {
@@ -33,7 +34,7 @@ public:
     return {
       [this](const control_envelope& m) { received(m); },
       [this](const control_gossip_send& m) { post(m.to, codec::control_gossip{m.bytes}); },
-      [this](const control_order_send& m) { post(m.to, codec::control_order{m.kind, m.bytes}); },
+      [this](const control_order_send& m) { post_order(m); },
       [this](const peer_link& m) { reachable(m); },
       [this](const control_dialled& m) { dialled(m); },
       [this](const control_retry& m) { retry(m); },
@@ -202,6 +203,15 @@ private:
     pump(at->second);
   }
 
+  /// The network may be cut between the two nodes alone.
+  void post_order(const control_order_send& m) {
+    const auto target = peers_.out.find(m.to);
+    const bool needs_relay = target != peers_.out.end() && !target->second.is_linked() && o_.may_relay && o_.may_relay();
+    const node_id relay = needs_relay ? peers_.choose_relay(target->second, now()) : node_id{};
+    if (relay == node_id{}) return post(m.to, codec::control_order{m.kind, m.bytes});
+    post(relay, codec::control_order{m.kind, m.bytes, m.to});
+  }
+
   void pump(control_out& p) {
     while (p.credit > 0 && !p.backlog.empty()) self_->send(p.handle, control_envelope{p.take()});
   }
@@ -274,8 +284,15 @@ private:
   }
 
   void on(const caf::actor& from, const codec::control_order& m) {
-    if (const auto* in = admitted(from); in != nullptr && sinks_.orders)
-      self_->send(sinks_.orders, control_order_said{in->peer, m.kind, m.bytes});
+    const auto* const in = admitted(from);
+    if (in == nullptr) return;
+    if (m.relay_to != node_id{}) return post(m.relay_to, codec::control_order{m.kind, m.bytes, {}, in->peer});
+    if (const auto origin = peers_.out.find(m.relayed_from); origin != peers_.out.end()) {
+      origin->second.relay = in->peer;
+      origin->second.relay_valid_until = now() + relay_valid_for;
+    }
+    const node_id sender = m.relayed_from != node_id{} ? m.relayed_from : in->peer;
+    if (sinks_.orders) self_->send(sinks_.orders, control_order_said{sender, m.kind, m.bytes});
   }
 
   /// Who it is, if it has introduced itself and does not flood us; credit is given back in steps.

@@ -365,8 +365,8 @@ void dispatcher::sweep() {
     if (r.at == stage::remote) effects_.emplace_back(forget_remote{number});
     end(r, failure(was_sent && !is_read(*r.op) ? errc::unknown_outcome : errc::timed_out));
   }
-  sweep_queries();
-  if (!requests_.empty() || !queries_.empty()) sweep_soon();
+  sweep_calls();
+  if (!requests_.empty() || !calls_.empty()) sweep_soon();
 }
 
 } // namespace burrow::dispatching

@@ -3,7 +3,7 @@
 // drive it (README.md).
 //
 // dispatcher.cpp has the life of a request, resending.cpp the search for a leader, routed.cpp the requests that the
-// router splits, published.cpp the inserts into topics, and queries.cpp the reads of a whole shard.
+// router splits, published.cpp the inserts into topics, and calls.cpp what goes straight to a replica.
 #pragma once
 
 #include "cluster/routing/dispatch/effects.hpp"
@@ -58,7 +58,7 @@ class dispatcher {
 
   // Events from clients.
   request_number start(operation_ptr op, requester to, const origin& from = {});
-  void start_query(shard_id shard, query_body query, requester to);
+  request_number start_call(shard_id shard, call_kind kind);
   /// The client has left. Does nothing if the request is finished, or has another handle.
   void withdraw(request_number number, const void* handle);
   /// The link to the sender of a forwarded request has ended. The request stops waiting, but a claim that it has made
@@ -78,9 +78,9 @@ class dispatcher {
   void completed_here(request_number number, result_ptr outcome);
   /// `bodies` is empty if the fetch has failed.
   void bodies_fetched(request_number number, std::vector<shared_bytes> bodies);
-  void query_not_sent(request_number number);
+  void call_not_sent(request_number number);
   void replicas_found();
-  void replica_lost();
+  void replica_lost(shard_id shard);
   void tick();
 
   // Events from other nodes.
@@ -88,7 +88,7 @@ class dispatcher {
   void send_failed(request_number number, errc why);
   void operation_returned(request_number number, const peer_response& response, result_ptr outcome);
   /// `from` is 0 for this node's replica.
-  void query_returned(request_number number, node_id from, result<queue::answer> outcome);
+  void call_returned(request_number number, node_id from, errc outcome);
   /// The node is suspected, or its link has ended. Call this before call_lost() for what was sent to it.
   void peer_lost(node_id peer);
   /// No result will arrive, but the other node may have run the operation, or may still do so.
@@ -115,7 +115,7 @@ class dispatcher {
   }
 
  private:
-  /// The progress of the search for a leader, for a request or a query.
+  /// The progress of the search for a leader, for a request or a call.
   struct search {
     unsigned attempts = 0;
     instant gives_up_at{}; ///< no_instant = nothing has failed yet
@@ -155,10 +155,10 @@ class dispatcher {
     requester client;
     bool is_withdrawn = false, is_rejected = false;
   };
-  struct shard_query {
+  struct shard_call {
+    request_number number = 0;
     shard_id shard;
-    std::shared_ptr<const query_body> query;
-    requester client;
+    call_kind kind = call_kind::read;
     instant deadline;
     stage at = stage::paused;
     search leader{};
@@ -232,14 +232,14 @@ class dispatcher {
   void carry_out(const publishing::send_step& step);
   void carry_out(const publishing::finish_publish& finished);
 
-  // queries.cpp
-  void send_query(request_number number, shard_query& q);
-  [[nodiscard]] bool forward_query_to(request_number number, shard_query& q, node_id to, bool is_relay);
-  void relay_or_pause(request_number number, shard_query& q, node_id unreachable);
-  void pause(shard_query& q);
-  void end_query(request_number number, result<queue::answer> outcome);
-  void resume_queries();
-  void sweep_queries();
+  // calls.cpp
+  void send(shard_call& call);
+  [[nodiscard]] bool forward_to(shard_call& call, node_id to, bool is_relay);
+  void relay_or_pause(shard_call& call, node_id unreachable);
+  void pause(shard_call& call);
+  void end_call(request_number number, errc failure);
+  void resume_calls();
+  void sweep_calls();
 
   options options_;
   const partitioning::cluster_view& cluster_;
@@ -255,7 +255,7 @@ class dispatcher {
   std::unordered_map<partitioning::part_number, request_number> parts_;
   std::unordered_map<request_number, requester> publishes_;
   std::unordered_map<request_number, publishing::step_number> publish_steps_;
-  std::map<request_number, shard_query> queries_;
+  std::map<request_number, shard_call> calls_;
   std::map<shard_id, relay_route> relays_;
   std::map<shard_id, instant> woken_at_;
   std::vector<effect> effects_;

@@ -11,9 +11,10 @@ namespace burrow::dispatching {
 
 using partitioning::operation_ptr;
 using partitioning::result_ptr;
-/// Names a request or a query. Chosen by the dispatcher, from 1, and never reused.
+/// Names a request or a call. Chosen by the dispatcher, from 1, and never reused.
 using partitioning::request_number;
-using query_body = decltype(queue::query::what);
+
+enum class call_kind : std::uint8_t { read, command };
 
 /// The caller's own reference to whatever waits for a result. The dispatcher only stores it.
 struct requester {
@@ -79,19 +80,17 @@ struct withdraw_remote {
 struct forget_remote {
   request_number number = 0;
 };
-/// Ask this node's replica, and report it with query_returned() or query_not_sent().
-struct query_here {
+/// Send it to this node's replica, and report that with call_returned() or call_not_sent().
+struct call_here {
   request_number number = 0;
   shard_id shard;
-  std::shared_ptr<const query_body> query;
 };
-/// Report what becomes of it with send_failed(), query_returned() or call_lost().
-struct forward_query {
+/// Report what becomes of it with send_failed(), call_returned() or call_lost().
+struct forward_call {
   request_number number = 0;
   node_id to;
   shard_id shard;
   duration patience{0};
-  std::shared_ptr<const query_body> query;
 };
 /// Look up this node's replicas again, and then call replicas_found().
 struct find_replicas {};
@@ -129,15 +128,14 @@ struct finish_request {
   result_ptr outcome;
   operation_ptr routed{}; ///< the operation, if the router ran it
 };
-/// Emitted exactly once for each start_query().
-struct finish_query {
-  requester to;
-  shard_id shard;
-  std::shared_ptr<result<queue::answer>> outcome;
+/// Emitted exactly once for each start_call().
+struct finish_call {
+  request_number number = 0;
+  errc failure = errc::ok; ///< ok = the result that was returned last is final, even if it is an error
 };
 
 using effect = std::variant<submit_here, finish_request, count_operation, open_queue, withdraw_here, forward_operation,
-                            withdraw_remote, forget_remote, query_here, forward_query, find_replicas, wake_shard,
-                            fetch_bodies, hold_request, reserve_stream_slot, finish_query>;
+                            withdraw_remote, forget_remote, call_here, forward_call, find_replicas, wake_shard,
+                            fetch_bodies, hold_request, reserve_stream_slot, finish_call>;
 
 } // namespace burrow::dispatching

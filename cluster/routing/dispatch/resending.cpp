@@ -96,9 +96,10 @@ bool dispatcher::note_relay(shard_id shard, node_id from, errc outcome) {
 // ---- what came of it ------------------------------------------------------------------------------------------------
 
 void dispatcher::send_failed(request_number number, errc why) {
-  if (const auto query = queries_.find(number); query != queries_.end()) {
-    shard_query& q = query->second;
-    return q.leader.is_relayed ? pause(q) : relay_or_pause(number, q, q.leader.sent_to);
+  if (const auto found = calls_.find(number); found != calls_.end()) {
+    shard_call& call = found->second;
+    if (why != errc::unavailable && call.kind == call_kind::command) return end_call(number, why);
+    return call.leader.is_relayed ? pause(call) : relay_or_pause(call, call.leader.sent_to);
   }
   request* const r = find(number);
   if (r == nullptr || r->at != stage::remote) return;
@@ -109,8 +110,7 @@ void dispatcher::send_failed(request_number number, errc why) {
 
 void dispatcher::operation_returned(request_number number, const peer_response& response, result_ptr outcome) {
   request* const r = find(number);
-  if (r == nullptr) return query_returned(number, response.from, errc::malformed);
-  if (r->at != stage::remote) return;
+  if (r == nullptr || r->at != stage::remote) return;
   if (code_of(*outcome) == errc::malformed) outcome->what = explain_malformed(*r->op, *outcome->failed());
   // A node that is shutting down has done nothing either, and hands its shards over.
   if (code_of(*outcome) == errc::draining) outcome = partitioning::failure(errc::not_leader);
@@ -129,7 +129,10 @@ void dispatcher::peer_lost(node_id peer) {
 }
 
 void dispatcher::call_lost(request_number number) {
-  if (const auto query = queries_.find(number); query != queries_.end()) return pause(query->second);
+  if (const auto found = calls_.find(number); found != calls_.end()) {
+    ++totals_.lost;
+    return found->second.kind == call_kind::read ? pause(found->second) : end_call(number, errc::unknown_outcome);
+  }
   request* const r = find(number);
   if (r == nullptr || r->at != stage::remote) return;
   ++totals_.lost;
@@ -215,7 +218,7 @@ void dispatcher::resume() {
       send(*r);
   }
   if (!paused_.empty()) resume_soon();
-  resume_queries();
+  resume_calls();
 }
 
 } // namespace burrow::dispatching

@@ -134,27 +134,10 @@ result<void> leased_job::report(const backup::job_progress& amounts) {
 // ---- shards and nodes
 
 std::vector<result<queue::reply>> leased_job::propose(std::vector<backup::shard_command> commands) {
-  caf::scoped_actor self(parts_.system);
-  for (std::size_t i = 0; i < commands.size(); ++i) {
-    shard_work work;
-    work.proposals.push_back({correlation_id{i}, std::move(commands[i].command), std::move(commands[i].bodies)});
-    work.from = caf::actor_cast<caf::actor>(self);
-    if (parts_.shards.router)
-      self->send(parts_.shards.router, routed_work{commands[i].shard, std::move(work)});
-    else
-      self->send(parts_.shards.shards[commands[i].shard.value], std::move(work));
-  }
-  std::vector<result<queue::reply>> replies(commands.size(), errc::timed_out);
-  bool late = false;
-  for (std::size_t received = 0; received < replies.size() && !late;) {
-    self->receive(
-        [&](shard_results& results) {
-          for (auto& one : results.replies) replies[one.to.value] = std::move(one.outcome);
-          received += results.replies.size();
-        },
-        caf::after(proposal_patience) >> [&] { late = true; });
-  }
-  return replies;
+  std::vector<shard_proposal> proposals;
+  proposals.reserve(commands.size());
+  for (auto& one : commands) proposals.push_back({one.shard, std::move(one.command), std::move(one.bodies)});
+  return propose_all(parts_.system, parts_.shards, std::move(proposals), proposal_patience);
 }
 
 result<queue::answer> leased_job::read(shard_id shard, const queue::query& query) {

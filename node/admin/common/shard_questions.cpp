@@ -1,6 +1,6 @@
 #include "node/admin/common/shard_questions.hpp"
 
-#include "actors/forwarding/shard_calls.hpp"
+#include "actors/common/messages.hpp"
 
 #include <caf/all.hpp>
 
@@ -11,35 +11,23 @@ using namespace std::chrono_literals;
 constexpr auto reply_time = 5s;
 constexpr std::size_t asked_at_once = 256; ///< a shard's mailbox is for clients, too
 
-/// One question to each shard; `take` hears every good answer. False if one did not answer, or not well.
-template <class Take>
-bool ask_shards(caf::actor_system& system, const shard_reach& shards, const queue::query& what, Take take) {
-  caf::scoped_actor self(system);
-  const auto count = shards.shards.size();
-  for (std::size_t i = 0; i < count; ++i) {
-    shard_work work;
-    work.questions.push_back({correlation_id{i}, what, false});
-    work.from = caf::actor_cast<caf::actor>(self);
-    if (shards.router) self->send(shards.router, routed_work{{static_cast<std::uint16_t>(i)}, std::move(work)});
-    else self->send(shards.shards[i], std::move(work));
-  }
-  std::size_t answered = 0;
-  bool good = true, late = false;
-  while (answered < count && !late) {
-    self->receive(
-        [&](shard_results& results) {
-          for (const auto& one : results.answers) {
-            ++answered;
-            const auto* tenants = one.outcome ? std::get_if<queue::tenants_answer>(&*one.outcome) : nullptr;
-            if (tenants)
-              take(*tenants);
-            else
-              good = false;
-          }
-        },
-        caf::after(reply_time) >> [&] { late = true; });
-  }
-  return good && !late;
+void send_to_shard(caf::scoped_actor& self, const shard_reach& shards, shard_id shard, shard_work work) {
+  work.from = caf::actor_cast<caf::actor>(self);
+  if (shards.router)
+    self->send(shards.router, routed_work{shard, std::move(work)});
+  else
+    self->send(shards.shards[shard.value], std::move(work));
+}
+
+/// Sends a query about tenants to every shard. False if one of them failed.
+bool ask_shards(caf::actor_system& system, const shard_reach& shards, const queue::query& query,
+                const std::function<void(const queue::tenants_answer&)>& take) {
+  std::vector<shard_question> queries;
+  queries.reserve(shards.shards.size());
+  for (std::size_t i = 0; i < shards.shards.size(); ++i) queries.push_back({{static_cast<std::uint16_t>(i)}, query});
+  return ask_all(system, shards, queries, [&](std::size_t, answer_effect& page) {
+    if (const auto* const tenants = std::get_if<queue::tenants_answer>(&*page.outcome)) take(*tenants);
+  });
 }
 
 void add(usage_page& to, const queue::tenant_summary& t) {
@@ -62,7 +50,6 @@ std::optional<node_status> ask_status(caf::actor_system& system, const caf::acto
 bool ask_all(caf::actor_system& system, const shard_reach& shards, const std::vector<shard_question>& what,
              const std::function<void(std::size_t, answer_effect&)>& take) {
   caf::scoped_actor self(system);
-  const auto me = caf::actor_cast<caf::actor>(self);
   std::size_t sent = 0, answered = 0;
   bool good = true, late = false;
   while (answered < what.size() && !late) {
@@ -71,14 +58,8 @@ bool ask_all(caf::actor_system& system, const shard_reach& shards, const std::ve
       for (; sent < what.size() && sent - answered < asked_at_once; ++sent) {
         auto& work = next[what[sent].shard];
         work.questions.push_back({correlation_id{sent}, what[sent].what, what[sent].want_bodies});
-        work.from = me;
       }
-    for (auto& [shard, work] : next) {
-      if (shards.router)
-        self->send(shards.router, routed_work{shard, std::move(work)});
-      else
-        self->send(shards.shards[shard.value], std::move(work));
-    }
+    for (auto& [shard, work] : next) send_to_shard(self, shards, shard, std::move(work));
     self->receive(
         [&](shard_results& results) {
           for (auto& one : results.answers) {
@@ -94,23 +75,30 @@ bool ask_all(caf::actor_system& system, const shard_reach& shards, const std::ve
   return good && !late;
 }
 
+std::vector<result<queue::reply>> propose_all(caf::actor_system& system, const shard_reach& shards,
+                                              std::vector<shard_proposal> commands, duration patience) {
+  caf::scoped_actor self(system);
+  std::map<shard_id, shard_work> by_shard;
+  for (std::size_t i = 0; i < commands.size(); ++i)
+    by_shard[commands[i].shard].proposals.push_back(
+        {correlation_id{i}, std::move(commands[i].command), std::move(commands[i].bodies)});
+  for (auto& [shard, work] : by_shard) send_to_shard(self, shards, shard, std::move(work));
+  std::vector<result<queue::reply>> replies(commands.size(), errc::timed_out);
+  bool late = false;
+  for (std::size_t received = 0; received < replies.size() && !late;) {
+    self->receive(
+        [&](shard_results& results) {
+          for (auto& one : results.replies) replies[one.to.value] = std::move(one.outcome);
+          received += results.replies.size();
+        },
+        caf::after(patience) >> [&] { late = true; });
+  }
+  return replies;
+}
+
 result<queue::reply> order_one(caf::actor_system& system, const shard_reach& shards, shard_id shard,
                                queue::command what) {
-  caf::scoped_actor self(system);
-  shard_work work;
-  work.proposals.push_back({correlation_id{1}, std::move(what), {}, false});
-  work.from = caf::actor_cast<caf::actor>(self);
-  if (shards.router)
-    self->send(shards.router, routed_work{shard, std::move(work)});
-  else
-    self->send(shards.shards[shard.value], std::move(work));
-  result<queue::reply> out = errc::timed_out;
-  self->receive(
-      [&](shard_results& results) {
-        for (auto& one : results.replies) out = std::move(one.outcome);
-      },
-      caf::after(reply_time) >> [] {});
-  return out;
+  return std::move(propose_all(system, shards, {shard_proposal{shard, std::move(what)}}, reply_time).front());
 }
 
 usage_page ask_usage(caf::actor_system& system, const shard_reach& shards, const std::string& after,

@@ -33,6 +33,14 @@ std::optional<Answer> ask_one(caf::actor_system& system, const shard_reach& shar
   return out;
 }
 
+struct shard_proposal {
+  shard_id shard;
+  queue::command command;
+  std::vector<shared_bytes> bodies{};
+};
+/// Returns a reply for each command. They may run in any order. After timed_out, a command may still have run.
+[[nodiscard]] std::vector<result<queue::reply>> propose_all(caf::actor_system& system, const shard_reach& shards,
+                                                            std::vector<shard_proposal> commands, duration patience);
 /// Has a command logged, and waits for its reply. Error: timed_out, where perhaps it was done.
 [[nodiscard]] result<queue::reply> order_one(caf::actor_system& system, const shard_reach& shards, shard_id shard,
                                              queue::command what);

@@ -1,5 +1,6 @@
 #include "node/admin/metrics/queue_sampler.hpp"
 
+#include "node/admin/common/list_cursor.hpp"
 #include "node/admin/common/shard_questions.hpp"
 
 #include <algorithm>
@@ -51,44 +52,20 @@ void reuse_details(queue_figures& figures, const std::vector<queue_figures>& bef
   figures.holds_dead_letters = previous->holds_dead_letters;
 }
 
-shard_question accounts_page(shard_id shard, const tenant_id& after) {
-  // An account whose queues are all empty may still have topics.
-  const queue::list_tenants list{
-      .after = after, .prefix = {}, .limit = sampled_page_items, .include_empty = true, .include_discards = true};
-  return {shard, {{}, list}};
-}
-
-shard_question queues_page(shard_id shard, const tenant_id& account, const std::string& after) {
-  queue::list_queues list{account, after, {}, sampled_page_items};
-  list.include_discards = true;
-  return {shard, {{account, {}}, std::move(list)}};
-}
-
-/// Adds one page to `into`, and the queries that follow from it to `next`.
-void take_listed_page(const shard_question& asked, const queue::answer& page, shard_figures& into,
-                      std::vector<shard_question>& next) {
-  if (const auto* const accounts = std::get_if<queue::tenants_answer>(&page)) {
-    for (const auto& account : accounts->items) next.push_back(queues_page(asked.shard, account.name, {}));
-    if (accounts->more && !accounts->items.empty())
-      next.push_back(accounts_page(asked.shard, accounts->items.back().name));
-  }
-  const auto* const queues = std::get_if<queue::queues_answer>(&page);
-  if (queues == nullptr || queues->items.empty()) return;
-  const auto& account = asked.what.queue.tenant;
-  for (const auto& summary : queues->items) {
+void add_listed_queues(shard_id shard, const tenant_id& account, const queue::queues_answer& page, shard_figures& into) {
+  for (const auto& summary : page.items) {
     const queue_ref name{account, summary.name};
     const std::string partition = summary.partitions > 1 ? std::to_string(summary.partition) : "";
-    if (has_discard_series(summary, queues->now + shard_listing_age_max))
-      into.discards.push_back({name, asked.shard, partition, summary.is_delivery_queue, summary.discards,
+    if (has_discard_series(summary, page.now + shard_listing_age_max))
+      into.discards.push_back({name, shard, partition, summary.is_delivery_queue, summary.discards,
                                summary.next_expiry, summary.delivery, stored_counts::of(summary).messages(),
                                summary.topic.value_or(queue::topic_counts{})});
     const auto counts = stored_counts::of(summary);
     if (counts.messages() == 0) continue;
-    into.queues.push_back({.name = name, .shard = asked.shard, .partition = partition, .counts = counts});
+    into.queues.push_back({.name = name, .shard = shard, .partition = partition, .counts = counts});
     into.queues.back().is_delivery_queue = summary.is_delivery_queue;
     into.accounts[account] += counts;
   }
-  if (queues->more) next.push_back(queues_page(asked.shard, account, queues->items.back().name));
 }
 
 } // namespace
@@ -103,24 +80,24 @@ bool queue_sampler::is_current(const shard_status& shard, duration now) const {
 }
 
 void queue_sampler::list(queue_sample& into, const job& self) const {
-  std::vector<shard_question> round;
-  for (const auto& [shard, figures] : into) round.push_back(accounts_page(shard, {}));
-  // Each round continues after the names of the previous one, so the loop ends.
-  while (!round.empty() && !self.is_cancelled()) {
-    std::vector<shard_question> next;
-    std::vector<bool> answered(round.size());
-    ask_all(system_, shards_, round, [&](std::size_t i, answer_effect& page) {
-      answered[i] = true;
-      auto& figures = into.at(round[i].shard);
-      take_listed_page(round[i], *page.outcome, figures, next);
-      if (figures.queues.size() > 2 * most_.queues) trim_queues(figures.queues, most_.queues);
-      if (figures.discards.size() > 2 * most_.queues) select_discards(figures.discards, most_.queues, clock_().wall);
-    });
-    for (std::size_t i = 0; i < round.size(); ++i)
-      if (!answered[i]) into.erase(round[i].shard);
-    std::erase_if(next, [&](const shard_question& one) { return !into.contains(one.shard); });
-    round = std::move(next);
-  }
+  list_cursor cursor(system_, shards_);
+  // An account whose queues are all empty may still have topics.
+  const queue::list_tenants accounts{
+      .after = {}, .prefix = {}, .limit = sampled_page_items, .include_empty = true, .include_discards = true};
+  for (const auto& [shard, figures] : into) cursor.add(shard, accounts);
+  const auto on_account = [&](shard_id shard, const queue::tenant_summary& account) {
+    queue::list_queues queues{account.name, {}, {}, sampled_page_items};
+    queues.include_discards = true;
+    cursor.add(shard, queues);
+  };
+  const auto on_queues = [&](shard_id shard, const tenant_id& account, const queue::queues_answer& page) {
+    auto& figures = into.at(shard);
+    add_listed_queues(shard, account, page, figures);
+    if (figures.queues.size() > 2 * most_.queues) trim_queues(figures.queues, most_.queues);
+    if (figures.discards.size() > 2 * most_.queues) select_discards(figures.discards, most_.queues, clock_().wall);
+  };
+  while (!cursor.is_done() && !self.is_cancelled()) cursor.advance({on_account, on_queues});
+  for (const shard_id shard : cursor.failed()) into.erase(shard);
 }
 
 void queue_sampler::read_details(const std::vector<queue_figures*>& queues) const {

@@ -1,5 +1,6 @@
 #include "node/admin/queues/queue_survey.hpp"
 
+#include "node/admin/common/list_cursor.hpp"
 #include "node/admin/common/shard_questions.hpp"
 
 #include <algorithm>
@@ -108,10 +109,10 @@ void take_counts(surveyed_queue& to, const queue::queue_summary& from) {
   to.dead_letters.clear();
 }
 
-shard_question queues_of(const tenant_id& tenant, shard_id shard) {
+queue::list_queues queues_of(const tenant_id& tenant) {
   queue::list_queues list{tenant, {}, {}, queues_a_question, true};
   list.include_discards = true;
-  return {shard, {{tenant, {}}, std::move(list)}};
+  return list;
 }
 
 } // namespace
@@ -217,81 +218,58 @@ std::set<shard_id> queue_survey::changed_shards(duration now) {
   return out;
 }
 
-/// Asks and follows pages. False: a shard did not say all.
-bool queue_survey::follow(std::vector<shard_question> ask, listing& into, std::size_t most) {
-  bool good = true;
-  std::vector<shard_question> next;
-  while (!ask.empty() && into.count <= most) {
-    next.clear();
-    good = ask_all(system_, o_.shards, ask,
-                   [&](std::size_t i, answer_effect& a) {
-                     const auto& asked = ask[i];
-                     if (const auto* const tenants = std::get_if<queue::tenants_answer>(&*a.outcome)) {
-                       for (const auto& t : tenants->items) {
-                         into.count += t.queues;
-                         into.asked.emplace(t.name, asked.shard);
-                         next.push_back(queues_of(t.name, asked.shard));
-                       }
-                       if (!tenants->more || tenants->items.empty()) return;
-                       auto more = std::get<queue::list_tenants>(asked.what.what);
-                       more.after = tenants->items.back().name;
-                       next.push_back({asked.shard, {{}, std::move(more)}});
-                     } else if (const auto* const queues = std::get_if<queue::queues_answer>(&*a.outcome)) {
-                       auto more = std::get<queue::list_queues>(asked.what.what);
-                       for (const auto& q : queues->items) {
-                         auto& one = into.queues.emplace_back();
-                         one.account = more.tenant;
-                         one.queue = q.name;
-                         one.shard = asked.shard;
-                         one.oldest = q.visible > 0 ? q.oldest_created : no_instant;
-                         take_counts(one, q);
-                       }
-                       if (!queues->more || queues->items.empty()) return;
-                       more.after = queues->items.back().name;
-                       next.push_back({asked.shard, {{more.tenant, {}}, std::move(more)}});
-                     }
-                   }) &&
-           good;
-    ask.swap(next);
-  }
-  return good;
+/// Reads the cursor's lists, and the queues of every tenant in them.
+void queue_survey::follow(list_cursor& cursor, listing& into, std::size_t most) {
+  const auto on_tenant = [&](shard_id shard, const queue::tenant_summary& tenant) {
+    into.count += tenant.queues;
+    into.asked.emplace(tenant.name, shard);
+    cursor.add(shard, queues_of(tenant.name));
+  };
+  const auto on_queues = [&](shard_id shard, const tenant_id& tenant, const queue::queues_answer& page) {
+    for (const auto& listed : page.items) {
+      auto& one = into.queues.emplace_back();
+      one.account = tenant;
+      one.queue = listed.name;
+      one.shard = shard;
+      one.oldest = listed.visible > 0 ? listed.oldest_created : no_instant;
+      take_counts(one, listed);
+    }
+  };
+  while (!cursor.is_done() && into.count <= most) cursor.advance({on_tenant, on_queues});
 }
 
-/// False: a shard did not say all; then what is known of it is old. Nothing: there are more than `most`.
 std::optional<bool> queue_survey::list_queues(const std::set<shard_id>& of, const queue_list& before, queue_list& into,
                                               std::size_t most) {
   if (of.empty()) return true;
   listing all;
-  std::vector<shard_question> ask;
+  list_cursor cursor(system_, o_.shards);
   for (const auto shard : of) {
     queue::list_tenants tenants;
     tenants.limit = tenants_a_question;
     tenants.include_discards = true;
-    ask.push_back({shard, {{}, tenants}});
+    cursor.add(shard, tenants);
   }
-  bool good = follow(std::move(ask), all, most);
+  follow(cursor, all, most);
   // A shard names whoever has messages there. Queues that are empty and have settings count, too: their dead letters
   // may lie elsewhere.
   std::set<tenant_id> known;
   for (const auto& [tenant, shard] : all.asked) known.insert(known.end(), tenant);
   for (const auto& q : before) known.insert(q.account);
-  ask.clear();
   for (const auto& tenant : known)
     for (const auto shard : placement::shards_of(tenant, o_.routing))
-      if (of.contains(shard) && all.asked.emplace(tenant, shard).second) ask.push_back(queues_of(tenant, shard));
-  good = follow(std::move(ask), all, most) && good;
+      if (of.contains(shard) && all.asked.emplace(tenant, shard).second) cursor.add(shard, queues_of(tenant));
+  follow(cursor, all, most);
   // A partition can be on any shard, and has rates even while it is empty.
   std::set<tenant_id> wide;
   for (const auto* const list : {&before, &std::as_const(all.queues)})
     for (const auto& q : *list)
       if (is_partition(q)) wide.insert(q.account);
-  ask.clear();
   for (const auto& tenant : wide)
     for (const auto shard : of)
-      if (!all.asked.contains({tenant, shard})) ask.push_back(queues_of(tenant, shard));
-  good = follow(std::move(ask), all, most) && good;
+      if (!all.asked.contains({tenant, shard})) cursor.add(shard, queues_of(tenant));
+  follow(cursor, all, most);
   into = std::move(all.queues);
-  return all.count <= most ? std::optional(good) : std::nullopt;
+  return all.count <= most ? std::optional(cursor.failed().empty()) : std::nullopt;
 }
 
 /// Rates, the age of what is visible and settings, of queues that did something. `changed` has one for each queue.

@@ -23,7 +23,7 @@
 
 namespace burrow {
 
-struct shard_question;
+class list_cursor;
 
 struct surveyed_queue {
   std::string account, queue;
@@ -101,7 +101,7 @@ class queue_survey {
     std::set<std::pair<tenant_id, shard_id>> asked;
     std::size_t count = 0; ///< of queues, as far as tenants were named
   };
-  [[nodiscard]] bool follow(std::vector<shard_question> ask, listing& into, std::size_t most);
+  static void follow(list_cursor& cursor, listing& into, std::size_t most);
   [[nodiscard]] std::optional<bool> list_queues(const std::set<shard_id>& of, const queue_list& before,
                                                 queue_list& into, std::size_t most);
   [[nodiscard]] bool look_into(queue_list& queues, const std::vector<bool>& changed);

@@ -2,6 +2,7 @@
 
 #include "cluster/queue/types/copy_command.hpp"
 #include "cluster/routing/settings/repair_plan.hpp"
+#include "node/admin/common/list_cursor.hpp"
 #include "node/admin/common/shard_questions.hpp"
 
 #include <spdlog/spdlog.h>
@@ -81,31 +82,22 @@ class layout_check {
       if (!answered[i]) responding_.erase(questions[i].shard);
   }
 
-  /// Calls `take` with each shard and each item of its list.
-  template <class Answer, class List, class Take>
-  void read_lists(const tenant_id& account, const List& list, Take take) {
-    std::vector<shard_question> next;
-    next.reserve(responding_.size());
-    for (const shard_id shard : responding_) next.push_back({shard, {{account, {}}, list}});
-    while (!next.empty())
-      read<Answer>(std::exchange(next, {}), [&](const shard_question& question, Answer& page) {
-        if (page.more && !page.items.empty()) {
-          auto rest = list;
-          rest.after = page.items.back().name;
-          next.push_back({question.shard, {{account, {}}, std::move(rest)}});
-        }
-        for (auto& item : page.items) take(question.shard, std::move(item));
-      });
+  /// Reads the whole list from each shard.
+  template <class List>
+  void read_lists(const List& list, const list_cursor::visitor& visit) {
+    list_cursor cursor(system_, options_.shards);
+    for (const shard_id shard : responding_) cursor.add(shard, list);
+    while (!cursor.is_done() && !job_.is_cancelled()) cursor.advance(visit);
+    for (const shard_id shard : cursor.failed()) responding_.erase(shard);
   }
 
   /// The accounts that have had a partition on a shard on which they have a message or a queue.
   std::set<tenant_id> find_wide_accounts() {
     std::vector<shard_question> totals;
-    read_lists<queue::tenants_answer>(
-        {}, queue::list_tenants{{}, {}, layout_page_items, true},
-        [&](shard_id shard, const queue::tenant_summary& account) {
-          totals.push_back({shard, {{account.name, {}}, queue::tenant_total{account.name}}});
-        });
+    const auto on_account = [&](shard_id shard, const queue::tenant_summary& account) {
+      totals.push_back({shard, {{account.name, {}}, queue::tenant_total{account.name}}});
+    };
+    read_lists(queue::list_tenants{{}, {}, layout_page_items, true}, {.tenant = on_account});
     std::set<tenant_id> wide;
     read<queue::tenants_answer>(std::move(totals), [&](const shard_question& question, const auto& total) {
       if (total.wide) wide.insert(question.what.queue.tenant);
@@ -117,9 +109,11 @@ class layout_check {
     queue::list_queues list{account, {}, {}, layout_page_items};
     list.include_tombstones = true; // and every other queue that has a layout
     std::map<std::string, listed_partitions> out;
-    read_lists<queue::queues_answer>(account, list, [&](shard_id shard, const queue::queue_summary& part) {
-      if (part.layout_revision != 0) out[part.name].emplace(shard, part);
-    });
+    const auto on_queues = [&](shard_id shard, const tenant_id&, const queue::queues_answer& page) {
+      for (const auto& part : page.items)
+        if (part.layout_revision != 0) out[part.name].emplace(shard, part);
+    };
+    read_lists(list, {.queues = on_queues});
     return out;
   }
 

@@ -1,9 +1,8 @@
 #include "node/admin/tasks/tenant_removal.hpp"
 
-#include "actors/forwarding/shard_calls.hpp"
 #include "cluster/queue/types/copy_command.hpp"
+#include "node/admin/common/list_cursor.hpp"
 
-#include <caf/all.hpp>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
@@ -14,25 +13,15 @@ namespace {
 constexpr auto removal_every = std::chrono::seconds(1), removal_patience = std::chrono::seconds(10);
 constexpr std::uint32_t queues_a_step = 100;
 
-/// Hands work to a shard and waits until all of it is answered; false if that takes too long.
-template <class Take>
-bool have_done(caf::actor_system& system, const shard_reach& shards, shard_id shard, shard_work work, Take take) {
-  caf::scoped_actor self(system);
-  std::size_t open = work.proposals.size() + work.questions.size();
-  work.from = caf::actor_cast<caf::actor>(self);
-  if (shards.router)
-    self->send(shards.router, routed_work{shard, std::move(work)});
-  else
-    self->send(shards.shards[shard.value], std::move(work));
-  bool late = false;
-  while (open > 0 && !late)
-    self->receive(
-        [&](shard_results& results) {
-          open -= std::min(open, results.replies.size() + results.answers.size());
-          take(results);
-        },
-        caf::after(removal_patience) >> [&] { late = true; });
-  return !late;
+void add_queue_deletion(std::vector<shard_proposal>& commands, shard_id shard, const tenant_id& tenant,
+                        const queue::queue_summary& listed) {
+  const queue_ref name{tenant, listed.name};
+  if (listed.layout_revision != 0) return commands.push_back({shard, {name, {}, queue::erase_partition()}});
+  commands.push_back({shard, {name, {}, queue::purge{}}});
+  queue::configure forget;
+  forget.action = queue::configure_action::forget;
+  forget.deletes_queue = true; // and with it its subscriptions and its counts of discarded messages
+  commands.push_back({shard, {name, {}, std::move(forget)}});
 }
 
 } // namespace
@@ -84,39 +73,20 @@ bool tenant_removal::remove(const job& self, const identity::tenant& gone) {
 }
 
 bool tenant_removal::empty_shard(const job& self, const identity::tenant& gone, shard_id shard) {
-  for (std::string after;;) {
+  queue::list_queues list{gone.name, {}, {}, queues_a_step, true};
+  list.include_tombstones = list.include_discards = true;
+  list_cursor cursor(system_, o_.shards);
+  cursor.add(shard, list);
+  while (!cursor.is_done()) {
     if (self.is_cancelled() || !is_wanted(gone)) return false;
-    queue::list_queues list{gone.name, after, {}, queues_a_step, true};
-    list.include_tombstones = list.include_discards = true;
-    shard_work ask;
-    ask.questions.push_back({correlation_id{0}, {{gone.name, {}}, std::move(list)}, false});
-    std::optional<queue::queues_answer> found;
-    const bool asked = have_done(system_, o_.shards, shard, std::move(ask), [&](shard_results& results) {
-      for (auto& one : results.answers)
-        if (auto* const queues = one.outcome ? std::get_if<queue::queues_answer>(&*one.outcome) : nullptr)
-          found = std::move(*queues);
-    });
-    if (!asked || !found) return false;
-    if (found->items.empty()) return true;
-    after = found->items.back().name;
-    shard_work order;
-    std::uint64_t number = 0;
-    for (const auto& one : found->items) {
-      const queue_ref ref{gone.name, one.name};
-      if (one.layout_revision != 0) {
-        order.proposals.push_back({correlation_id{++number}, {ref, {}, queue::erase_partition()}, {}, false});
-        continue;
-      }
-      order.proposals.push_back({correlation_id{++number}, {ref, {}, queue::purge{}}, {}, false});
-      queue::configure forget;
-      forget.action = queue::configure_action::forget;
-      forget.deletes_queue = true; // and with it its subscriptions and its counts of discarded messages
-      order.proposals.push_back({correlation_id{++number}, {ref, {}, std::move(forget)}, {}, false});
-    }
-    // Whether each was done is seen when the shard is asked again.
-    if (!have_done(system_, o_.shards, shard, std::move(order), [](const shard_results&) {})) return false;
-    if (!found->more) return true;
+    std::vector<shard_proposal> commands;
+    cursor.advance({.queues = [&](shard_id, const tenant_id& tenant, const queue::queues_answer& page) {
+      for (const auto& listed : page.items) add_queue_deletion(commands, shard, tenant, listed);
+    }});
+    const auto replies = propose_all(system_, o_.shards, std::move(commands), removal_patience);
+    if (!std::ranges::all_of(replies, [](const auto& reply) { return reply.ok(); })) return false;
   }
+  return cursor.failed().empty();
 }
 
 } // namespace burrow

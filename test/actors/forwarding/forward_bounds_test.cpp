@@ -161,6 +161,7 @@ TEST_CASE("calls between shards go where the shard leads") {
 
   n.believes(0, n.id(1)); // which does not agree
   call();
+  n.run(duration{500});
   REQUIRE(replies.size() == 3);
   CHECK(replies[2].outcome.code() == errc::not_leader);
   CHECK(answers[2].outcome.code() == errc::not_leader);

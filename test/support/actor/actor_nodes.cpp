@@ -48,7 +48,7 @@ void actor_nodes::make(std::size_t at, actor_world_options options) {
   };
   n.dispatcher = spawn_dispatcher(n.world->system(), std::move(dispatcher));
   n.server = spawn_forward_server(n.world->system(), {n.net, n.world->supervisor(), n.world->routing(), clock});
-  n.router = spawn_shard_router(n.world->system(), {n.net, n.world->supervisor(), clock});
+  n.router = spawn_node_dispatcher(n.world->system(), n.world->supervisor(), n.world->routing(), n.net);
 }
 
 shard_id actor_nodes::shard_of(const queue_ref& queue) const {

@@ -3,7 +3,6 @@
 // tables say: a queue then has on each node what was put into it there.
 #pragma once
 
-#include "actors/forwarding/shard_calls.hpp"
 #include "actors/dispatch/dispatcher.hpp"
 #include "test/support/actor/actor_world.hpp"
 #include "test/support/cluster/loop_transport.hpp"
