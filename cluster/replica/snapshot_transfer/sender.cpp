@@ -102,7 +102,7 @@ void snapshot_sender::close_late() {
     const bool installed = one.at.value > 0 && progress && progress->match >= one.at; // its `done` was lost
     if (installed)
       finish(one);
-    else if (is_stalled(one.to, one.used))
+    else if (!progress || is_stalled(one.to, one.used)) // other shards may be waiting for the pin
       close(one.id);
   }
   for (auto at = catch_ups_.begin(); at != catch_ups_.end();) at = advance(*at) ? at + 1 : catch_ups_.erase(at);

@@ -107,3 +107,12 @@ TEST_CASE_FIXTURE(slow_copy, "long copy: a leader that is low on disk space does
   group.run(1s);
   CHECK(leader().disk.size(family::raft_log) < 80);
 }
+
+TEST_CASE_FIXTURE(slow_copy, "long copy: a follower that is removed releases the snapshot at once") {
+  group.stop(away);
+  auto voters = leader().subject->members().voters;
+  std::erase(voters, test::replica_group::member(away));
+  REQUIRE(leader().subject->change(group.now(leader()), {voters, {}}).ok());
+  group.run(2s);
+  CHECK(leader().pins.empty());
+}
