@@ -13,12 +13,15 @@ struct disk_activity {
   std::atomic<std::uint64_t> steps{0}; ///< odd during an operation
   std::atomic<std::uint64_t> syncs{0};
   std::atomic<bool> probe_failed{false}, low{false}, full{false};
+  std::atomic<bool> is_directory_missing{false};
+  /// Set by the node: the log writer must not wait for the directory any longer.
+  std::atomic<bool> is_stopping{false};
   /// Written by the thread that runs the disk_monitor.
   std::atomic<membership::disk_condition> condition{membership::disk_condition::ok};
 
   [[nodiscard]] membership::disk_sample sample() const {
     // In this order, the syncs never include the one that the operation is waiting for.
-    membership::disk_sample out{std::nullopt, syncs, probe_failed, low, full};
+    membership::disk_sample out{std::nullopt, syncs, probe_failed || is_directory_missing, low, full};
     if (const std::uint64_t step = steps; step % 2 == 1) out.operation = step;
     return out;
   }

@@ -55,7 +55,7 @@ void connection::ask(std::string host, std::uint16_t port, std::string question,
                      std::function<void(result<std::string>)> done) {
   question_ = std::move(question);
   done_ = std::move(done);
-  deadline_ = began_ + home_.patience();
+  deadline_ = began_ + home_.options().patience;
   dial(std::move(host), port);
 }
 

@@ -48,6 +48,13 @@ refusal judge_them(const core& home, const greeting& theirs, node_id meant, std:
   return why == refusal::other_cluster && home.has_outlived(them.cluster) ? refusal::recovered : why;
 }
 
+void report_if_foreign(const core& home, const connection& call) {
+  const auto& caller = call.theirs().who;
+  const auto& report = home.options().sinks.foreign_call;
+  const bool is_foreign = caller.cluster != hash128{} && caller.cluster != home.self().cluster;
+  if (is_foreign && !home.has_outlived(caller.cluster) && report) report(caller, call.address());
+}
+
 } // namespace
 
 // (g++ 12 destroys a temporary of an aggregate twice if it is made in the expression of a co_await: greetings are
@@ -60,6 +67,7 @@ task<void> connection::answer_call() {
   theirs_ = std::move(*hello);
   stream_ = theirs_.stream;
   auto why = judge_them(home_, theirs_, meant_, tls_);
+  if (why != refusal::certificate) report_if_foreign(home_, *this);
   if (why == refusal::none) why = home_.called_by(shared_from_this());
   if (why != refusal::none) {
     co_await refuse(why);
@@ -179,7 +187,7 @@ task<void> connection::put_question() {
 
 task<void> connection::take_question() {
   asked_ = true;
-  deadline_ = steady_clock::now() + home_.patience();
+  deadline_ = steady_clock::now() + home_.options().patience;
   frame_parser::parsed one;
   if (!co_await read_frame(one)) co_return;
   if (one.kind != static_cast<std::uint8_t>(frame_kind::join)) {

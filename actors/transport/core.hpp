@@ -67,7 +67,7 @@ public:
     return std::ranges::find(options_.outlived, cluster) != options_.outlived.end();
   }
   [[nodiscard]] std::shared_ptr<net::ssl::context> tls() const { return certificates_.context(); }
-  [[nodiscard]] duration patience() const { return options_.patience; }
+  [[nodiscard]] const peer_transport_options& options() const { return options_; }
   [[nodiscard]] standing standing_of(const node_identity& who) const;
   /// Whether a node that may have this stream gets it now: not if our own call is further on.
   [[nodiscard]] refusal called_by(const std::shared_ptr<connection>& one);

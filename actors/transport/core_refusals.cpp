@@ -14,7 +14,7 @@ std::string_view in_words(refusal why) {
   case refusal::other_version: return "it uses a different protocol version";
   case refusal::other_cluster: return "it belongs to another cluster";
   case refusal::own_id: return "it has this node's id: the data directory was copied, or the node connected to itself";
-  case refusal::name_in_use: return "its name is in use by another running node";
+  case refusal::name_in_use: return "its name or its id is in use by another running node";
   case refusal::old_life: return "a newer process of that node has already connected";
   case refusal::wrong_node: return "the connection was intended for another node";
   case refusal::certificate: return "its certificate does not match its node name";
@@ -44,6 +44,8 @@ standing core::standing_of(const node_identity& who) const {
   for (const auto& [id, p] : peers_) {
     if (id == who.node) out.life = p.life;
     else if (p.name == who.name && p.fast.up) out.name_taken = true;
+    // A copy of a running node has its id under another name.
+    if (id == who.node && p.fast.up && p.fast.up->theirs().who.name != who.name) out.name_taken = true;
   }
   return out;
 }
@@ -86,6 +88,11 @@ void core::refused_by(const connection& one, refusal why) {
                fmt::format("the node at {} refused this node: the cluster was recovered without it (burrow recover) "
                            "and has a new history. This node's data belongs to the old history. Keep its data "
                            "directory if any messages are missing, and rejoin with an empty one",
+                           name_of(one)));
+  if (why == refusal::name_in_use)
+    return say(level::warning,
+               fmt::format("the node at {} refused this node: name_in_use. A running node has its name or its id. If the "
+                           "data directory is a copy, stop this node, empty the directory and start it with join",
                            name_of(one)));
   say(level::warning, fmt::format("the node at {} refused this node: {}", name_of(one), to_string(why)));
 }

@@ -45,7 +45,13 @@ std::vector<std::shared_ptr<connection>> discovery::search(steady_time now, bool
                                                            const std::function<bool(node_id)>& connected) {
   std::vector<std::shared_ptr<connection>> probes;
   if (options_.self.cluster == hash128{}) return probes;
-  const bool is_eager = is_peer_missing || now < first_search_ + bounds::eager_search_for;
+  // An empty node that starts at a seed listens for these probes before it founds a cluster.
+  const bool is_seed_down = std::ranges::any_of(seeds_, [](const auto& one) {
+    return !one.second.is_self && (one.second.state == seed_state::closed || one.second.state == seed_state::silent);
+  });
+  const bool has_seed_left = std::ranges::any_of(
+      seeds_, [&](const auto& one) { return one.second.state == seed_state::member && !connected(one.second.node); });
+  const bool is_eager = is_peer_missing || is_seed_down || has_seed_left || !unresolved_.empty() || now < first_search_ + bounds::eager_search_for;
   if (first_search_ == steady_time{})
     first_search_ = now;
   else if (now < last_search_ + (is_eager ? bounds::search_every : bounds::idle_search_every))

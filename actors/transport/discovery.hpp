@@ -33,7 +33,7 @@ class discovery {
   [[nodiscard]] std::vector<net::ip::tcp::endpoint> dial_order(const resolved_host& host, std::uint16_t port);
 
   /// If a search is due, starts and returns probes of the seeds, except of those whose node is connected. Searches are
-  /// more frequent while a known peer is not connected.
+  /// more frequent while a known peer or a seed is down.
   [[nodiscard]] std::vector<std::shared_ptr<connection>> search(steady_time now, bool is_peer_missing,
                                                                 const std::function<bool(node_id)>& connected);
   /// The node at a seed has completed the handshake of a probe.

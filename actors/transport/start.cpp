@@ -5,6 +5,7 @@
 #include "cluster/base/assert.hpp"
 
 #include <atomic>
+#include <future>
 #include <thread>
 
 namespace burrow {
@@ -111,6 +112,22 @@ result<std::unique_ptr<peer_transport>> start_peer_transport(peer_transport_opti
   auto made = std::make_unique<asio_peer_transport>(std::move(options));
   if (auto opened = made->open(); !opened) return opened.error();
   return std::unique_ptr<peer_transport>{std::move(made)};
+}
+
+bool is_running_at(peer_transport_options options, const peer_address& address) {
+  options.port = 0;
+  options.self.cluster = {}; // so that no peer takes this process for the node
+  options.patience = transport::bounds::dial_time_max;
+  options.registry = nullptr;
+  options.sinks = {};
+  options.sinks.received = [](const frame_received&) {};
+  std::promise<bool> has_own_id;
+  const auto prober = start_peer_transport(std::move(options));
+  if (!prober) return false;
+  (*prober)->ask(address.host, address.port, "?", [&](const result<std::string>& response) {
+    has_own_id.set_value(!response && response.error().context.ends_with(to_string(transport::refusal::own_id)));
+  });
+  return has_own_id.get_future().get();
 }
 
 } // namespace burrow

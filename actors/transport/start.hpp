@@ -39,6 +39,9 @@ struct peer_transport_sinks {
   std::function<void(level, std::string)> log;
   /// All seeds except this node itself, a few times per second once this node belongs to a cluster. May be empty.
   std::function<void(std::vector<seed_report>)> seeds;
+  /// A member of a cluster to which this node does not belong has called, so it expects one of its nodes here. May be
+  /// empty.
+  std::function<void(const node_identity& caller, const std::string& address)> foreign_call{};
 };
 
 struct peer_transport_tls {
@@ -68,5 +71,9 @@ struct peer_transport_options {
 
 /// Errors: config_invalid, naming the address or the file that is to blame.
 [[nodiscard]] result<std::unique_ptr<peer_transport>> start_peer_transport(peer_transport_options options);
+
+/// Whether a process with the id of `options.self` listens at that address. Blocks for a few seconds at most. Call it
+/// before this process listens, which could be at that address too.
+[[nodiscard]] bool is_running_at(peer_transport_options options, const peer_address& address);
 
 } // namespace burrow

@@ -63,7 +63,7 @@ void bootstrap::asked(std::uint64_t question, const join_request& what, const st
         join_answer_effect{question, no_admission(standing::empty, "this node has not joined a cluster yet")});
     return;
   }
-  if (what.promise && !creator_) give(*what.promise);
+  if (what.promise && !creator_ && may_found_) give(*what.promise);
   if (creator_ && promise_ && what.promised == promise_) {
     others_.insert_or_assign(listed_as.value_or(what.self.cluster), what.self);
     conclude();
@@ -112,7 +112,7 @@ void bootstrap::conclude() {
     const auto is_starting = [](const auto& item) {
       return item.second.is == standing::empty && item.second.expect == 0;
     };
-    if (std::ranges::any_of(heard_, is_starting)) return;
+    if (!may_found_ || std::ranges::any_of(heard_, is_starting)) return;
     // All are heard, and none is a member. An id that was promised to an earlier life of this node is taken over.
     std::optional<hash128> found;
     for (const auto& [address, answer] : heard_) {

@@ -67,6 +67,8 @@ class bootstrap {
   void answered(const std::string& address, const join_answer& answer);
   /// The promise of the last promise_effect is on disk.
   void promised();
+  /// While false, this node joins a cluster that it finds, but neither proposes a new one nor promises to join one.
+  void allow_founding(bool allowed) { may_found_ = allowed; }
 
   [[nodiscard]] std::vector<bootstrap_effect> take_effects();
   /// For the log and `status`: who is waited for and why.
@@ -81,7 +83,7 @@ class bootstrap {
   [[nodiscard]] join_answer own_answer() const;
 
   bootstrap_options options_;
-  bool creator_ = false, created_ = false;
+  bool creator_ = false, created_ = false, may_found_ = true;
   std::optional<hash128> promise_;                 ///< on disk
   std::optional<hash128> writing_;                 ///< on its way there
   std::vector<std::uint64_t> waiting_;             ///< questions answered when it is

@@ -108,6 +108,19 @@ bool is_filled(const view_index& seen, std::size_t n, const shard_target& target
 
 std::string shards_text(std::size_t count) { return std::to_string(count) + (count == 1 ? " shard" : " shards"); }
 
+/// The nodes that are down, and whose replicas `node` would get if they were decommissioned.
+std::set<std::string> predecessors_of(const view_index& seen, node_id node) {
+  cluster_view later = seen.view;
+  for (auto& entry : later.nodes)
+    if (seen.stays(entry.node) && !seen.alive(entry.node)) entry.state = node_state::leaving;
+  std::set<std::string> names;
+  for (const auto& target : target_of(view_index(later)))
+    for (const slot& one : target.slots)
+      if (one.to == node && one.why == reason::repair && seen.stays(one.voter.node))
+        names.insert(seen.entry(one.voter.node)->name);
+  return names;
+}
+
 } // namespace
 
 loss can_lose(const cluster_view& view) {
@@ -150,8 +163,13 @@ std::vector<std::string> why_not_caught_up(const cluster_view& view, node_id nod
     const auto is_behind = [&](const slot& one) { return one.to == node && !is_filled(seen, n, targets[n], one); };
     if (std::ranges::any_of(targets[n].slots, is_behind)) ++behind;
   }
-  if (behind == 0) return {};
-  return {"this node has not caught up with " + shards_text(behind)};
+  if (behind > 0) return {"this node has not caught up with " + shards_text(behind)};
+  std::vector<std::string> reasons;
+  if (!duties_of(view.map, node).empty()) return reasons;
+  for (const auto& name : predecessors_of(seen, node))
+    reasons.push_back("this node has no replicas yet, and is to take over those of a node that is down. If that node "
+                      "will not return, run: burrow node decommission " + name);
+  return reasons;
 }
 
 std::vector<std::string> why_not_safe_to_stop(const cluster_view& view, node_id node) {

@@ -382,6 +382,7 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
 
 void running_node::stop() {
   if (std::exchange(stopped_, true)) return;
+  health_.disk()->is_stopping = true;
   services_.schedules.reset();
   services_.webhooks.reset();
   health_.stop();
@@ -419,7 +420,8 @@ result<std::unique_ptr<node>> node::open(const loaded_settings& with) {
   if (!startup) return startup.error();
   std::unique_ptr<cluster_services> cluster;
   if (in_cluster(with.values)) cluster = std::make_unique<cluster_services>(with.values, registry);
-  auto data = data_directory::open(with.values, cluster ? cluster->former() : node_former{});
+  const auto report = [&](std::string reason) { (*startup)->add_reason(std::move(reason)); };
+  auto data = data_directory::open(with.values, cluster ? cluster->former(report) : node_former{});
   if (!data) return data.error();
   if (auto same = check_shards_per_account(with, data->identity); !same) return same.error();
   if (cluster)

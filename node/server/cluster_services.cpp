@@ -53,6 +53,20 @@ std::vector<peer_address> seeds_of(const settings& with) {
   return out;
 }
 
+/// A node at a new address has either moved, or runs on a copy of the data directory. The copy would evict the
+/// original, and then vote without what the original has confirmed since.
+result<void> check_not_copied(const settings& with, const placement::map_order& map,
+                              const peer_transport_options& options) {
+  const auto* const known = placement::find(map.nodes, options.self.node);
+  if (map.nodes.size() < 2 || known == nullptr || known->cluster == own_entry(with, known->node).cluster) return {};
+  const auto address = split_address(known->cluster);
+  if (!address || !is_running_at(options, {address->first, static_cast<std::uint16_t>(address->second + 1)})) return {};
+  return error{errc::config_invalid,
+               fmt::format("data: {} is a copy of the data directory of {}, which is running at {}. To add a node, empty "
+                           "the directory and start with join. To move {}, stop it and then copy its directory again",
+                           with.data, known->name, known->cluster, known->name)};
+}
+
 mapped_nodes mapped_nodes_of(const std::vector<placement::node_entry>& nodes) {
   mapped_nodes out;
   for (const auto& n : nodes) out.states.emplace(n.node, n.state);
@@ -92,6 +106,9 @@ result<void> cluster_services::start_transport(node_identity self) {
     d->ask(std::move(question), std::move(from), std::move(answer));
   };
   o.sinks.seeds = [watch = watched_join()](const std::vector<seed_report>& seeds) { watch->update(seeds); };
+  o.sinks.foreign_call = [watch = watched_join()](const node_identity& caller, const std::string& from) {
+    watch->note_caller(caller.name, from);
+  };
   o.sinks.log = [](peer_transport_sinks::level level, const std::string& line) {
     using l = peer_transport_sinks::level;
     const auto to = level == l::error     ? spdlog::level::err
@@ -104,20 +121,21 @@ result<void> cluster_services::start_transport(node_identity self) {
                                with_.data + "/certificates"};
   o.registry = registry_;
   o.seed = random_number();
+  if (auto original = map_ ? check_not_copied(with_, *map_, o) : result<void>{}; !original) return original;
   auto made = start_peer_transport(std::move(o));
   if (!made) return made.error();
   transport_ = std::move(made).value();
   return {};
 }
 
-node_former cluster_services::former() {
-  return [this](node_id fresh) -> result<codec::node_record> {
+node_former cluster_services::former(unready_reporter report) {
+  return [this, reporter = std::move(report)](node_id fresh) -> result<codec::node_record> {
     const auto own = own_id(with_.data, fresh);
     if (!own) return own.error();
     const auto drawn = *own;
     const auto life = static_cast<std::uint64_t>(read_clocks().wall.ms);
     if (auto up = start_transport({{}, drawn, with_.node, life}); !up) return up.error();
-    auto got = form(with_, drawn, *transport_, *joins_);
+    auto got = form(with_, drawn, *transport_, *joins_, reporter);
     joins_->hand_to(nullptr);
     if (!got) return got.error();
     // Before the store says who this node is: with a map it is a member, without one it is the whole cluster.
@@ -140,7 +158,7 @@ result<void> cluster_services::know(data_directory& data) {
   if (!map) return map.error();
   map_ = std::move(map).value();
   if (map_ && map_->cluster != identity_.cluster)
-    return error{errc::corrupt, fmt::format("data: {}/{} belongs to another cluster", with_.data, cluster_file)};
+    return error{errc::corrupt, fmt::format("data: {}/{} belongs to another cluster than the store beside it. {}", with_.data, cluster_file, cluster_file_remedy)};
   // An earlier release may have run a cluster on the directory without removing the file.
   const bool is_alone = !data.fresh && (!map_ || map_->nodes.size() < 2);
   if (is_alone && !with_.join.empty() && is_freshly_restored(with_.data)) watched_join()->hold();

@@ -33,7 +33,7 @@ class cluster_services {
 
   /// For data_directory::open(): opens the peer transport and comes by a cluster, before the store knows who this node
   /// is. Errors: config_invalid (naming the setting), unavailable, io_failed.
-  [[nodiscard]] node_former former();
+  [[nodiscard]] node_former former(unready_reporter report);
   /// The directory is open: takes what it says of this node and the map that it keeps, and opens the peer transport if
   /// it is not. Errors: config_invalid, corrupt, io_failed.
   [[nodiscard]] result<void> know(data_directory& data);

@@ -30,6 +30,13 @@ using namespace std::chrono_literals;
 using steady = std::chrono::steady_clock;
 constexpr const char* promise_file = "PROMISE";
 constexpr duration say_every = 5s, ask_every = 500ms;
+/// Peers dial a missing node about once per second. Beyond loopback, an attempt may first have to time out.
+constexpr duration listen_on_loopback = 1500ms, listen_on_network = 3s;
+constexpr duration bootstrap_check_patience = 60s;
+/// All releases respond with this. It tells an empty node from a member that is starting.
+constexpr const char* not_joined_text = "this node has not joined a cluster yet";
+constexpr const char* founding_refused =
+    "its data directory is empty, but an existing cluster expects a node here, so it does not form a second one";
 
 /// On disk before it is told: the cluster that this node will join or none, and, since others count on it by then, its
 /// id.
@@ -121,6 +128,24 @@ formed new_cluster(const hash128& cluster, const node_entry& self, std::vector<n
   return out;
 }
 
+/// Listens for former peers before a node without `join` founds a cluster. If one calls, it waits until it is stopped:
+/// a caller does not say where it listens, and its silence later would not prove that its cluster is gone.
+result<void> listen_for_peers(const settings& with, const join_watch& watch, const unready_reporter& report) {
+  const auto own = parse_endpoint(with.cluster);
+  const auto until = steady::now() + (own && is_loopback(own->host) ? listen_on_loopback : listen_on_network);
+  for (std::optional<steady::time_point> logged; !asked_to_end(); std::this_thread::sleep_for(20ms)) {
+    const auto callers = watch.callers();
+    if (callers.empty() && steady::now() >= until) return {};
+    if (callers.empty() || (logged && steady::now() < *logged + 1min)) continue;
+    if (!logged) report(fmt::format("{}; restart it with join set to a member", founding_refused));
+    logged = steady::now();
+    spdlog::error("this node is not ready: {}. It was called by {}. To rejoin, restart it with join set to the cluster "
+                  "address of a member. To form a new cluster, stop those nodes or change cluster, and restart it",
+                  founding_refused, fmt::join(callers, ", "));
+  }
+  return error{errc::unavailable, "stopped before joining a cluster"};
+}
+
 class former {
 public:
   /// `was_in`: the cluster that this node is a member of, though its store is gone.
@@ -128,7 +153,7 @@ public:
     : with_(with), transport_(transport), self_(own_entry(with, self)), was_in_(std::move(was_in)),
       in_(std::make_shared<inbox>()) {}
 
-  result<formed> run(join_handler& joins) {
+  result<formed> run(join_handler& joins, const unready_reporter& report) {
     joins.hand_to(
         [in = in_](std::string q, std::string, join_handler::answer to) { in->ask(std::move(q), std::move(to)); });
     const auto promised = read_promise(with_.data);
@@ -139,10 +164,14 @@ public:
       bootstrap_options o{own_address_, addresses(), {random_number(), random_number()}};
       if (auto fine = check_bootstrap(o, with_.bootstrap_expect); !fine) return fine.error();
       bootstrap_.emplace(std::move(o), *promised ? std::optional((**promised).cluster) : std::nullopt);
+      if (const auto checked = parse_endpoints(with_.bootstrap_check))
+        for (const auto& one : *checked) unchecked_.insert(text_of(one));
+      unchecked_.erase(own_address_);
     }
     while (!done_) {
       if (asked_to_end()) return error{errc::unavailable, "stopped before joining a cluster"};
       if (bootstrap_) {
+        check_for_cluster(*joins.watched_join());
         bootstrap_->tick({since_start().count()});
         carry_out();
       } else if (const auto now = steady::now(); now >= ask_at_) {
@@ -151,7 +180,7 @@ public:
       }
       hear();
       if (failed_) return *failed_;
-      say();
+      say(report);
     }
     return std::move(*done_);
   }
@@ -171,6 +200,16 @@ private:
   static std::string text_of(const endpoint& e) {
     return e.host.find(':') != std::string::npos ? fmt::format("[{}]:{}", e.host, e.port)
                                                  : fmt::format("{}:{}", e.host, e.port);
+  }
+
+  /// The nodes in `join` may all have lost their disks, while other members of their cluster have not.
+  void check_for_cluster(const join_watch& watch) {
+    for (auto& caller : watch.callers()) members_found_.insert(std::move(caller));
+    if (members_found_.empty() && since_start() >= bootstrap_check_patience) unchecked_.clear();
+    bootstrap_->allow_founding(unchecked_.empty() && members_found_.empty());
+    if (steady::now() < ask_at_) return;
+    ask_at_ = steady::now() + ask_every;
+    for (const auto& address : unchecked_) ask(address, std::nullopt);
   }
 
   /// Asks one address after the other; who refuses does so for good.
@@ -218,7 +257,7 @@ private:
       if (bootstrap_)
         bootstrap_->asked(q.number, q.what, listed_.entry_of(q.what.self.cluster));
       else
-        in_->answer(q.number, no_admission(standing::empty, "this node has not joined a cluster yet"));
+        in_->answer(q.number, no_admission(standing::empty, not_joined_text));
     }
     if (bootstrap_) carry_out();
   }
@@ -238,6 +277,8 @@ private:
     } else if (news == join_news::refused) {
       failed_ = error{errc::config_invalid, fmt::format("join: {} refused this node: {}", address, a.text)};
     } else if (bootstrap_) {
+      if (a.is == standing::member && unchecked_.contains(address)) members_found_.insert(address);
+      if (a.text == not_joined_text || a.expect > 0) unchecked_.erase(address);
       bootstrap_->answered(address, a);
     }
   }
@@ -273,9 +314,17 @@ private:
     }
   }
 
-  void say() {
+  void say(const unready_reporter& report) {
     if (steady::now() < say_at_) return;
     say_at_ = steady::now() + say_every;
+    if (bootstrap_ && !bootstrap_->promise() && !name_taken_at_ && !members_found_.empty()) {
+      if (!std::exchange(has_reported_, true)) report(founding_refused);
+      return spdlog::warn("this node is not ready: {}. Found {}. If that cluster has lost its majority, run burrow "
+                          "recover on its remaining nodes. To discard it, empty their data directories and restart "
+                          "this node", founding_refused, fmt::join(members_found_, ", "));
+    }
+    if (!unchecked_.empty() && members_found_.empty())
+      spdlog::info("bootstrap_check: waiting for {}", fmt::join(unchecked_, ", "));
     const auto whom = bootstrap_ && !name_taken_at_ ? bootstrap_->waiting_for()
                                                     : fmt::format("{}", fmt::join(addresses(), ","));
     spdlog::info("not in a cluster yet, waiting for {}{}{}", whom, last_words_.empty() ? "" : "; ", last_words_);
@@ -290,6 +339,9 @@ private:
   std::string own_address_ = self_.cluster; ///< as `join` spells it
   std::optional<bootstrap> bootstrap_;
   std::set<std::string> asking_;
+  std::set<std::string> unchecked_;     ///< addresses in bootstrap_check that are not known to be empty nodes
+  std::set<std::string> members_found_; ///< of an existing cluster
+  bool has_reported_ = false;
   std::optional<formed> done_;
   std::optional<error> failed_;
   std::optional<duration> name_taken_at_; ///< first heard that another node has this one's name
@@ -327,11 +379,13 @@ void join_handler::ask(std::string question, std::string from, answer to) {
     to(codec::encode_admin(no_admission(standing::empty, "this node is starting; retry later")));
 }
 
-result<formed> form(const settings& with, node_id self, peer_transport& transport, join_handler& joins) {
+result<formed> form(const settings& with, node_id self, peer_transport& transport, join_handler& joins,
+ const unready_reporter& report) {
   auto was_in = read_cluster_file(with.data);
   if (!was_in) return was_in.error();
   if (*was_in && (**was_in).nodes.size() < 2) was_in->reset();
   if (with.join.empty() && !*was_in) {
+    if (auto alone = listen_for_peers(with, *joins.watched_join(), report); !alone) return alone.error();
     formed out;
     out.record = {self,
                   {random_number(), random_number()},
@@ -340,7 +394,7 @@ result<formed> form(const settings& with, node_id self, peer_transport& transpor
                   keys::format_latest};
     return out;
   }
-  return former(with, self, transport, std::move(*was_in)).run(joins);
+  return former(with, self, transport, std::move(*was_in)).run(joins, report);
 }
 
 } // namespace burrow

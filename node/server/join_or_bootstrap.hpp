@@ -32,6 +32,9 @@ public:
   handler whom_;
 };
 
+/// Takes a reason why the node is not ready, for its health checks.
+using unready_reporter = std::function<void(std::string)>;
+
 struct formed {
   codec::node_record record; ///< who this node is from now on
   std::optional<placement::map_order> map; ///< as given with the admission; none: it is a new cluster
@@ -47,6 +50,7 @@ struct formed {
 /// For a directory without a store. One with a CLUSTER file joins that cluster again, whatever the settings say, and
 /// asks the nodes it names, too. Blocks until there is a cluster, and says now and then whom it waits for. Errors:
 /// config_invalid (refused, and why), unavailable (the process was asked to end), io_failed.
-[[nodiscard]] result<formed> form(const settings& with, node_id self, peer_transport& transport, join_handler& joins);
+[[nodiscard]] result<formed> form(const settings& with, node_id self, peer_transport& transport, join_handler& joins,
+ const unready_reporter& report);
 
 } // namespace burrow

@@ -14,6 +14,8 @@ namespace burrow {
 namespace {
 
 constexpr std::chrono::minutes join_log_interval{1};
+constexpr std::chrono::seconds caller_kept_for{12};
+constexpr std::size_t callers_max = 16;
 
 /// The peer transport listens on the port after the one in `join`.
 std::string join_address_of(const seed_report& seed) {
@@ -44,7 +46,10 @@ void join_watch::hold() { is_on_hold_ = true; }
 
 void join_watch::update(const std::vector<seed_report>& seeds) {
   const std::lock_guard lock(mutex_);
+  // Until the first update the transport had no cluster, so it took every caller for a foreign one.
+  if (!first_update_) callers_.clear();
   if (!first_update_) first_update_ = clock::now();
+  std::erase_if(callers_, [](const auto& caller) { return caller.second + caller_kept_for < clock::now(); });
   std::map<std::string, seed_state> states;
   for (const auto& seed : seeds) states[join_address_of(seed)] = seed.state;
   if (is_on_hold_) {
@@ -56,12 +61,29 @@ void join_watch::update(const std::vector<seed_report>& seeds) {
       if (before == seed_state::foreign && states[address] != seed_state::empty) states[address] = before;
   }
   states_ = std::move(states);
-  foreign_nodes_.Set(static_cast<double>(facts().foreign.size()));
+  const auto in_join = facts().foreign.size();
+  foreign_nodes_.Set(static_cast<double>(in_join > 0 ? in_join : callers_.size()));
+}
+
+void join_watch::note_caller(const std::string& name, const std::string& address) {
+  const std::lock_guard lock(mutex_);
+  const auto caller = fmt::format("{} ({})", address, name);
+  if (callers_.size() < callers_max || callers_.contains(caller)) callers_[caller] = clock::now();
+}
+
+std::vector<std::string> join_watch::callers() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::string> out;
+  out.reserve(callers_.size());
+  for (const auto& [caller, at] : callers_) out.push_back(caller);
+  return out;
 }
 
 join_facts join_watch::facts() const {
   join_facts out;
   out.is_on_hold = is_on_hold_;
+  if (first_update_)
+    for (const auto& [caller, at] : callers_) out.callers.push_back(caller);
   const auto waited = first_update_ ? clock::now() - *first_update_ : clock::duration{0};
   for (const auto& [address, state] : states_) {
     if (state == seed_state::foreign) out.foreign.push_back(address);

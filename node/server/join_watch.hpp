@@ -1,4 +1,4 @@
-// Reports nodes of other clusters among the addresses in `join`, and keeps a freshly restored node on hold.
+// Reports nodes of other clusters that are in `join` or call this node, and keeps a freshly restored node on hold.
 //
 // Every restore creates a cluster of its own. If one backup is restored on several nodes, each would deliver all its
 // messages. A restored node therefore serves no client and admits no node until every address in `join` has turned out
@@ -33,6 +33,10 @@ class join_watch {
   void hold();
   /// Takes the results of the transport's probes. Does not block.
   void update(const std::vector<seed_report>& seeds);
+  /// A member of another cluster has called. Does not block.
+  void note_caller(const std::string& name, const std::string& address);
+  /// For a node that has no cluster yet: the members of any cluster that have called since its start.
+  [[nodiscard]] std::vector<std::string> callers() const;
   /// Logs the findings, and ends the hold when that is safe. Call it about once per second; it may write to the disk.
   void review();
 
@@ -50,6 +54,7 @@ class join_watch {
 
   mutable std::mutex mutex_;
   std::map<std::string, seed_state> states_; ///< by address, as `join` spells it
+  std::map<std::string, clock::time_point> callers_; ///< with the time of the last call
   std::optional<clock::time_point> first_update_;
   std::string logged_; ///< the finding that was logged last
   clock::time_point logged_at_;

@@ -44,7 +44,10 @@ void node_health::set_not_ready(std::vector<std::string> reasons) {
 
 std::vector<std::string> node_health::not_ready() const {
   auto out = reasons_;
-  if (disk_->is_hung()) out.insert(out.begin(), "the disk is hung: writes do not complete");
+  if (disk_->is_directory_missing)
+    out.insert(out.begin(), "the data directory is missing");
+  else if (disk_->is_hung())
+ out.insert(out.begin(), "the disk is hung: writes do not complete");
   return out;
 }
 
@@ -83,7 +86,7 @@ void node_health::run_disk_watch(const disk_listener& announce) {
     lock.unlock();
     if (announce) announce(now);
     // Last, because the log may be on the same disk.
-    if (now == disk_condition::hung)
+    if (now == disk_condition::hung && !disk_->is_directory_missing)
       spdlog::error("the disk is hung: a write to {} has failed, or has not completed within disk.timeout ({} s). This "
                     "node is not ready until writes complete again",
                     directory_, disk_timeout_s_);

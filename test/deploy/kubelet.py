@@ -109,6 +109,9 @@ class Pod:
             if 'resourceFieldRef' in source:
                 kind, resource = source['resourceFieldRef']['resource'].split('.')
                 own[variable['name']] = container['resources'][kind][resource]
+            elif entry := source.get('configMapKeyRef'):
+                if value := self.kubelet.get('configmaps/' + entry['name'])['data'].get(entry['key']):
+                    own[variable['name']] = value
             else:
                 own[variable['name']] = fields.get(source['fieldRef']['fieldPath'], '') if source else variable['value']
         return {'PATH': '/usr/bin', 'KUBERNETES_SERVICE_HOST': HOST, 'KUBERNETES_SERVICE_PORT': str(PORT), **own}

@@ -2,6 +2,7 @@
 
 #include "actors/gateway/access/origin.hpp"
 #include "actors/gateway/api/dialect_set.hpp"
+#include "actors/text/json_write.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/beast/http/status.hpp>
@@ -141,8 +142,10 @@ http_response startup_exchange::response() const {
   if (reads && request_.path == "/healthz/live")
     return {200, {{"Content-Type", "text/plain; charset=utf-8"}}, "live\n", true};
   if (reads && request_.path == "/metrics") return metrics_response();
+  std::string reasons = R"(, "reasons": ["it is starting")";
+  for (const auto& reason : options_.not_ready) json_string(reasons.append(", "), reason);
   const problem starting{problem_type::unavailable, "This node is starting. Its log says what it is waiting for.",
-                         R"(, "reasons": ["it is starting"])"};
+                         reasons + ']'};
   // A client retries only an error that it can parse.
   return create_dialects(options_).select(*where_.dialect, request_).refuse(request_, starting);
 }

@@ -30,6 +30,10 @@ class startup_server::loop {
     thread_.join();
   }
 
+  void add_reason(std::string reason) {
+    boost::asio::post(io_, [this, text = std::move(reason)] { options_.not_ready.push_back(text); });
+  }
+
   void release_ports() {
     auto done = std::make_shared<std::promise<void>>();
     boost::asio::post(io_, [this, done] {
@@ -114,6 +118,8 @@ startup_server::startup_server(gateway_options options, duration delay)
     : loop_(std::make_unique<loop>(std::move(options), delay)) {}
 
 startup_server::~startup_server() = default;
+
+void startup_server::add_reason(std::string reason) { loop_->add_reason(std::move(reason)); }
 
 void startup_server::release_ports() { loop_->release_ports(); }
 

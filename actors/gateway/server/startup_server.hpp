@@ -20,6 +20,8 @@ class startup_server {
   startup_server(const startup_server&) = delete;
   startup_server& operator=(const startup_server&) = delete;
 
+  /// Adds a reason to the 503. It must not be confidential.
+  void add_reason(std::string reason);
   /// Closes the listeners before it returns. Accepted connections still get their response. Call it at most once.
   void release_ports();
 

@@ -111,6 +111,8 @@ struct rocks_store::implementation {
   rocksdb::WriteBatch batch;
   std::uint64_t synced = 0; ///< sequence number of the last sync
   std::optional<std::int64_t> marked_at_ms;
+  std::set<std::uint64_t> wals_seen; ///< the numbers of the WAL files at the last check
+  std::uint64_t directory_inode = 0;
   bool failed = false; ///< a write or sync failed: nothing may be promised any more
 
   ~implementation();
@@ -126,6 +128,8 @@ struct rocks_store::implementation {
   /// Opens the database alone. Errors: those of open_refusal(); sync_failed.
   [[nodiscard]] result<void> open_database(recovery mode, bool create);
   void close_database();
+  /// Records the directory and its WAL files, to notice their deletion.
+  void note_files();
   /// Checks, then opens: the two ways to start.
   [[nodiscard]] result<void> open_strict();
   [[nodiscard]] result<void> open_what_is_left();

@@ -217,6 +217,7 @@ result<std::unique_ptr<rocks_store>> rocks_store::open(const rocks_options& opti
     if (!corrections) return corrections.error();
     self->mended.insert(self->mended.end(), corrections->begin(), corrections->end());
   }
+  self->note_files();
   return std::unique_ptr<rocks_store>(new rocks_store(std::move(self)));
 }
 
@@ -230,7 +231,8 @@ result<void> rocks_store::close() {
   BURROW_ASSERT(self_ != nullptr);
   result<void> done;
   if (!self_->failed && !self_->options.read_only) {
-    done = sync();
+    const auto saved = !self_->options.file_system && is_in_place() ? save_deleted_wals() : result<bool>(false);
+    done = saved ? sync() : result<void>(saved.error());
     if (done) done = self_->marker->advance(self_->synced);
   }
   self_.reset();

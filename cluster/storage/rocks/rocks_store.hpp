@@ -88,6 +88,12 @@ public:
   result<void> mark_synced(std::int64_t now_ms);
   static constexpr std::int64_t mark_period_ms = 1000;
 
+  /// False if the directory was deleted, moved or replaced, so that a restart would not find what is written now.
+  [[nodiscard]] bool is_in_place() const;
+  /// If another program has deleted a WAL file that is in use, writes its contents from memory to tables, and returns
+  /// true. Only for the writer. Error: io_failed.
+  [[nodiscard]] result<bool> save_deleted_wals();
+
   /// Syncs, marks, closes. Nothing may be called afterwards, and no read may be under way.
   result<void> close();
 

@@ -35,6 +35,7 @@ struct join_facts {
   bool is_on_hold = false;          ///< it was restored, and does not serve yet
   std::vector<std::string> foreign; ///< addresses of nodes of other clusters
   std::vector<std::string> awaited; ///< addresses that a node on hold is waiting for
+  std::vector<std::string> callers{}; ///< members of other clusters that expect one of their nodes at this address
 };
 /// At most one finding, and none if all is well.
 [[nodiscard]] std::vector<finding> diagnose_join(const join_facts& facts);

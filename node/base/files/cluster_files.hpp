@@ -35,4 +35,8 @@ struct outlived_cluster {
 /// Oldest first. Errors: corrupt, io_failed.
 [[nodiscard]] result<std::vector<outlived_cluster>> outlived_clusters(const std::string& directory);
 
+inline constexpr const char* cluster_file_remedy =
+    "Replace it with the file of that name from a running node of this cluster. If the cluster has never had another "
+    "node, remove it";
+
 } // namespace burrow

@@ -127,6 +127,8 @@ void check_cluster(const settings& s, std::vector<mistake>& out) {
           : !s.cluster_key.empty()       ? "cluster_key"
                                          : "cluster_ca"},
          fmt::format("{} of cluster_certificate, cluster_key, cluster_ca are set; set all three or none", files)});
+  if (const auto checked = parse_endpoints(s.bootstrap_check); !s.bootstrap_check.empty() && !checked)
+    out.push_back({{"bootstrap_check"}, checked.error().context});
   const auto others = s.join.empty() ? std::vector<endpoint>{} : parse_endpoints(s.join);
   if (!others)
     out.push_back({{"join"}, others.error().context});

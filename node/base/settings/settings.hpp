@@ -43,6 +43,7 @@ struct settings {
   std::string cluster;
   std::string join;
   std::uint64_t bootstrap_expect = 0;
+  std::string bootstrap_check;
   bool insecure_cluster = false;
   std::string cluster_certificate, cluster_key, cluster_ca;
   std::string secret_key_file;

@@ -43,6 +43,9 @@ const setting_row setting_rows[] = {
      "it."},
     {"bootstrap_expect", unit::count, &own::bootstrap_expect, 0, 9, true,
      "Number of empty nodes that form a new cluster. List them all in join. 0 disables this."},
+    {"bootstrap_check", unit::text, &own::bootstrap_check, 0, 0, true,
+     "Comma-separated cluster addresses of further nodes. With bootstrap_expect, no new cluster is formed if one of "
+     "them belongs to a cluster. A node that does not respond is awaited for a minute."},
     {"insecure_cluster", unit::flag, &own::insecure_cluster, 0, 0, true,
      "Allow a non-loopback cluster address without certificates. Anyone who reaches it can then exhaust the node's "
      "memory and impersonate a node."},

@@ -4,6 +4,7 @@
 #include "actors/replica/reader_actor.hpp"
 #include "node/base/node_process.hpp"
 #include "node/server/disk_probe.hpp"
+#include "node/server/file_watch.hpp"
 #include "node/server/log_notices.hpp"
 
 #include <algorithm>
@@ -18,7 +19,9 @@ void set_store_actors(node_supervisor_options& options, const settings& with, co
   writer.metrics = options.metrics;
   writer.flights = options.flights;
   writer.fatal = end_process;
-  writer.after_sync = [store = node.store](duration now) {
+  const auto files = std::make_shared<file_watch>(with.data, node.store, options.disk);
+  writer.after_sync = [files, store = node.store](duration now) {
+    files->check();
     if (auto marked = store->mark_synced(now.count()); !marked) end_process(marked.error());
   };
   writer.when_idle = [idle = &node.idle] { idle->idle(); };
@@ -30,7 +33,9 @@ void set_store_actors(node_supervisor_options& options, const settings& with, co
   writer.queued_bytes_max = sizes.writer_queue_bytes;
   writer.check_pressure = [resources = &node.resources] { return resources->check_pressure(); };
   writer.activity = options.disk;
-  writer.probe = [probe = std::make_shared<disk_probe>(with.data)] { return probe->write_and_sync(); };
+  writer.probe = [files, probe = std::make_shared<disk_probe>(with.data)] {
+ files->check();
+ return probe->write_and_sync(); };
   writer.probe_every = std::min(writer.probe_every, duration{std::chrono::seconds(with.disk_timeout)} / 2);
   options.make_log_writer = [writer](caf::actor_system& system) { return spawn_log_writer(system, writer); };
 

@@ -168,10 +168,15 @@ resources:
     storage: {{ .Values.storage.size | quote }}
 {{- end }}
 
+{{/* What follows a pod's name in its cluster address. */}}
+{{- define "burrow.nodeDomain" -}}
+{{ printf "%s-nodes.%s.svc.%s:7700" (include "burrow.fullname" .) (include "burrow.namespace" .) .Values.clusterDomain }}
+{{- end }}
+
 {{/* The flags of `burrow serve`, as a YAML list. Kubernetes expands $(NAME), and turns $$ into $. */}}
 {{- define "burrow.flags" -}}
 {{- $name := include "burrow.fullname" . }}
-{{- $domain := printf "%s-nodes.%s.svc.%s:7700" $name (include "burrow.namespace" .) .Values.clusterDomain }}
+{{- $domain := include "burrow.nodeDomain" . }}
 {{- $join := list }}
 {{- range list 0 1 2 (include "burrow.firstPod" . | int) | uniq }}
   {{- $join = append $join (printf "%s-%d.%s" $name . $domain) }}
@@ -201,7 +206,7 @@ resources:
 {{- $flags := dict }}
 {{- include "burrow.collectSettings" (dict "flags" $flags "settings" .Values.settings "prefix" "") }}
 {{- range keys $flags }}
-  {{- if or (hasKey $own .) (has . (list "zone" "data" "bootstrap-expect" "config")) }}
+  {{- if or (hasKey $own .) (has . (list "zone" "data" "bootstrap-expect" "bootstrap-check" "config")) }}
     {{- fail (printf "settings: the chart sets %s itself; see values.yaml" .) }}
   {{- end }}
 {{- end }}

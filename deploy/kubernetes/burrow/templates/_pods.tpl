@@ -142,6 +142,9 @@ containers:
       # A subdirectory, because the volume's root belongs to root and contains lost+found.
       - name: BURROW_DATA
         value: /var/lib/burrow/data
+      # Not in the file, where 0.3.0 would refuse it.
+      - name: BURROW_BOOTSTRAP_CHECK
+        valueFrom: {configMapKeyRef: {name: {{ quote $name }}, key: bootstrap-check, optional: true}}
       {{- range .Values.extraEnv }}
       - {{ toJson . }}
       {{- end }}
