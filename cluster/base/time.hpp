@@ -31,6 +31,19 @@ struct clock_reading {
   instant wall;
 };
 
+/// What to add to shard time. Both are 0 until the wall clocks are stepped (cluster/replica/time/README.md).
+struct clock_offsets {
+  duration wall{0}; ///< to get the wall clock of the majority
+  duration date{0}; ///< to get the date that clients see; differs from `wall` only while a large step is not trusted
+  bool operator==(const clock_offsets&) const = default;
+};
+
+/// Moves an optional time: no_instant stays, and no other time becomes it.
+constexpr instant shifted(instant time, duration by) {
+  if (time == no_instant || by.count() == 0) return time;
+  return time + by > no_instant ? time + by : instant{1};
+}
+
 /// Whole seconds left until `deadline`, rounded up; 0 if it is due. This is how attributes are shown
 /// (native.md section 4.2), so a message read right after ttl=100 shows 100.
 constexpr std::int64_t seconds_left(instant deadline, instant now) {

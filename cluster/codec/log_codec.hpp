@@ -17,6 +17,7 @@ namespace burrow::codec {
 struct logged_command {
   instant now;
   queue::entry_command what;
+  clock_offsets offsets{};
   bool operator==(const logged_command&) const = default;
 };
 

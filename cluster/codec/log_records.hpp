@@ -56,12 +56,14 @@ struct node_record {
 
 /// How far the state in family queue has got (keys::applied_relative). Written with each delta, so fixed and plain:
 /// layout 1, index, term, machine version, time, state hash, xxh3-64 of all that seeded with the shard; big endian.
+/// Layout 2 also has the offsets, after the hash. It is used only if one of them is not 0.
 struct applied_record {
   log_index index;
   burrow::term term;
   std::uint16_t machine_version = 1;
   instant time;
   hash128 state_hash;
+  clock_offsets offsets{};
   bool operator==(const applied_record&) const = default;
 };
 [[nodiscard]] std::string encode_applied(shard_id shard, const applied_record& record);

@@ -34,6 +34,8 @@ struct query_outcome {
 
 /// Reads at shard time `now`, which may be later than the last applied time. Changes nothing.
 [[nodiscard]] query_outcome ask(shard_id shard, instant now, const query& question, view& state);
+/// The same on a shard whose date may differ from its time. The index of `meta` is 0.
+[[nodiscard]] query_outcome ask(const apply_meta& meta, const query& question, view& state);
 
 /// What the shard waits for: the earliest deadline (no_instant = none), and whether there is work that waits for none
 /// (sweeps; messages in line for which there is room to move).
@@ -41,7 +43,7 @@ struct pending_work {
   std::vector<load_request> missing; ///< not empty: nothing else counts
   instant earliest;
   bool sweeping = false;
-  instant schedule_due;               ///< when the first schedule needs the scheduler; no_instant = never
+  instant schedule_due;               ///< the date when a schedule first needs the scheduler; no_instant = never
   std::uint64_t life = 1;             ///< as the state knows it (begin_life)
   std::uint16_t version = 0;          ///< of the machine, in force
   std::uint64_t moving = 0;           ///< messages that leave for other shards

@@ -22,6 +22,8 @@ struct replica_status {
   std::uint64_t moving = 0, moves_left = 0, arrivals_resent = 0; ///< move_counts
   instant shard_time;
   duration time_ahead{0};             ///< by how much the shard's time is ahead of the clock, while that is an alarm
+  duration clock_step{0};             ///< the last step of the wall clocks, for an hour after it
+  duration date_lag{0};               ///< the part of the steps that dates do not follow yet
   std::optional<raft::member> leader; ///< as far as known
   hash128 state_hash;                 ///< at `applied`
   bool asleep = false, switching = false, installing = false;

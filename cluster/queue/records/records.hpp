@@ -52,6 +52,14 @@ namespace burrow::queue {
 
 inline constexpr place place_end{~std::uint64_t{0}};
 
+/// How far the state has been adjusted to the last step of the date (commands/redate.hpp).
+struct shard_dates {
+  duration offset{0};
+  std::string next_key{};      ///< of the schedule or queue at which the work continues; empty = it is done
+  std::string next_deadline{}; ///< the key within that queue; empty = its first
+  bool operator==(const shard_dates&) const = default;
+};
+
 /// What waits in the shard. `due` may be earlier than the true deadline, never later.
 struct shard_record {
   instant due;
@@ -70,6 +78,7 @@ struct shard_record {
   log_index quiet_since{};      ///< the entry of a hold_arrivals after which nothing has arrived; 0 = none
   instant held_until{};         ///< arrivals are refused before this time
   std::uint64_t schedules = 0;  ///< those that are not paused
+  shard_dates dates{};
   bool operator==(const shard_record&) const = default;
 };
 

@@ -61,6 +61,9 @@ public:
  [[nodiscard]] draft& state() { return draft_; }
  [[nodiscard]] bool ok() const { return draft_.ok(); }
  [[nodiscard]] instant now() const { return meta_.now; }
+ /// The present date. Schedules and due dates go by it, and everything else by now().
+ [[nodiscard]] instant date() const { return meta_.now + meta_.date_offset; }
+ [[nodiscard]] duration date_offset() const { return meta_.date_offset; }
  [[nodiscard]] shard_id shard() const { return meta_.shard; }
  [[nodiscard]] log_index index() const { return meta_.index; }
 

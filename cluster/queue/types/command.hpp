@@ -314,11 +314,19 @@ struct redrive_step {
   bool operator==(const redrive_step&) const = default;
 };
 
+/// The clock of a shard at the moment when it sent messages.
+struct source_clock {
+  instant now;
+  bool has_offset = false; ///< its shard time is not the date
+  bool operator==(const source_clock&) const = default;
+};
 /// Messages from another shard; an item that came before has no effect. Names no queue. Reply: arrive_reply.
 struct arrive {
   shard_id from;
   move_number done_below; ///< the lowest open from there to here in its applied state: what is below never comes again
   std::vector<moved_message> items;
+  /// If set, the times of `items` are by this clock; otherwise they are dates. The leader converts them and clears it.
+  std::optional<source_clock> sender{};
   bool operator==(const arrive&) const = default;
 };
 /// Their target has responded: they are gone from here, unless it refused them. Names no queue. Reply: done_reply.

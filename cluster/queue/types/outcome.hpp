@@ -12,6 +12,7 @@ struct apply_meta {
   shard_id shard;
   log_index index;
   instant now;
+  duration date_offset{0}; ///< clock_offsets::date
 };
 
 struct outcome {

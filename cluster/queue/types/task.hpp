@@ -86,6 +86,7 @@ struct part_request {
   task_parent parent;
   std::uint64_t until = 0; ///< one past its last place; not used with ids
   bool cancels = false;    ///< the part is cancelled, so a delayed request cannot start it any more
+  duration date_offset{0}; ///< of the home, by whose shard time the parent started
   bool operator==(const part_request&) const = default;
 };
 
