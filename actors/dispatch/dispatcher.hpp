@@ -27,9 +27,9 @@ struct dispatcher_options {
   placement::routing routing;
   /// Called from the dispatcher's thread: the calls have their outcome.
   std::function<void(std::vector<call_ptr>)> deliver;
-  duration patience{30'000};        ///< how long an outcome may take beyond the request's own `wait`
-  std::size_t queues_max = 20'000;  ///< handles kept; over it the one unused for longest is dropped
-  forwarding forward;               ///< to the shards that lead on other nodes
+  duration patience{30'000};       ///< how long an outcome may take beyond the request's own `wait`
+  std::size_t queues_max = 20'000; ///< handles kept; over it the one unused for longest is dropped
+  forwarding forward;              ///< to the shards that lead on other nodes
   partition_options partitions{};
 };
 

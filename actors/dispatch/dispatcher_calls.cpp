@@ -1,5 +1,5 @@
-// The contents and results of calls to a shard's replica. They come from the dispatcher's own jobs, or from other actors
-// as routed_work. Calls that are ready together reach a replica in one message, and so normally one log entry.
+// The contents and results of calls to a shard's replica. They come from the dispatcher's own jobs, or from other
+// actors as routed_work. Calls that are ready together reach a replica in one message, and so normally one log entry.
 #include "actors/dispatch/dispatcher_state.hpp"
 
 #include <caf/send.hpp>

@@ -46,7 +46,8 @@ void dispatcher_state::on_frame(const forward_in& m) {
   if (!remote_watches_.empty()) remote_watches_.erase(number);
   auto& [head, content] = response->what;
   if (shard_calls_.contains(number))
-    return on_call_result(number, response->by, std::get_if<reply_effect>(&content), std::get_if<answer_effect>(&content));
+    return on_call_result(number, response->by, std::get_if<reply_effect>(&content),
+                          std::get_if<answer_effect>(&content));
   if (auto* const outcome = std::get_if<std::shared_ptr<operation_result>>(&content))
     return core_.operation_returned(number, {response->by, head.leader, std::move(head.zone)}, std::move(*outcome));
   core_.call_lost(number); // a response of the wrong kind

@@ -61,7 +61,7 @@ class dispatcher_state final : private dispatching::environment {
   struct shard_call {
     shard_id shard;
     std::variant<proposal, question> content;
-    job_ptr job;       ///< receives the result; null if `sender` does
+    job_ptr job; ///< receives the result; null if `sender` does
     caf::actor sender;
     reply_effect reply{{}, errc::not_leader, {}};
     answer_effect answer{{}, errc::not_leader, {}};
@@ -142,8 +142,8 @@ class dispatcher_state final : private dispatching::environment {
   std::unordered_map<request_number, shard_call> shard_calls_;
   std::map<caf::actor, shard_work> replica_work_;    ///< until flush_calls()
   std::map<caf::actor, shard_results> call_results_; ///< likewise
-  std::unique_ptr<forward_calls> calls_; ///< null: all shards lead here
-  std::unique_ptr<body_calls> bodies_;   ///< likewise
+  std::unique_ptr<forward_calls> calls_;             ///< null: all shards lead here
+  std::unique_ptr<body_calls> bodies_;               ///< likewise
   std::unordered_map<request_number, long_poll> polls_;
   std::unordered_map<request_number, budget_share> remote_watches_;
   std::set<instant> timers_; ///< that have not fired yet

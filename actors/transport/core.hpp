@@ -82,7 +82,7 @@ public:
   void refused(const connection& one, refusal why, std::string_view more = "");
   void refused_by(const connection& one, refusal why);
 
-private:
+ private:
   using level = peer_transport_sinks::level;
   /// One stream of a peer; at most one of each.
   struct lane {

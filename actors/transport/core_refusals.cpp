@@ -90,10 +90,11 @@ void core::refused_by(const connection& one, refusal why) {
                            "directory if any messages are missing, and rejoin with an empty one",
                            name_of(one)));
   if (why == refusal::name_in_use)
-    return say(level::warning,
-               fmt::format("the node at {} refused this node: name_in_use. A running node has its name or its id. If the "
-                           "data directory is a copy, stop this node, empty the directory and start it with join",
-                           name_of(one)));
+    return say(
+        level::warning,
+        fmt::format("the node at {} refused this node: name_in_use. A running node has its name or its id. If the "
+                    "data directory is a copy, stop this node, empty the directory and start it with join",
+                    name_of(one)));
   say(level::warning, fmt::format("the node at {} refused this node: {}", name_of(one), to_string(why)));
 }
 

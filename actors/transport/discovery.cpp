@@ -51,7 +51,8 @@ std::vector<std::shared_ptr<connection>> discovery::search(steady_time now, bool
   });
   const bool has_seed_left = std::ranges::any_of(
       seeds_, [&](const auto& one) { return one.second.state == seed_state::member && !connected(one.second.node); });
-  const bool is_eager = is_peer_missing || is_seed_down || has_seed_left || !unresolved_.empty() || now < first_search_ + bounds::eager_search_for;
+  const bool is_eager = is_peer_missing || is_seed_down || has_seed_left || !unresolved_.empty() ||
+                        now < first_search_ + bounds::eager_search_for;
   if (first_search_ == steady_time{})
     first_search_ = now;
   else if (now < last_search_ + (is_eager ? bounds::search_every : bounds::idle_search_every))

@@ -168,7 +168,8 @@ std::vector<std::string> why_not_caught_up(const cluster_view& view, node_id nod
   if (!duties_of(view.map, node).empty()) return reasons;
   for (const auto& name : predecessors_of(seen, node))
     reasons.push_back("this node has no replicas yet, and is to take over those of a node that is down. If that node "
-                      "will not return, run: burrow node decommission " + name);
+                      "will not return, run: burrow node decommission " +
+                      name);
   return reasons;
 }
 

@@ -21,7 +21,8 @@ void mark_starting(prometheus::Registry& registry, bool starting) {
 
 prometheus::Gauge& foreign_nodes_gauge(prometheus::Registry& registry) {
   return *gauge(registry, "burrow_join_foreign_nodes",
-                "Addresses in this node's join setting at which a node of another cluster is running. If there are none, the nodes of other clusters that call this one.");
+                "Addresses in this node's join setting at which a node of another cluster is running. If there are "
+                "none, the nodes of other clusters that call this one.");
 }
 
 prometheus::Gauge& backup_failing_gauge(prometheus::Registry& registry) {

@@ -61,10 +61,11 @@ result<void> check_not_copied(const settings& with, const placement::map_order& 
   if (map.nodes.size() < 2 || known == nullptr || known->cluster == own_entry(with, known->node).cluster) return {};
   const auto address = split_address(known->cluster);
   if (!address || !is_running_at(options, {address->first, static_cast<std::uint16_t>(address->second + 1)})) return {};
-  return error{errc::config_invalid,
-               fmt::format("data: {} is a copy of the data directory of {}, which is running at {}. To add a node, empty "
-                           "the directory and start with join. To move {}, stop it and then copy its directory again",
-                           with.data, known->name, known->cluster, known->name)};
+  return error{
+      errc::config_invalid,
+      fmt::format("data: {} is a copy of the data directory of {}, which is running at {}. To add a node, empty "
+                  "the directory and start with join. To move {}, stop it and then copy its directory again",
+                  with.data, known->name, known->cluster, known->name)};
 }
 
 mapped_nodes mapped_nodes_of(const std::vector<placement::node_entry>& nodes) {
@@ -158,7 +159,8 @@ result<void> cluster_services::know(data_directory& data) {
   if (!map) return map.error();
   map_ = std::move(map).value();
   if (map_ && map_->cluster != identity_.cluster)
-    return error{errc::corrupt, fmt::format("data: {}/{} belongs to another cluster than the store beside it. {}", with_.data, cluster_file, cluster_file_remedy)};
+    return error{errc::corrupt, fmt::format("data: {}/{} belongs to another cluster than the store beside it. {}",
+                                            with_.data, cluster_file, cluster_file_remedy)};
   // An earlier release may have run a cluster on the directory without removing the file.
   const bool is_alone = !data.fresh && (!map_ || map_->nodes.size() < 2);
   if (is_alone && !with_.join.empty() && is_freshly_restored(with_.data)) watched_join()->hold();

@@ -35,7 +35,8 @@ void file_watch::check() {
 void file_watch::await_directory() {
   disk_->is_directory_missing = true;
   spdlog::error("store: the data in {} was deleted, moved or replaced. This node confirms no writes and is not ready. "
-                "Move it back if you can. Otherwise stop the node, and replace it or restore a backup", directory_);
+                "Move it back if you can. Otherwise stop the node, and replace it or restore a backup",
+                directory_);
   while (!store_->is_in_place()) {
     if (disk_->is_stopping || asked_to_end()) end_process({errc::io_failed, "the data directory is missing"});
     std::this_thread::sleep_for(file_check_interval);

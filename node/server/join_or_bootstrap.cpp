@@ -321,7 +321,8 @@ private:
       if (!std::exchange(has_reported_, true)) report(founding_refused);
       return spdlog::warn("this node is not ready: {}. Found {}. If that cluster has lost its majority, run burrow "
                           "recover on its remaining nodes. To discard it, empty their data directories and restart "
-                          "this node", founding_refused, fmt::join(members_found_, ", "));
+                          "this node",
+                          founding_refused, fmt::join(members_found_, ", "));
     }
     if (!unchecked_.empty() && members_found_.empty())
       spdlog::info("bootstrap_check: waiting for {}", fmt::join(unchecked_, ", "));
@@ -380,7 +381,7 @@ void join_handler::ask(std::string question, std::string from, answer to) {
 }
 
 result<formed> form(const settings& with, node_id self, peer_transport& transport, join_handler& joins,
- const unready_reporter& report) {
+                    const unready_reporter& report) {
   auto was_in = read_cluster_file(with.data);
   if (!was_in) return was_in.error();
   if (*was_in && (**was_in).nodes.size() < 2) was_in->reset();

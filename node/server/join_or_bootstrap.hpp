@@ -51,6 +51,6 @@ struct formed {
 /// asks the nodes it names, too. Blocks until there is a cluster, and says now and then whom it waits for. Errors:
 /// config_invalid (refused, and why), unavailable (the process was asked to end), io_failed.
 [[nodiscard]] result<formed> form(const settings& with, node_id self, peer_transport& transport, join_handler& joins,
- const unready_reporter& report);
+                                  const unready_reporter& report);
 
 } // namespace burrow

@@ -53,7 +53,7 @@ class join_watch {
   std::atomic<bool> is_on_hold_{false};
 
   mutable std::mutex mutex_;
-  std::map<std::string, seed_state> states_; ///< by address, as `join` spells it
+  std::map<std::string, seed_state> states_;         ///< by address, as `join` spells it
   std::map<std::string, clock::time_point> callers_; ///< with the time of the last call
   std::optional<clock::time_point> first_update_;
   std::string logged_; ///< the finding that was logged last

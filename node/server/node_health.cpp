@@ -47,7 +47,7 @@ std::vector<std::string> node_health::not_ready() const {
   if (disk_->is_directory_missing)
     out.insert(out.begin(), "the data directory is missing");
   else if (disk_->is_hung())
- out.insert(out.begin(), "the disk is hung: writes do not complete");
+    out.insert(out.begin(), "the disk is hung: writes do not complete");
   return out;
 }
 

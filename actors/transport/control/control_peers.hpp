@@ -28,7 +28,7 @@ struct control_out {
   std::size_t credit = 0;
   std::deque<std::string> backlog; ///< encoded; at most limits::control_backlog_max
   std::size_t backlog_bytes = 0;
-  node_id relay;                 ///< through which its last relayed order came
+  node_id relay; ///< through which its last relayed order came
   duration relay_valid_until{0};
   std::size_t relays_tried = 0;
 

@@ -32,25 +32,25 @@ public:
   caf::behavior behavior() {
     self_->set_down_handler([this](const caf::down_msg& m) { lost(m.source); });
     return {
-      [this](const control_envelope& m) { received(m); },
-      [this](const control_gossip_send& m) { post(m.to, codec::control_gossip{m.bytes}); },
-      [this](const control_order_send& m) { post_order(m); },
-      [this](const peer_link& m) { reachable(m); },
-      [this](const control_dialled& m) { dialled(m); },
-      [this](const control_retry& m) { retry(m); },
-      [this](const control_know& m) { know(m); },
-      [this](const control_forget& m) {
-        if (const auto at = peers_.out.find(m.peer); at != peers_.out.end()) {
-          drop(*at);
-          peers_.out.erase(at);
-        }
-      },
-      [this](const control_become& m) { become(m); },
-      [this](const control_sinks& m) { sinks_ = m; },
-      [this](stop_atom) {
-        self_->send(dialer_, stop_atom_v);
-        self_->quit();
-      },
+        [this](const control_envelope& m) { received(m); },
+        [this](const control_gossip_send& m) { post(m.to, codec::control_gossip{m.bytes}); },
+        [this](const control_order_send& m) { post_order(m); },
+        [this](const peer_link& m) { reachable(m); },
+        [this](const control_dialled& m) { dialled(m); },
+        [this](const control_retry& m) { retry(m); },
+        [this](const control_know& m) { know(m); },
+        [this](const control_forget& m) {
+          if (const auto at = peers_.out.find(m.peer); at != peers_.out.end()) {
+            drop(*at);
+            peers_.out.erase(at);
+          }
+        },
+        [this](const control_become& m) { become(m); },
+        [this](const control_sinks& m) { sinks_ = m; },
+        [this](stop_atom) {
+          self_->send(dialer_, stop_atom_v);
+          self_->quit();
+        },
     };
   }
 
@@ -206,7 +206,8 @@ private:
   /// The network may be cut between the two nodes alone.
   void post_order(const control_order_send& m) {
     const auto target = peers_.out.find(m.to);
-    const bool needs_relay = target != peers_.out.end() && !target->second.is_linked() && o_.may_relay && o_.may_relay();
+    const bool needs_relay =
+        target != peers_.out.end() && !target->second.is_linked() && o_.may_relay && o_.may_relay();
     const node_id relay = needs_relay ? peers_.choose_relay(target->second, now()) : node_id{};
     if (relay == node_id{}) return post(m.to, codec::control_order{m.kind, m.bytes});
     post(relay, codec::control_order{m.kind, m.bytes, m.to});

@@ -27,7 +27,7 @@ struct control_transport_options {
   clock_source clock;
   std::shared_ptr<cluster_metrics> metrics; ///< may be null
   std::function<void(const std::string&)> warn; ///< one line for operators, rate-limited; may be null
-  std::function<bool()> may_relay{}; ///< whether all nodes understand relayed orders; null = they do not
+  std::function<bool()> may_relay{};            ///< whether all nodes understand relayed orders; null = they do not
 };
 
 struct control_transport {

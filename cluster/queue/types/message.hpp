@@ -118,7 +118,7 @@ struct message {
   /// Set if it was replaced under its claim. When that claim ends, it starts again, but not before this time.
   instant rerun_at{};
   bool rejected = false; ///< a worker rejected it, and it waits for room to move to the dead-letter queue
-  instant due_date{}; ///< the date that its delay stands for, if it was given as one (commands/redate.hpp)
+  instant due_date{};    ///< the date that its delay stands for, if it was given as one (commands/redate.hpp)
   bool operator==(const message&) const = default;
 
   [[nodiscard]] bool is_gone(instant now) const { return expires != no_instant && expires <= now; }

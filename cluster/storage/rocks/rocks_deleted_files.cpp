@@ -46,8 +46,9 @@ result<bool> rocks_store::save_deleted_wals() {
   // Read after the listing, so that it covers every file which RocksDB itself had deleted by then.
   std::uint64_t first_needed = 0;
   self.db->GetIntProperty(rocksdb::DB::Properties::kMinLogNumberToKeep, &first_needed);
-  const bool is_missing = present->empty() || std::any_of(self.wals_seen.lower_bound(first_needed), self.wals_seen.end(),
-                                                          [&](std::uint64_t wal) { return !present->contains(wal); });
+  const bool is_missing =
+      present->empty() || std::any_of(self.wals_seen.lower_bound(first_needed), self.wals_seen.end(),
+                                      [&](std::uint64_t wal) { return !present->contains(wal); });
   self.wals_seen = *present;
   if (!is_missing) return false;
   // A flush starts a new WAL only if something was written to the current one. This key never exists.

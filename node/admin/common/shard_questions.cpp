@@ -124,10 +124,10 @@ usage_page ask_usage(caf::actor_system& system, const shard_reach& shards, const
 
 usage_page ask_usage_of(caf::actor_system& system, const shard_reach& shards, const std::string& account) {
   usage_page out;
-  out.exact = ask_shards(system, shards, {{account, {}}, queue::tenant_total{account}},
-                         [&](const queue::tenants_answer& a) {
-                           for (const auto& t : a.items) add(out, t);
-                         });
+  out.exact =
+      ask_shards(system, shards, {{account, {}}, queue::tenant_total{account}}, [&](const queue::tenants_answer& a) {
+        for (const auto& t : a.items) add(out, t);
+      });
   return out;
 }
 

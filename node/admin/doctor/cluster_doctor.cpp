@@ -360,11 +360,12 @@ std::vector<finding> diagnose_join(const join_facts& facts) {
          "nodes, empty their data directories and start them again. If that cluster is unrelated, remove it from "
          "join and restart this node"}};
   if (!facts.is_on_hold && !facts.callers.empty())
-    return {{severity::bad, "join", fmt::format("{}", fmt::join(facts.callers, ", ")),
-             "another cluster expects one of its nodes at this address; it does not share this node's queues and messages",
-             "choose the cluster to keep. If this node was meant to replace that one, save its messages with burrow "
-             "queue export, stop it, empty its data directory, and start it with join set to a member of that cluster. "
-             "Otherwise stop those nodes, or remove this address from their members and from their join"}};
+    return {
+        {severity::bad, "join", fmt::format("{}", fmt::join(facts.callers, ", ")),
+         "another cluster expects one of its nodes at this address; it does not share this node's queues and messages",
+         "choose the cluster to keep. If this node was meant to replace that one, save its messages with burrow "
+         "queue export, stop it, empty its data directory, and start it with join set to a member of that cluster. "
+         "Otherwise stop those nodes, or remove this address from their members and from their join"}};
   if (!facts.is_on_hold || facts.awaited.empty()) return {};
   return {{severity::warn, "join", fmt::format("{}", fmt::join(facts.awaited, ", ")),
            "no response yet; this restored node waits up to a minute in case the backup was restored there too",

@@ -32,9 +32,9 @@ struct cluster_facts {
 
 /// What a node has found at the addresses in its `join` setting.
 struct join_facts {
-  bool is_on_hold = false;          ///< it was restored, and does not serve yet
-  std::vector<std::string> foreign; ///< addresses of nodes of other clusters
-  std::vector<std::string> awaited; ///< addresses that a node on hold is waiting for
+  bool is_on_hold = false;            ///< it was restored, and does not serve yet
+  std::vector<std::string> foreign;   ///< addresses of nodes of other clusters
+  std::vector<std::string> awaited;   ///< addresses that a node on hold is waiting for
   std::vector<std::string> callers{}; ///< members of other clusters that expect one of their nodes at this address
 };
 /// At most one finding, and none if all is well.

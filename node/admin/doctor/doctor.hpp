@@ -44,7 +44,7 @@ struct doctor_facts {
   std::map<std::uint16_t, std::string> damaged, quarantined; ///< why
   bool unchecked = false;                 ///< a loss was accepted, and not all shards were found whole since
   double time_ahead_s = 0;
-  double clock_step_s = 0, date_lag_s = 0; ///< as in replica_status
+  double clock_step_s = 0, date_lag_s = 0;              ///< as in replica_status
   std::uint64_t stalls = 0;                             ///< within recent_counters::window
   std::vector<std::pair<std::string, double>> refusals; ///< likewise
   std::optional<std::int64_t> backup_unix; ///< when the last good one was done

@@ -52,13 +52,14 @@ void reuse_details(queue_figures& figures, const std::vector<queue_figures>& bef
   figures.holds_dead_letters = previous->holds_dead_letters;
 }
 
-void add_listed_queues(shard_id shard, const tenant_id& account, const queue::queues_answer& page, shard_figures& into) {
+void add_listed_queues(shard_id shard, const tenant_id& account, const queue::queues_answer& page,
+                       shard_figures& into) {
   for (const auto& summary : page.items) {
     const queue_ref name{account, summary.name};
     const std::string partition = summary.partitions > 1 ? std::to_string(summary.partition) : "";
     if (has_discard_series(summary, page.now + shard_listing_age_max))
-      into.discards.push_back({name, shard, partition, summary.is_delivery_queue, summary.discards,
-                               summary.next_expiry, summary.delivery, stored_counts::of(summary).messages(),
+      into.discards.push_back({name, shard, partition, summary.is_delivery_queue, summary.discards, summary.next_expiry,
+                               summary.delivery, stored_counts::of(summary).messages(),
                                summary.topic.value_or(queue::topic_counts{})});
     const auto counts = stored_counts::of(summary);
     if (counts.messages() == 0) continue;

@@ -17,7 +17,9 @@ result<std::optional<placement::map_order>> read_cluster_file(const std::string&
   if (!*bytes) return std::optional<placement::map_order>{};
   auto read = codec::decode_admin(**bytes);
   const auto* const map = read ? std::get_if<placement::map_order>(&*read) : nullptr;
-  if (map == nullptr) return error{errc::corrupt, fmt::format("data: {}/{} is damaged. {}", directory, cluster_file, cluster_file_remedy)};
+  if (map == nullptr)
+    return error{errc::corrupt,
+                 fmt::format("data: {}/{} is damaged. {}", directory, cluster_file, cluster_file_remedy)};
   return std::optional{*map};
 }
 
@@ -51,7 +53,9 @@ result<std::vector<outlived_cluster>> outlived_clusters(const std::string& direc
       return std::from_chars(begin, begin + 16, to, 16).ptr == begin + 16;
     };
     if (line.size() < 54 || !read(0, one.cluster.high) || !read(16, one.cluster.low))
-      return error{errc::corrupt, fmt::format("data: {}/{} is damaged. It only records earlier recoveries, so remove it", directory, recovered_file)};
+      return error{errc::corrupt,
+                   fmt::format("data: {}/{} is damaged. It only records earlier recoveries, so remove it", directory,
+                               recovered_file)};
     one.when = line.substr(33, 20);
     one.reason = line.substr(54);
     out.push_back(std::move(one));

@@ -42,7 +42,9 @@ result<void> expect_empty(const store& data) {
   for (const auto f : {family::raft_log, family::body, family::raft_state, family::queue}) {
     const auto page = data.scan(f, {.from = "", .to = ""}, read_tier::disk);
     if (!page) return page.error();
-    if (!page->items.empty()) return error{errc::corrupt, fmt::format("data: the node record is missing from the store. {}", lost_identity_remedy)};
+    if (!page->items.empty())
+      return error{errc::corrupt,
+                   fmt::format("data: the node record is missing from the store. {}", lost_identity_remedy)};
   }
   return {};
 }
@@ -60,20 +62,24 @@ result<void> identify(data_directory& out, const settings& with, const node_form
   const auto key = keys::node_wide("node");
   const auto found = out.store->get(family::raft_state, key, read_tier::disk);
   if (found.code() == errc::corrupt)
-    return error{errc::corrupt,
-                 fmt::format("data: cannot read the node's identity in {} ({}). {}", with.data, found.error().context, lost_identity_remedy)};
+    return error{errc::corrupt, fmt::format("data: cannot read the node's identity in {} ({}). {}", with.data,
+                                            found.error().context, lost_identity_remedy)};
   if (!found) return found.error();
   if (found->found) {
     auto record = codec::decode_node(found->value);
-    if (!record) return error{record.code(), fmt::format("data: the node record in {} is damaged. {}", with.data, lost_identity_remedy)};
+    if (!record)
+      return error{record.code(),
+                   fmt::format("data: the node record in {} is damaged. {}", with.data, lost_identity_remedy)};
     out.identity = *record;
     if (!keys::reads_format(out.identity.format))
-      return error{errc::config_invalid, fmt::format("data: {} has format {}, but this version reads formats up to {}. Start the release that wrote it, or a later one",
+      return error{errc::config_invalid, fmt::format("data: {} has format {}, but this version reads formats up to {}. "
+                                                     "Start the release that wrote it, or a later one",
                                                      with.data, out.identity.format, keys::format_latest)};
     if (with.shards != limits::shards_default && with.shards != out.identity.shards)
-      return error{errc::config_invalid,
-                   fmt::format("shards: the cluster in {} has {} shards, which cannot be changed to {}. Remove the setting", with.data,
-                               out.identity.shards, with.shards)};
+      return error{
+          errc::config_invalid,
+          fmt::format("shards: the cluster in {} has {} shards, which cannot be changed to {}. Remove the setting",
+                      with.data, out.identity.shards, with.shards)};
     constexpr auto automatic = keys::format_of_machine(queue::version_automatic);
     if (!alone || out.identity.format >= automatic) return {};
     out.identity.format = automatic;
@@ -178,7 +184,10 @@ result<int> lock_directory(const std::string& directory) {
     made.push_back(at);
   fs::create_directories(directory, failed);
   if (failed)
-    return error{errc::config_invalid, fmt::format("data: cannot create {}: {}. Create it for the node's user, or set data to another directory", directory, failed.message())};
+    return error{
+        errc::config_invalid,
+        fmt::format("data: cannot create {}: {}. Create it for the node's user, or set data to another directory",
+                    directory, failed.message())};
   // A new directory's own name must be on disk, or a power cut takes with it all that was synced inside.
   for (const auto& path : made)
     if (auto synced = sync_directory(path.has_parent_path() ? path.parent_path().string() : "."); !synced)
@@ -186,7 +195,11 @@ result<int> lock_directory(const std::string& directory) {
   const std::string path = directory + "/LOCK";
   const int file = ::open(path.c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0644);
   if (file < 0)
-    return error{errc::config_invalid, fmt::format("data: cannot write to {}: {}. Make it writable for the node's user, or set data to another directory", directory, std::strerror(errno))};
+    return error{
+        errc::config_invalid,
+        fmt::format(
+            "data: cannot write to {}: {}. Make it writable for the node's user, or set data to another directory",
+            directory, std::strerror(errno))};
   if (::flock(file, LOCK_EX | LOCK_NB) != 0) {
     ::close(file);
     return error{errc::config_invalid,
@@ -274,7 +287,8 @@ result<std::uint64_t> data_directory::begin_life(std::int64_t wall_ms) {
   if (found->found) {
     byte_reader in(found->value);
     last = in.u64();
-    if (!in.done()) return error{errc::corrupt, fmt::format("data: the node's start counter is damaged. {}", lost_identity_remedy)};
+    if (!in.done())
+      return error{errc::corrupt, fmt::format("data: the node's start counter is damaged. {}", lost_identity_remedy)};
   }
   const auto life = std::max(static_cast<std::uint64_t>(std::max<std::int64_t>(wall_ms, 1)), last + 1);
   std::string value;

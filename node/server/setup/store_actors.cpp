@@ -34,8 +34,9 @@ void set_store_actors(node_supervisor_options& options, const settings& with, co
   writer.check_pressure = [resources = &node.resources] { return resources->check_pressure(); };
   writer.activity = options.disk;
   writer.probe = [files, probe = std::make_shared<disk_probe>(with.data)] {
- files->check();
- return probe->write_and_sync(); };
+    files->check();
+    return probe->write_and_sync();
+  };
   writer.probe_every = std::min(writer.probe_every, duration{std::chrono::seconds(with.disk_timeout)} / 2);
   options.make_log_writer = [writer](caf::actor_system& system) { return spawn_log_writer(system, writer); };
 
