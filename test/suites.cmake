@@ -204,6 +204,7 @@ burrow_test(native:plain PART suites COST 120 HEAVY COMMAND test/conformance/nat
 # The parts that --full adds.
 
 burrow_test(cluster PART slow COST 80 COMMAND test/python test/node/cluster_test.py --full)
+burrow_test(clock_steps PART slow COST 20 COMMAND test/python test/node/clock_steps_test.py --full)
 burrow_test(replacement PART slow COST 90 COMMAND test/python test/node/replacement_test.py --full)
 
 foreach(world raft replicas partitions)

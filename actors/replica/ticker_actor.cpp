@@ -4,12 +4,16 @@
 
 #include <caf/all.hpp>
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <unordered_map>
 
 namespace burrow {
 namespace {
+
+/// CAF's clock stops while the machine sleeps, and ours does not. After a sleep, ticks are late by at most this.
+constexpr duration ticker_timer_max{500};
 
 class ticker {
 public:
@@ -58,9 +62,9 @@ private:
 
   void arm() {
     if (due_.empty()) return;
-    const auto first = due_.begin()->first.first;
-    if (!armed_.empty() && *armed_.begin() <= first) return;
+    if (!armed_.empty() && *armed_.begin() <= due_.begin()->first.first) return;
     const auto now = o_.clock().steady;
+    const auto first = std::min(due_.begin()->first.first, now + ticker_timer_max);
     armed_.insert(first);
     const std::int64_t slot = first.count();
     if (first <= now) return self_->send(self_, tick_atom_v, slot);

@@ -29,17 +29,20 @@ json shard_json(const shard_copy& copy) {
     bodies.push_back(object_json(object.content));
     bodies.back().update({{"first", object.first.value}, {"last", object.last.value}});
   }
-  return {{"shard", copy.shard.value},
-          {"life", copy.life},
-          {"index", copy.applied.index.value},
-          {"term", copy.applied.term.value},
-          {"machine_version", copy.applied.machine_version},
-          {"time_ms", copy.applied.time.ms},
-          {"state_hash", hex_of(copy.applied.state_hash)},
-          {"messages", copy.messages},
-          {"message_bytes", copy.message_bytes},
-          {"state", std::move(state)},
-          {"bodies", std::move(bodies)}};
+  json out{{"shard", copy.shard.value},
+           {"life", copy.life},
+           {"index", copy.applied.index.value},
+           {"term", copy.applied.term.value},
+           {"machine_version", copy.applied.machine_version},
+           {"time_ms", copy.applied.time.ms},
+           {"state_hash", hex_of(copy.applied.state_hash)},
+           {"messages", copy.messages},
+           {"message_bytes", copy.message_bytes},
+           {"state", std::move(state)},
+           {"bodies", std::move(bodies)}};
+  if (const auto& offsets = copy.applied.offsets; offsets != clock_offsets{})
+    out.update({{"wall_offset_ms", offsets.wall.count()}, {"date_offset_ms", offsets.date.count()}});
+  return out;
 }
 
 /// Reads fields of the expected types. After any mismatch `ok` is false, and the values must not be used.
@@ -58,6 +61,13 @@ struct field_reader {
     const auto& value = field(from, name, json::value_t::number_unsigned);
     ok = ok && value.get<std::uint64_t>() <= max;
     return ok ? value.get<Number>() : 0;
+  }
+  /// 0 if it is absent.
+  duration offset(const json& from, const char* name) {
+    const auto found = from.find(name);
+    if (found == from.end()) return duration{0};
+    ok = ok && found->is_number_integer();
+    return duration{ok ? found->get<std::int64_t>() : 0};
   }
   std::string text(const json& from, const char* name) {
     const auto& value = field(from, name, json::value_t::string);
@@ -87,6 +97,7 @@ shard_copy read_shard_json(field_reader& in, const json& from) {
                   in.number<std::uint16_t>(from, "machine_version"),
                   {in.number<std::int64_t>(from, "time_ms")},
                   in.hash(from, "state_hash")};
+  copy.applied.offsets = {in.offset(from, "wall_offset_ms"), in.offset(from, "date_offset_ms")};
   copy.messages = in.number(from, "messages");
   copy.message_bytes = in.number(from, "message_bytes");
   for (const auto& object : in.list(from, "state")) copy.state.push_back(in.object(object));

@@ -1,6 +1,7 @@
 #include "cluster/backup/tenant_copy.hpp"
 
 #include "cluster/backup/queue_index.hpp"
+#include "cluster/replica/time/dates.hpp"
 #include "cluster/storage/keys.hpp"
 
 #include <algorithm>
@@ -47,6 +48,7 @@ result<void> tenant_copy::load_one(target& from, const manifest& backup, shard_i
   const auto is_own = [prefix = selection_.tenant + '\0'](std::string_view key) {
     return key.substr(1).starts_with(prefix);
   };
+  const duration date_offset = date_offsets_[shard] = copy->applied.offsets.date;
   queue_index own;
   const auto wanted = [&](std::string_view key, std::string_view value) {
     switch (key.front()) {
@@ -58,8 +60,11 @@ result<void> tenant_copy::load_one(target& from, const manifest& backup, shard_i
     case key::settings_family: return is_own(key);
     case key::wide_family: wide_ = wide_ || key == key::wide(selection_.tenant); return false;
     case key::subscription_family:
-      if (auto one = is_own(key) ? decode_subscription(key, value) : std::nullopt; one && is_selected(one->source))
+      if (auto one = is_own(key) ? decode_subscription(key, value) : std::nullopt; one && is_selected(one->source)) {
+        one->record.expires = shifted(one->record.expires, date_offset);
+        one->record.previous_secret_expires = shifted(one->record.previous_secret_expires, date_offset);
         subscriptions_.push_back(std::move(*one));
+      }
       return false;
     case key::schedule_family:
     case key::schedule_message_family: return is_whole_tenant && is_own(key);
@@ -131,13 +136,17 @@ result<void> tenant_copy::for_each_delivery_settings(const settings_visitor& eac
 }
 
 result<void> tenant_copy::for_each_message(const message_visitor& each) const {
+  const message_visitor with_dates = [&](staged_message message) {
+    shift_times(message.moved, date_offsets_.at(message.shard));
+    return each(std::move(message));
+  };
   const auto messages = [&](shard_id shard, const queue_ref& name, const queue::queue_record& record) {
-    return visit_queue(shard, name, record, each);
+    return visit_queue(shard, name, record, with_dates);
   };
   if (auto done = for_each_queue(messages); !done) return done;
   for (const auto shard : shards_) {
     auto done = scan(shard, {&queue::key::leaving_family, 1}, [&](std::string_view key, std::string_view value) {
-      return visit_leaving(shard, key, value, each);
+      return visit_leaving(shard, key, value, with_dates);
     });
     if (!done) return done;
   }

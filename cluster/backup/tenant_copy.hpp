@@ -44,7 +44,7 @@ class tenant_copy {
   /// Visits the delivery queues of subscriptions(), which the function above leaves out for one queue.
   [[nodiscard]] result<void> for_each_delivery_settings(const settings_visitor& each) const;
   /// Visits every message once, in the order of its partition, and always in the same sequence. A message that was
-  /// between two queues comes last, for the queue that would have received it.
+  /// between two queues comes last, for the queue that would have received it. Its times are dates.
   [[nodiscard]] result<void> for_each_message(const message_visitor& each) const;
   /// Visits each schedule with its message. The copy of one queue has none.
   [[nodiscard]] result<void> for_each_schedule(const std::function<result<void>(queue::schedule)>& each) const;
@@ -79,6 +79,7 @@ class tenant_copy {
   damage_report& damage_;
   queue_ref selection_;
   std::vector<shard_id> shards_;
+  std::map<shard_id, duration> date_offsets_;
   bool wide_ = false, has_delivery_queue_ = false;
   /// The latest layout of each queue that has one. The home has it, unless the home's shard has lost data.
   std::map<std::string, found_layout> layouts_;

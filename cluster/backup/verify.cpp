@@ -82,7 +82,7 @@ result<std::map<tenant_id, tenant_census>> take_census(target& from, const manif
         auto& census = tenants[owner->name.tenant];
         ++census.messages;
         census.bytes += stored->item.body.size;
-        if (stored->item.is_gone(now)) ++census.expired;
+        if (stored->item.is_gone(now - copy.applied.offsets.wall)) ++census.expired;
       }
       return false;
     };

@@ -223,6 +223,7 @@ void write(proto::task_plan& out, const queue::task_plan& in) {
   if (!in.part) return;
   auto& part = *out.mutable_part();
   part.set_parent(in.part->parent.id.value);
+  part.set_date_offset_ms(in.part->date_offset.count());
   part.set_started_ms(in.part->parent.started.ms);
   part.set_until(in.part->until);
   part.set_cancels(in.part->cancels);
@@ -264,6 +265,10 @@ void write(proto::command& out, const queue::arrive& in) {
   auto& c = *out.mutable_arrive();
   c.set_source(in.from.value);
   write(*c.mutable_done_below(), in.done_below);
+  if (in.sender) {
+    c.set_sender_time_ms(in.sender->now.ms);
+    c.set_sender_has_offset(in.sender->has_offset);
+  }
   for (const auto& item : in.items) write(*c.add_items(), item);
 }
 void write(proto::command& out, const queue::left& in) {
@@ -393,6 +398,7 @@ void write(proto::moved_message& out, const queue::moved_message& in) {
   out.set_keeps_ttl_start(in.keeps_ttl_start);
   out.set_needs_queue(in.needs_queue);
   out.set_delayed_until_ms(in.delayed_until.ms);
+  out.set_due_date_ms(m.due_date.ms);
   out.set_is_copy(in.is_copy);
   if (m.last_error) write(*out.mutable_last_error(), *m.last_error);
   if (in.route.revision != 0) write_route(*out.mutable_route(), in.route);
@@ -417,6 +423,8 @@ std::string encode_command(const logged_command& command) {
   google::protobuf::Arena arena(first_block.data(), first_block.size());
   auto& m = *google::protobuf::Arena::CreateMessage<proto::logged_command>(&arena);
   m.set_time_ms(command.now.ms);
+  m.set_wall_offset_ms(command.offsets.wall.count());
+  m.set_date_offset_ms(command.offsets.date.count());
   for (const auto& c : command.what.commands) write(*m.add_commands(), c);
   return m.SerializeAsString();
 }

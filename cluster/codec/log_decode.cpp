@@ -194,7 +194,8 @@ queue::task_plan read(reader& r, const proto::task_plan& in) {
   out.expected = in.expected();
   out.lacks_origin = in.lacks_origin();
   if (const auto& part = in.part(); in.has_part())
-    out.part = queue::part_request{{{part.parent()}, {part.started_ms()}}, part.until(), part.cancels()};
+    out.part = queue::part_request{
+        {{part.parent()}, {part.started_ms()}}, part.until(), part.cancels(), duration{part.date_offset_ms()}};
   return out;
 }
 
@@ -229,6 +230,7 @@ queue::action read(reader& r, const proto::redrive_step& in) {
 
 queue::action read(reader& r, const proto::arrive& in) {
   queue::arrive out{{r.narrow<std::uint16_t>(in.source())}, read(in.done_below()), {}};
+  if (in.sender_time_ms() > 0) out.sender = queue::source_clock{{in.sender_time_ms()}, in.sender_has_offset()};
   out.items.reserve(static_cast<std::size_t>(in.items_size()));
   for (const auto& item : in.items()) out.items.push_back(read(r, item));
   return out;
@@ -378,6 +380,7 @@ queue::moved_message read(reader& r, const proto::moved_message& in) {
   m.first_claimed = {in.first_claimed_ms()};
   out.keeps_ttl_start = in.keeps_ttl_start();
   out.delayed_until = {in.delayed_until_ms()};
+  m.due_date = {in.due_date_ms()};
   out.is_copy = in.is_copy();
   if (in.has_last_error()) m.last_error = read(in.last_error());
   if (in.has_route()) out.route = read_route(r, in.route());
@@ -400,7 +403,7 @@ result<logged_command> decode_command(std::string_view bytes, const std::vector<
   if (in.commands_size() == 0) return errc::malformed;
   if (static_cast<std::size_t>(in.commands_size()) > limits::entry_commands_max) return errc::too_large;
   reader r{bodies};
-  logged_command out{{in.time_ms()}, {}};
+  logged_command out{{in.time_ms()}, {}, {duration{in.wall_offset_ms()}, duration{in.date_offset_ms()}}};
   out.what.commands.reserve(static_cast<std::size_t>(in.commands_size()));
   for (const auto& c : in.commands()) {
     auto command = read(r, c);

@@ -16,7 +16,7 @@ namespace {
 constexpr std::uint8_t tag_term = 1 << 3, tag_kind = 2 << 3, tag_command = 3 << 3 | 2, tag_body = 4 << 3 | 2,
                        tag_config = 5 << 3 | 2;
 constexpr std::uint8_t tag_size = 1 << 3, tag_high = 2 << 3 | 1, tag_low = 3 << 3 | 1;
-constexpr std::uint8_t applied_layout = 1;
+constexpr std::uint8_t applied_layout = 1, applied_layout_with_offsets = 2;
 
 void fixed64(std::string& out, std::uint64_t x) {
   for (int i = 0; i < 8; ++i) out.push_back(static_cast<char>(x >> (8 * i)));
@@ -168,12 +168,16 @@ std::string encode_applied(shard_id shard, const applied_record& record) {
   std::string out;
   out.reserve(64);
   byte_writer w(out);
-  w.u8(applied_layout);
+  const bool has_offsets = record.offsets != clock_offsets{};
+  w.u8(has_offsets ? applied_layout_with_offsets : applied_layout);
   w.u64(record.index.value);
   w.u64(record.term.value);
   w.u16(record.machine_version);
   w.u64(static_cast<std::uint64_t>(record.time.ms));
   w.hash(record.state_hash);
+  if (has_offsets)
+    for (const duration offset : {record.offsets.wall, record.offsets.date})
+      w.u64(static_cast<std::uint64_t>(offset.count()));
   w.u64(checksum(out, seed_of(shard)));
   return out;
 }
@@ -187,8 +191,12 @@ result<applied_record> decode_applied(shard_id shard, std::string_view bytes) {
   out.machine_version = in.u16();
   out.time = {static_cast<std::int64_t>(in.u64())};
   out.state_hash = in.hash();
+  if (layout == applied_layout_with_offsets)
+    for (duration* offset : {&out.offsets.wall, &out.offsets.date})
+      *offset = duration{static_cast<std::int64_t>(in.u64())};
+  const auto expected = out.offsets == clock_offsets{} ? applied_layout : applied_layout_with_offsets;
   const auto sum = in.u64();
-  if (layout != applied_layout || !in.done() || sum != checksum(bytes.substr(0, bytes.size() - 8), seed_of(shard))) {
+  if (layout != expected || !in.done() || sum != checksum(bytes.substr(0, bytes.size() - 8), seed_of(shard))) {
     return error{errc::corrupt, "applied record"};
   }
   return out;

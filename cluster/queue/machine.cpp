@@ -5,6 +5,7 @@
 #include "cluster/queue/commands/moves/moving.hpp"
 #include "cluster/queue/commands/partitions/revision_check.hpp"
 #include "cluster/queue/commands/read_ahead.hpp"
+#include "cluster/queue/commands/redate.hpp"
 #include "cluster/queue/commands/reindex.hpp"
 #include "cluster/queue/commands/retries/retry_cache.hpp"
 #include "cluster/queue/commands/schedules/schedules.hpp"
@@ -130,6 +131,7 @@ outcome apply_within(std::size_t messages_max, const apply_meta& meta, const ent
   outcome out;
   work w(meta, state, messages_max + extra_work_for_copies(entry));
   work_off_shard(w, due_within(messages_max));
+  if (w.ok()) notice_date_step(w);
   out.replies.reserve(entry.commands.size());
   entry_shares shares(entry);
   for (const auto& c : entry.commands) {
@@ -159,7 +161,11 @@ std::vector<load_request> keys(const entry_command& entry) {
 }
 
 query_outcome ask(shard_id shard, instant now, const query& question, view& state) {
-  work txn({shard, {}, now}, state, budget_of(question));
+  return ask({shard, {}, now}, question, state);
+}
+
+query_outcome ask(const apply_meta& meta, const query& question, view& state) {
+  work txn(meta, state, budget_of(question));
   query_outcome out;
   out.result = run_query(txn, question);
   out.missing = std::move(txn.state().missing());
@@ -183,7 +189,7 @@ pending_work pending(view& state) {
   const shard_record& shard = w.shard_state();
   pending_work waiting;
   waiting.earliest = shard.due;
-  waiting.sweeping = shard.sweeps > 0 || shard.line_moves || shard.regrouping > 0;
+  waiting.sweeping = shard.sweeps > 0 || shard.line_moves || shard.regrouping > 0 || !shard.dates.next_key.empty();
   waiting.schedule_due = first_schedule_due(w);
   waiting.life = shard.life;
   waiting.version = shard.version;

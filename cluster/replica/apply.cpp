@@ -1,6 +1,7 @@
 // Committed entries, in order, one delta each. An apply that lacks something is abandoned without effect and repeated
 // when it has been loaded; nothing behind it is applied meanwhile.
 #include "cluster/replica/impl.hpp"
+#include "cluster/replica/time/dates.hpp"
 
 #include <algorithm>
 
@@ -51,7 +52,8 @@ void replica::impl::apply_committed() {
       if (leads && !serves && e.term == leads_in) {
         serves = true;
         // All that was logged before is applied now; it may be later than what was when leadership began.
-        if (applied.time > clock.now(voters_time())) clock.start(voters_time(), applied.time);
+        if (applied.time > clock.now(voters_time()))
+          clock.start(follows_steps ? clock_reading{now.steady, no_instant} : voters_time(), applied.time);
         effects.push_back(role_effect{true, leads_in});
       }
     }
@@ -77,7 +79,7 @@ bool replica::impl::apply_command(const raft::entry& e) {
   const auto& local = *static_cast<const local_entry*>(e.payload.decoded.get());
   const auto at = std::max(local.command.now, applied.time);
   auto state = view(apply_loads);
-  auto out = queue::apply({options.shard, e.index, at}, local.command.what, state);
+  auto out = queue::apply({options.shard, e.index, at, local.command.offsets.date}, local.command.what, state);
   if (state.failure()) {
     fail(*state.failure());
     return false;
@@ -94,6 +96,9 @@ bool replica::impl::apply_command(const raft::entry& e) {
     return false;
   }
   applied.machine_version = out.version;
+  const clock_offsets& offsets = local.command.offsets;
+  history.note_applied(e.index, at, offsets.wall, offsets.wall - applied.offsets.wall, now);
+  applied.offsets = offsets;
   if (out.state_hash) applied.state_hash = *out.state_hash - hash_change(out.changes); // note_applied() adds it again
   note_applied(e, at, std::move(out.changes));
   counted.commands_applied += local.command.what.commands.size();
@@ -125,6 +130,7 @@ void replica::impl::finish_entry(const local_entry& local, queue::outcome& out) 
   for (std::size_t i = 0; i < local.origins.size(); ++i) {
     const bool repeated = next_repeated != out.repeated.end() && *next_repeated == i;
     next_repeated += repeated ? 1 : 0;
+    to_dates(out.replies[i], applied.offsets.date);
     moves.expect(local.origins[i].from, out.replies[i]);
     reply_effect reply{local.origins[i].from, std::move(out.replies[i]), {}, repeated};
     if (local.origins[i].want_bodies)

@@ -44,6 +44,7 @@ replica_context::replica_context(replica_options o, const store& from, const sto
     , applied(stored.applied) {
   ++record.start.value; // on disk with the first persist, which the election needs anyway
   if (options.check_state) ++record.life;
+  for (const auto& entry : stored.tail) note_appended(entry);
 }
 
 bool replica_context::has_peers() const {
@@ -52,9 +53,10 @@ bool replica_context::has_peers() const {
   return members > 1 || (members == 1 && !(c.voters.size() == 1 && c.voters[0].replica == record.replica));
 }
 
-clock_reading replica_context::voters_time() const {
-  if (!has_peers()) return now;
-  return {now.steady, clocks.median(core.config(), record.replica, now).value_or(no_instant)};
+void replica_context::note_appended(const raft::entry& entry) {
+  if (entry.kind != raft::entry_kind::command) return;
+  const auto& local = *static_cast<const local_entry*>(entry.payload.decoded.get());
+  history.appended(entry.index, local.command.offsets, applied.offsets);
 }
 
 void replica_context::release(load_holder& holder) {

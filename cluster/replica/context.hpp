@@ -8,6 +8,7 @@
 #include "cluster/replica/state/body_cache.hpp"
 #include "cluster/replica/state/loads.hpp"
 #include "cluster/replica/state/overlay.hpp"
+#include "cluster/replica/time/clock_steps.hpp"
 #include "cluster/replica/time/shard_clock.hpp"
 #include "cluster/replica/state/state_view.hpp"
 #include "cluster/replica/log/stored.hpp"
@@ -25,9 +26,17 @@ struct replica_context {
 
   [[nodiscard]] raft::member self() const { return {record.replica, options.self}; }
   [[nodiscard]] bool has_peers() const;
-  /// The median of the voters' clocks; of a group of one its own.
+  [[nodiscard]] bool is_alone() const { return !has_peers() && !core.config().voters.empty(); }
+  void note_appended(const raft::entry& entry);
+
+  // time/leader_time.cpp
+  void start_clock();
+  [[nodiscard]] std::optional<instant> majority_time() const;
+  /// The shard time that the voters' clocks call for; no_instant if it is unknown, or a step away.
   [[nodiscard]] clock_reading voters_time() const;
   [[nodiscard]] instant shard_now() { return std::max(clock.now(voters_time()), applied.time); }
+  /// An entry without commands, with the present time and offsets.
+  [[nodiscard]] codec::logged_command stamp_entry();
 
   [[nodiscard]] state_view view(const load_holder& with) const { return {source, unflushed, with.got, prefix}; }
   /// What was loaded for it is of no use any more, and deltas that it may have missed may go.
@@ -52,6 +61,10 @@ struct replica_context {
   overlay unflushed = empty_overlay(); ///< deltas that the store may not show yet
   shard_clock clock;
   voters_clock clocks;
+  clock_history history;
+  step_follower steps;
+  bool follows_steps = false;     ///< every node can read entries with offsets
+  bool may_restart_clock = false; ///< it was started without a majority's time, and no entry has used it yet
   /// It serves from the moment an entry of its own term is applied: before, it may not know all that is so.
   bool leads = false, serves = false;
   bool due_stale = true;  ///< the state may have other deadlines and tasks than those that were looked up

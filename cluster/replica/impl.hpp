@@ -67,13 +67,15 @@ struct replica::impl : replica_context {
   void cut_log();
 
   // peers.cpp
-  [[nodiscard]] bool is_alone() const { return !has_peers() && !core.config().voters.empty(); }
   void received(raft::peer_message m);
   void take_reports(const raft::raft_output& out);
 
   // snapshot_transfer/switch.cpp
   void begin_switch();
   void finish_switch();
+
+  // time/leader_time.cpp
+  void follow_clock();
 
   // due.cpp
   void check_due();

@@ -48,7 +48,7 @@ result<std::optional<read_queue::answered>> read_queue::next_answer() {
 
 result<std::optional<read_queue::answered>> read_queue::try_one(place at) {
   auto view = in_.view(at->loads);
-  auto out = queue::ask(in_.options.shard, in_.shard_now(), at->what.what, view);
+  auto out = queue::ask({in_.options.shard, {}, in_.shard_now(), in_.steps.offsets().date}, at->what.what, view);
   if (view.failure()) return *view.failure();
   if (!out.missing.empty()) {
     at->needs_load = true;

@@ -9,6 +9,8 @@
 namespace burrow {
 namespace {
 
+constexpr std::uint16_t version_clock_steps = queue::version_0_4;
+
 /// What a snapshot transfer has left that never came to its switch.
 void sweep_generations(write_batch& batch, shard_id of, generation valid_one) {
   const auto valid = keys::prefix(of, valid_one);
@@ -25,6 +27,7 @@ replica::impl::impl(replica_options o, const store& from, const stored_replica& 
     : replica_context(std::move(o), from, stored, at)
     , log(*this, writes, stored.log_bytes) {
   version.known = std::min(options.version_known, queue::version_supported);
+  follows_steps = version.known >= version_clock_steps;
   if (stored.garbage) sweep_generations(writes.batch(), options.shard, record.generation);
   if (options.witness) crashes = quarantine(options.witness->found(options.shard));
   if (crashes.closes(applied.index, core.status().last))
@@ -80,8 +83,7 @@ void replica::impl::lose_leadership() {
 }
 
 void replica::impl::begin_leading() {
-  const auto median = clocks.median(core.config(), record.replica, now);
-  clock.start({now.steady, has_peers() ? median.value_or(now.wall) : now.wall}, applied.time);
+  start_clock();
   receiver.give_up();
   // Before anything else is logged: what a lost entry had numbered must not be taken for what comes now.
   if (record.life > 1) proposals.propose_own({{}, {}, queue::begin_life{record.life}});
@@ -160,6 +162,7 @@ void replica::called(clock_reading now, correlation_id call, result<queue::answe
 
 void replica::know_version(std::uint16_t version) {
   impl_->version.known = std::min(version, queue::version_supported);
+  impl_->follows_steps = impl_->version.known >= version_clock_steps;
 }
 
 void replica::disk_low(bool low) { impl_->disk_is_low = low; }
@@ -203,9 +206,11 @@ void replica::drain(clock_reading now) {
 std::vector<replica_effect> replica::take_effects() {
   auto& r = *impl_;
   if (!r.damaged) {
+    if (r.proposals.waiting() > 0) r.follow_clock();
     r.propose_waiting();
     r.drain_core();
     r.apply_committed();
+    r.follow_clock();
     r.answer_reads();
     r.serve_body_reads();
     r.check_due();
@@ -250,6 +255,8 @@ replica_status replica::status() const {
   out.moving = r.due.found().moving;
   out.shard_time = r.leads ? r.shard_now() : r.applied.time;
   out.time_ahead = r.leads ? r.clock.ahead(r.voters_time()) : duration{0};
+  out.clock_step = r.history.recent_step(r.now.steady);
+  out.date_lag = r.applied.offsets.wall - r.applied.offsets.date;
   out.leader = core.leader;
   out.state_hash = r.applied.state_hash;
   out.asleep = core.asleep;

@@ -1,5 +1,6 @@
 // Reads, loads that have come, and how whoever asked is answered.
 #include "cluster/replica/impl.hpp"
+#include "cluster/replica/time/dates.hpp"
 
 namespace burrow {
 
@@ -29,6 +30,7 @@ void replica::impl::answer_reads() {
     if (auto* const stats = std::get_if<queue::stats_answer>(&found))
       stats->last_minute = rates.of(now.steady, asked.what.queue);
     discards.unstored.add_to(asked.what, found);
+    to_dates(found, steps.offsets().date);
     answer_effect answer{asked.from, std::move(found), {}};
     if (asked.want_bodies)
       respond_with_bodies(std::move(answer), asked.by_ref_above);
@@ -46,7 +48,11 @@ std::optional<queue::reply> replica::fruitless(clock_reading now, const queue::c
     return std::nullopt;
   const load_holder none;
   auto state = r.view(none);
-  auto out = queue::fruitless({r.options.shard, {r.applied.index.value + 1}, r.shard_now()}, what, state);
+  const queue::apply_meta meta{r.options.shard, {r.applied.index.value + 1}, r.shard_now(), r.steps.offsets().date};
+  std::optional<queue::command> converted;
+  if (meta.date_offset != duration{0}) to_shard_time(converted.emplace(what).what, meta.now, meta.date_offset);
+  auto out = queue::fruitless(meta, converted ? *converted : what, state);
+  if (out) to_dates(*out, meta.date_offset);
   // A store that fails is told of by whoever has to read it.
   return state.failure() ? std::nullopt : std::move(out);
 }

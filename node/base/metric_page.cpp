@@ -73,6 +73,9 @@ constexpr scraped_metric scraped_metric_rows[] = {
 
     {"burrow_build_info", "version, commit", "Always 1. The labels identify the program."},
     {"burrow_time_seconds", "", "This node's clock, in Unix time."},
+    {"burrow_clock_step_seconds", "",
+     "The last step of the majority's clocks, for an hour after it; otherwise 0. Negative if it was backwards."},
+    {"burrow_date_lag_seconds", "", "A step of more than a day that due times and schedules do not follow yet."},
     {"burrow_disk_size_bytes", "", "Size of the file system of the data directory, including reserved blocks."},
     {"burrow_disk_used_bytes", "", "Used space on that file system."},
     {"burrow_disk_used_ratio", "", "Used share of the space that the node can fill, as in the Use% column of df."},

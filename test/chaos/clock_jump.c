@@ -1,6 +1,7 @@
 // LD_PRELOAD shim: a wall clock that jumps while the process runs. Only wall time moves; steady clocks, and so sleeps
 // and timers, do not (libfaketime moves them too, and upsets timed waits).
 //   BURROW_CLOCK_FILE=/path   8 bytes, little endian, signed: nanoseconds to add. Mapped, so a change counts at once.
+//                             8 more bytes may give the time that the machine has slept, for CLOCK_BOOTTIME.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -19,7 +20,7 @@ __attribute__((constructor)) static void map(void) {
   const char* path = getenv("BURROW_CLOCK_FILE");
   int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
   if (fd < 0) return;
-  void* mapped = mmap(NULL, sizeof *offset_at, PROT_READ, MAP_SHARED, fd, 0);
+  void* mapped = mmap(NULL, 2 * sizeof *offset_at, PROT_READ, MAP_SHARED, fd, 0);
   close(fd);
   if (mapped != MAP_FAILED) offset_at = mapped;
 }
@@ -38,6 +39,7 @@ int clock_gettime(clockid_t clock, struct timespec* t) {
   int result = real(clock, t);
   const int wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI;
   if (result == 0 && wall) add(t, offset());
+  if (result == 0 && clock == CLOCK_BOOTTIME && offset_at) add(t, offset_at[1]);
   return result;
 }
 

@@ -207,17 +207,16 @@ def without_writers(history, labels):
     return History(map(reduced, history.events))
 
 
-def check(history, moved=(), claims=True, groups=True, unordered=()):
-    """(name, violations) of every checker. `moved`: queues that messages leave or enter by moves. Without `claims`, claims
-    may end early: the clocks of a majority have jumped. `groups`: each writer's messages are one that stays in order.
+def check(history, moved=(), groups=True, unordered=()):
+    """(name, violations) of every checker. `moved`: queues that messages leave or enter by moves.
+    `groups`: each writer's messages are one that stays in order.
     `unordered`: a tuple of prefixes of the writers whose messages are spread over partitions, and have no order."""
     ordered = without_writers(history, unordered)
     yield 'nothing acknowledged is lost', nothing_lost(history)
     yield 'nothing vanishes under its holder', nothing_gone(history, moved)
     yield 'nothing removed comes back', nothing_comes_back(history)
-    if claims:
-        yield 'no message in two live claims', one_claim(history)
-    if claims and groups:
+    yield 'no message in two live claims', one_claim(history)
+    if groups:
         yield 'no message before an older one of its group', groups_in_order(ordered)
     yield 'no duplicate of an insert with a key', no_duplicates(history)
     yield 'nothing refused is stored', nothing_refused_is_there(history)

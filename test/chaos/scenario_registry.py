@@ -7,7 +7,7 @@ ALL = {}
 
 def scenario(nodes=3, short=False, network=False, **more):
     """`network`: needs namespaces. `dead`: with a dead-letter queue. `groups`: with a queue that keeps them in order.
-    `claims`: whether claims surely last as long as they say. `identity`: with keys and TLS. `patience`: how many seconds
+    `identity`: with keys and TLS. `patience`: how many seconds
     a client waits (4). `small_disk`: each node on a file system of its own. `partitions`: the number that the
     queues start with. `pause`: seconds between the inserts of a writer (0.01)."""
     def note(function):

@@ -164,8 +164,7 @@ class Run:
         for queue in self.load.queues:
             clients.note_stored(self.history, self.rng.choice(self.world.endpoints()), self.account, queue)
         moved = ('work', 'dead') if 'dead' in self.load.queues else ()
-        for what, wrong in history.check(self.history, moved, self.spec.get('claims', True),
-                                         self.spec.get('groups', False), self.load.unordered):
+        for what, wrong in history.check(self.history, moved, self.spec.get('groups', False), self.load.unordered):
             self.check(what, not wrong, f'{len(wrong)}: ' + '; '.join(wrong[:5]))
         odd = self.load.odd()
         self.check('only answers of the contract', not odd, f'{len(odd)}: ' + '; '.join(odd[:3]))

@@ -138,17 +138,12 @@ def clock_one(run):
                 run.last(2)
             run.ready()
             run.last(1)
-    # A shard that was new while one of two clocks was behind has that clock's time until its next leader, and claims of
-    # the next scenario would end with it.
-    with faults.killed(run.world, *run.world.members):
-        pass
-    run.ready()
 
 
-@scenario(claims=False)
+@scenario()
 def clock_all(run):
-    """All clocks jump, and leaders change meanwhile: claims may end early or late, nothing else may happen."""
-    for seconds in (300, -300):  # within the window in which keys are remembered
+    """All clocks jump, and leaders change meanwhile: no claim ends early, and no key is forgotten."""
+    for seconds in (7200, -7200):
         with faults.jumped(run.world, seconds, *run.world.members):
             run.last(1)
             with faults.killed(run.world, run.leader()):

@@ -2,6 +2,7 @@
 #include "cluster/queue/commands/arrivals/destination.hpp"
 #include "cluster/queue/commands/arrivals/entry.hpp"
 #include "cluster/queue/commands/commands.hpp"
+#include "cluster/queue/commands/redate.hpp"
 #include "cluster/queue/commands/retries/deduplication.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/schedules/schedules.hpp"
@@ -31,6 +32,7 @@ void describe(work& txn, const insert_request& request, const body_ref& body, ar
   in.item.created = txn.now();
   if (item.due) {
     if (*item.due > txn.now()) in.item.hidden_until = in.item.ttl_restarted = *item.due;
+    in.item.due_date = due_date_for(txn, *item.due);
     in.fallback_delay.reset();
   } else if (item.hide) {
     in.item.hidden_until = after(txn.now(), bounded_delay(*item.hide));
@@ -111,7 +113,8 @@ errc put_item(work& w, queue_state& q, const insert_item& item, const insert& wh
     result.status = insert_status::duplicate;
     result.name = item.name;
     result.place = id.first->place;
-    result.id = message_id::make(id.first->at.ms, w.shard(), id.first->place.value);
+    const instant id_time = whole.audience ? id.first->at + date_offset(w) : id.first->at; // as in publish()
+    result.id = message_id::make(id_time.ms, w.shard(), id.first->place.value);
     return errc::ok;
   }
   if (id.stored.empty() && w.memory(q).ids >= limits::dedupe_ids_max) return errc::dedupe_full;

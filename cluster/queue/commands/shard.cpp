@@ -1,6 +1,7 @@
 // The commands of the whole shard, except those of moves.
 #include "cluster/queue/commands/commands.hpp"
 #include "cluster/queue/commands/moves/moving.hpp"
+#include "cluster/queue/commands/redate.hpp"
 #include "cluster/queue/commands/reindex.hpp"
 #include "cluster/queue/commands/sweep.hpp"
 
@@ -9,6 +10,7 @@ namespace burrow::queue {
 done_reply run(work& txn, const clock&) {
   const std::size_t budget = txn.budget();
   work_off_shard(txn, txn.budget());
+  if (txn.ok()) continue_redating(txn);
   if (txn.ok()) advance_lines(txn, txn.budget());
   if (txn.ok()) regroup(txn, txn.budget());
   if (txn.ok()) sweep(txn);

@@ -379,6 +379,7 @@ void set_hide(work& txn, queue_state& queue, held& loaded, instant until, bool b
   loaded.now.visible_since = keeps_time ? std::min(item.hidden_until, txn.now()) : no_instant;
   queue.record.retrying -= retrying_count(item);
   item.hidden_until = until;
+  item.due_date = no_instant;
   item.claimed = claimed;
   queue.record.retrying += retrying_count(item);
   item.rejected = false;
@@ -443,6 +444,7 @@ void replace_message(work& txn, queue_state& queue, held& loaded, message&& inco
     replace_contents(item, incoming);
     item.expires = incoming.expires;
     item.hidden_until = incoming.hidden_until;
+    item.due_date = incoming.due_date;
     item.claimed = false;
     return append_moved(txn, queue, item, loaded);
   }
@@ -456,6 +458,7 @@ void replace_message(work& txn, queue_state& queue, held& loaded, message&& inco
   if (!is_replaced(item)) {
     loaded.now.changed = false;
     set_hide(txn, queue, loaded, incoming.hidden_until, false);
+    item.due_date = incoming.due_date;
   }
   save(txn, queue, loaded);
 }

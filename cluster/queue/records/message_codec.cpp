@@ -46,6 +46,7 @@ constexpr std::uint64_t last_error_flag = std::uint64_t{1} << 33, rerun_flag = s
 constexpr std::uint64_t rejected_flag = std::uint64_t{1} << 35; // no field follows
 constexpr std::uint64_t job_flags = last_error_flag | rerun_flag | rejected_flag;
 constexpr std::uint64_t copied_flag = std::uint64_t{1} << 40, topic_flag_bit = std::uint64_t{1} << 41;
+constexpr std::uint64_t due_date_flag = std::uint64_t{1} << 48;
 
 std::int64_t made_ms(const message_id& id) { return static_cast<std::int64_t>(id.high >> 16); }
 
@@ -180,7 +181,8 @@ std::string encode(const stored_message& x) {
   byte_writer out(bytes);
   const bool is_copied = m.attributes.copy_hops > 0 || !m.attributes.original_id.empty();
   out.varint(flags | job_flags_of(m) | (is_copied ? copied_flag : 0) |
-             (x.visible_since == no_instant ? 0 : visible_since_flag) | (m.attributes.topic ? topic_flag_bit : 0));
+             (x.visible_since == no_instant ? 0 : visible_since_flag) | (m.attributes.topic ? topic_flag_bit : 0) |
+             (m.due_date == no_instant ? 0 : due_date_flag));
   out.u64(m.id.high);
   if (flags & own_number) out.u64(m.id.low);
   if (flags & named) out.sized(m.name);
@@ -213,6 +215,7 @@ std::string encode(const stored_message& x) {
     out.sized(m.attributes.original_id);
   }
   if (m.attributes.topic) write_topic_origin(out, *m.attributes.topic);
+  if (m.due_date != no_instant) out.varint(ms(m.due_date));
   return bytes;
 }
 
@@ -268,6 +271,7 @@ bool decode_message(place at, std::string_view bytes, stored_message& x) {
     m.attributes.original_id = in.sized();
   }
   if (all_flags & topic_flag_bit) read_topic_origin(in, m.attributes.topic.emplace());
+  if (all_flags & due_date_flag) m.due_date = read_instant(in);
   x.reprieved = (flags & reprieved) != 0;
   return in.done() && m.attributes.trailer_bytes <= m.body.size;
 }

@@ -167,9 +167,35 @@ std::optional<shard_record> decode_shard_with_schedules(std::string_view bytes) 
   return shard;
 }
 
+/// Begins a shard's record that has dates; the rest of the record follows them. No varint is written like this.
+constexpr std::string_view shard_dates_marker{"\x80\x00", 2};
+
+std::string encode_shard_with_dates(shard_record shard) {
+  std::string bytes(shard_dates_marker);
+  byte_writer out(bytes);
+  out.u64(static_cast<std::uint64_t>(shard.dates.offset.count()));
+  out.sized(shard.dates.next_key);
+  out.sized(shard.dates.next_deadline);
+  shard.dates = {};
+  return bytes + encode(shard);
+}
+
+std::optional<shard_record> decode_shard_with_dates(std::string_view bytes) {
+  byte_reader in(bytes.substr(shard_dates_marker.size()));
+  shard_dates dates{duration{static_cast<std::int64_t>(in.u64())}};
+  dates.next_key = in.sized();
+  dates.next_deadline = in.sized();
+  const std::string_view rest = in.rest();
+  if (!in.ok() || dates == shard_dates{} || rest.starts_with(shard_dates_marker)) return std::nullopt;
+  auto shard = decode_shard(rest);
+  if (shard) shard->dates = std::move(dates);
+  return shard;
+}
+
 } // namespace
 
 std::string encode(const shard_record& x) {
+  if (x.dates != shard_dates{}) return encode_shard_with_dates(x);
   if (x.schedules > 0) return encode_shard_with_schedules(x);
   std::string bytes;
   byte_writer out(bytes);
@@ -226,6 +252,7 @@ static std::optional<shard_record> decode_shard_without_schedules(std::string_vi
   return x;
 }
 std::optional<shard_record> decode_shard(std::string_view bytes) {
+  if (bytes.starts_with(shard_dates_marker)) return decode_shard_with_dates(bytes);
   auto shard = decode_shard_without_schedules(bytes);
   if (!shard) shard = decode_shard_with_schedules(bytes);
   return shard;

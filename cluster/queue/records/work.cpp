@@ -73,7 +73,9 @@ void remove_line(work& txn, const queue_state& queue, queue_number under) {
 
 std::uint64_t work::number() {
   BURROW_ASSERT(drawn_ < (std::uint64_t{1} << number_bits));
-  return base() + drawn_++;
+  const std::uint64_t drawn = next_place().value;
+  ++drawn_;
+  return drawn;
 }
 
 std::uint64_t work::group() {

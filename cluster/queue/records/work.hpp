@@ -63,7 +63,6 @@ public:
  [[nodiscard]] instant now() const { return meta_.now; }
  /// The present date. Schedules and due dates go by it, and everything else by now().
  [[nodiscard]] instant date() const { return meta_.now + meta_.date_offset; }
- [[nodiscard]] duration date_offset() const { return meta_.date_offset; }
  [[nodiscard]] shard_id shard() const { return meta_.shard; }
  [[nodiscard]] log_index index() const { return meta_.index; }
 
@@ -88,7 +87,7 @@ public:
   /// groups and queue numbers are all drawn here, so no counter has to be kept in the state.
   [[nodiscard]] std::uint64_t number();
   /// Every place given out so far is below, every later one is not.
-  [[nodiscard]] place next_place() const { return {base() + drawn_}; }
+  [[nodiscard]] place next_place() const { return {(meta_.index.value << number_bits) + drawn_}; }
   /// A group for one more deadline. Groups are small, so that finishing one message does not rewrite a long list.
   [[nodiscard]] std::uint64_t group();
   /// The next group() starts a new group: commands share none.
@@ -137,7 +136,6 @@ public:
   void finish(outcome& out);
 
 private:
-  [[nodiscard]] std::uint64_t base() const { return meta_.index.value << number_bits; }
   [[nodiscard]] const std::optional<std::string>& stored_tenant(const tenant_id& tenant);
   void store(queue_state& q);
   void store_memory(queue_state& q);
@@ -180,6 +178,8 @@ private:
   };
   std::optional<saved_rest> rest_saved_; ///< what else a message that expires meanwhile may change, when it moves on
 };
+
+[[nodiscard]] inline duration date_offset(const work& txn) { return txn.date() - txn.now(); }
 
 /// Adds the queue to the shard's list of those with messages that wait to move, or removes it.
 void add_line(work& txn, const queue_state& queue, queue_number under);

@@ -1,5 +1,7 @@
 #include "cluster/replica/admission/proposals.hpp"
 
+#include "cluster/replica/time/dates.hpp"
+
 namespace burrow {
 namespace {
 
@@ -42,12 +44,13 @@ bool proposal_queue::is_open() const {
 raft::command_bytes proposal_queue::build_entry(std::vector<proposal> items) {
   auto local = std::make_shared<local_entry>();
   raft::command_bytes out;
-  local->command.now = in_.shard_now();
+  local->command = in_.stamp_entry();
   local->command.what.commands.reserve(items.size());
   local->origins.reserve(items.size());
   for (auto& p : items) {
     if (auto* const insert = std::get_if<queue::insert>(&p.what.what)) number_bodies(*insert, p.bodies, out.bodies);
     if (auto* const arrive = std::get_if<queue::arrive>(&p.what.what)) number_bodies(*arrive, p.bodies, out.bodies);
+    to_shard_time(p.what.what, local->command.now, local->command.offsets.date);
     local->command.what.commands.push_back(std::move(p.what));
     local->origins.push_back({p.from, p.want_bodies, p.by_ref_above});
   }
@@ -96,7 +99,7 @@ bool proposal_queue::propose_own(queue::command what) {
   if (!is_open()) return false;
   has_clock_ = has_clock_ || std::holds_alternative<queue::clock>(what.what);
   auto local = std::make_shared<local_entry>();
-  local->command.now = in_.shard_now();
+  local->command = in_.stamp_entry();
   local->command.what.commands.push_back(std::move(what));
   std::vector<raft::command_bytes> entries;
   entries.push_back(encode(std::move(local), {}));

@@ -40,6 +40,7 @@ void stored_log::truncate(log_index from) {
   batch.erase_range(family::body, keys::body(shard, g, from, 0), keys::after_prefix(keys::prefix(shard, g)));
   in_.bodies.truncate(from);
   sizes_.truncate(from);
+  in_.history.truncate(from);
 }
 
 void stored_log::put_entry(const raft::entry& e) {
@@ -66,6 +67,7 @@ void stored_log::put(const raft::persist_request& p) {
   for (const auto& e : p.entries) {
     began_life = raise_life(life_begun(e)) || began_life;
     put_entry(e);
+    in_.note_appended(e);
   }
   if (p.hard) record.hard = *p.hard;
   if (p.config) record.config = *p.config;
@@ -113,6 +115,7 @@ void stored_log::switch_to(generation into, const raft::snapshot_meta& meta, con
   record.generation = into;
   record.snapshot = meta;
   record.config = meta.config;
+  in_.history.truncate({});
   record.configs.clear();
   static_cast<void>(raise_life(life));
   record.log_first = first_ = {meta.index.value + 1};

@@ -8,7 +8,7 @@ namespace burrow {
 result<void> offline_replica::start() {
   auto stored = load_replica(data_, options_);
   if (!stored) return stored.error();
-  now_ = {duration{1000}, (*stored)->applied.time};
+  now_ = {duration{1000}, no_instant}; // shard time stays where it was
   replica_ = std::make_unique<replica>(options_, data_, std::move(*stored), now_);
   if (auto done = pump(); !done) return done.error();
   const auto status = replica_->status();

@@ -38,10 +38,10 @@ result<std::optional<held_copy>> copy_of(const store& data, shard_id shard) {
   if (s.fresh) return std::optional<held_copy>{};
   out.last = s.tail.empty() ? s.applied.index : s.tail.back().index;
   out.term = s.tail.empty() ? s.applied.term : s.tail.back().term;
-  out.at = s.applied.time;
+  out.at = shifted(s.applied.time, s.applied.offsets.date);
   for (const auto& e : s.tail)
     if (const auto* const local = static_cast<const local_entry*>(e.payload.decoded.get()))
-      out.at = std::max(out.at, local->command.now);
+      out.at = std::max(out.at, shifted(local->command.now, local->command.offsets.date));
   return std::optional(out);
 }
 

@@ -44,7 +44,8 @@ result<void> restart_ttls(store& data, shard_id shard, instant now) {
   offline_view state(data, prefix, false);
   // No entry has an index within the gap. A repair uses some in the middle of it.
   const log_index unused{applied->index.value - renewal_gap / 4};
-  queue::ttl_restart restart({shard, unused, applied->time}, std::max(now, applied->time), state);
+  queue::ttl_restart restart({shard, unused, applied->time}, std::max(now - applied->offsets.wall, applied->time),
+                             state);
   while (!restart.is_done()) {
     const auto page = restart.next_page();
     if (const auto& failure = state.failed()) return *failure;

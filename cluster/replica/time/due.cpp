@@ -57,7 +57,7 @@ void replica::impl::check_due() {
   if (due_stale || draining) return;
   if (needs_regroup_repair(version.in_force, version.known)) switch_version();
   moves.start_tasks(found);
-  if (found.schedule_due != no_instant && found.schedule_due <= shard_now() &&
+  if (found.schedule_due != no_instant && found.schedule_due <= shard_now() + steps.offsets().date &&
       now.steady >= due.next_schedule_report()) {
     due.note_schedule_report();
     effects.push_back(notify_effect{queue::schedules_due{}});
@@ -112,7 +112,7 @@ std::optional<duration> replica::impl::next_wake() {
     by(std::max(clock.steady_at(found.earliest, voters_time()), clock_proposed + clock_every));
   }
   if (looks && !due_stale && found.schedule_due != no_instant)
-    by(std::max(clock.steady_at(found.schedule_due, voters_time()), due.next_schedule_report()));
+    by(std::max(clock.steady_at(found.schedule_due - steps.offsets().date, voters_time()), due.next_schedule_report()));
   // One that is under way, or has to wait, is seen to by moves.wake().
   if (looks && !due_stale) {
     const auto next = std::ranges::find_if(found.tasks, [&](const auto& t) {
@@ -123,6 +123,7 @@ std::optional<duration> replica::impl::next_wake() {
   // The step of a task starts with a read that the next turn answers. On an idle shard no input would cause one.
   if (serves && reads.has_new()) by(now.steady);
   by(moves.wake(serves && !draining));
+  if (serves && follows_steps) by(steps.wake());
   by(body_reads.wake());
   by(ticks.wake());
   by(receiver.wake());

@@ -21,10 +21,11 @@ public:
   [[nodiscard]] duration steady_at(instant deadline, const clock_reading& at);
   /// While the alarm lasts: by how much the shard's time is ahead of the wall clock, at least 1 ms. Else 0.
   [[nodiscard]] duration ahead(const clock_reading& at);
-
-private:
-  void compare(const clock_reading& at);
+  /// The time by the steady clock alone, since the last comparison.
   [[nodiscard]] instant running(const clock_reading& at) const;
+
+ private:
+  void compare(const clock_reading& at);
 
   instant base_; ///< the time at `compared_`
   duration compared_{0};

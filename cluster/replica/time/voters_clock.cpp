@@ -1,6 +1,7 @@
 #include "cluster/replica/time/voters_clock.hpp"
 
 #include "cluster/raft/raft_limits.hpp"
+#include "cluster/replica/time/clock_steps.hpp"
 
 #include <algorithm>
 
@@ -33,11 +34,25 @@ std::optional<instant> voters_clock::median(const raft::configuration& config, r
   }
   // Without a majority there is no median: a sleeping or isolated leader must not fall back on its own clock.
   if (walls.empty() || walls.size() * 2 <= config.voters.size()) return std::nullopt;
-  // Of two clocks the lower one counts. If that one is wrong, a new shard starts behind and jumps ahead under its next
-  // leader, and claims and ttls end early by that much.
+  // Of two clocks the lower one counts. It may be the wrong one; see agreed().
   const auto middle = walls.begin() + static_cast<std::ptrdiff_t>((walls.size() - 1) / 2);
   std::nth_element(walls.begin(), middle, walls.end());
   return *middle;
+}
+
+std::optional<instant> voters_clock::agreed(const raft::configuration& config, replica_id self,
+                                            const clock_reading& at) const {
+  const auto middle = median(config, self, at);
+  if (!middle) return std::nullopt;
+  std::size_t known = 0, close = 0;
+  for (const auto& voter : config.voters) {
+    const auto report = std::ranges::find(told_, voter.replica, &told::who);
+    const bool is_own = voter.replica == self;
+    if (!is_own && (report == told_.end() || at.steady - report->at > fresh)) continue;
+    ++known;
+    close += clocks_agree(is_own ? at.wall : report->wall + (at.steady - report->at), *middle) ? 1 : 0;
+  }
+  return close * 2 > config.voters.size() || (known == config.voters.size() && known >= 3) ? middle : std::nullopt;
 }
 
 } // namespace burrow

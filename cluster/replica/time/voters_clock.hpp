@@ -20,6 +20,9 @@ public:
   /// The lower median of the voters' clocks now, our own among them. Nothing while they are not a majority.
   [[nodiscard]] std::optional<instant> median(const raft::configuration& config, replica_id self,
                                               const clock_reading& at) const;
+  /// The median if it cannot be a single wrong clock: a majority is close to it, or it is that of all three voters.
+  [[nodiscard]] std::optional<instant> agreed(const raft::configuration& config, replica_id self,
+                                              const clock_reading& at) const;
   void forget() { std::vector<told>().swap(told_); }
 
 private:

@@ -1,16 +1,21 @@
 #include "cluster/sim/checkers/acknowledged.hpp"
 
+#include "cluster/replica/time/dates.hpp"
+
 #include <set>
 
 namespace burrow::sim {
 
 void acknowledged::logged(const state_hashes::told& t, findings& found) {
+  date_offset_ = t.date_offset;
   if (t.command.request.number == 0) return; // the replica's own
   if (refused_.count(t.command.request.number) > 0) {
     found.add("acknowledged",
               "operation " + std::to_string(t.command.request.number) + " was refused and is in the log");
   }
-  if (!digests_.emplace(t.command.request.number, digest_of(t.reply)).second) {
+  auto reply = t.reply;
+  to_dates(reply, t.date_offset);
+  if (!digests_.emplace(t.command.request.number, digest_of(reply)).second) {
     found.add("acknowledged", "operation " + std::to_string(t.command.request.number) + " is in the log twice");
   }
 }
@@ -32,7 +37,7 @@ void acknowledged::replied(const operation& op, findings& found) const {
 }
 
 void acknowledged::read_all(const queue_ref& queue, const queue::messages_answer& all, const ledger& book,
-                            findings& found) {
+                            findings& found) const {
   std::set<place> seen;
   for (const auto& m : all.items) {
     seen.insert(m.place);
@@ -45,7 +50,7 @@ void acknowledged::read_all(const queue_ref& queue, const queue::messages_answer
   const auto q = book.queues().find(queue);
   if (q == book.queues().end()) return;
   for (const auto& [at, m] : q->second) {
-    if (seen.count(at) > 0 || (m.expires != no_instant && m.expires <= all.now)) continue;
+    if (seen.count(at) > 0 || (m.expires != no_instant && m.expires + date_offset_ <= all.now)) continue;
     found.add("acknowledged", "message " + std::to_string(at.value) + " of " + queue.tenant + "/" + queue.queue +
                                   " is lost: nothing in the log removed it");
   }

@@ -19,11 +19,12 @@ class acknowledged {
   /// A client got this operation's reply.
   void replied(const operation& op, findings& found) const;
   /// A whole queue, read when nothing is under way any more.
-  static void read_all(const queue_ref& queue, const queue::messages_answer& all, const ledger& book, findings& found);
+  void read_all(const queue_ref& queue, const queue::messages_answer& all, const ledger& book, findings& found) const;
 
  private:
   std::unordered_map<std::uint64_t, std::string> digests_; ///< by number of the operation
   std::unordered_set<std::uint64_t> refused_;
+  duration date_offset_{0}; ///< of the last entry
 };
 
 } // namespace burrow::sim

@@ -53,7 +53,7 @@ void job_promises::note_insert(job_queue& state, const state_hashes::told& entry
     if (command.waits_for_claim && one.claim_ends > entry.at)
       one = {std::max(one.claim_ends, due), no_instant, due, one.claim_ends};
     else
-      one = {due, no_instant, no_instant, no_instant};
+      one = {due, no_instant, no_instant, no_instant, 0, item.due ? due + entry.date_offset : no_instant};
   }
 }
 
@@ -62,7 +62,8 @@ void job_promises::check_take(job_queue& state, const state_hashes::told& entry,
   const auto& taken = std::get<queue::take_reply>(entry.reply).items;
   for (const auto& item : taken) {
     job& one = state.jobs[item.place];
-    if (entry.at < std::max(one.not_before, one.back_off_ends))
+    const bool is_due_by_date = one.due_date != no_instant && one.due_date <= entry.date();
+    if (!is_due_by_date && entry.at < std::max(one.not_before, one.back_off_ends))
       add_job_finding(found, entry, "message " + std::to_string(item.place.value) + " is taken too early");
     const instant back_off_ends = item.hidden_until + least_back_off(rules, item.claims);
     one = {item.hidden_until, rules.has_back_off() ? back_off_ends : no_instant, no_instant, item.hidden_until,

@@ -22,6 +22,7 @@ class job_promises {
     instant rerun_at;      ///< set while a replacement waits
     instant claim_ends;
     std::uint32_t attempt = 0;
+    instant due_date{}; ///< a step of the date can make it due before `not_before`
   };
   struct job_queue {
     queue::queue_rules rules;

@@ -11,9 +11,9 @@ bool schedule_runs::logged(const state_hashes::told& entry, findings& found) {
       change != nullptr && done != nullptr && done->problem == errc::ok) {
     expectation& state = schedules_[change->run.name];
     if (change->action == queue::schedule_action::skip || change->action == queue::schedule_action::postpone)
-      advance(state, change->run, change->action == queue::schedule_action::skip, entry.at, found);
+      advance(state, change->run, change->action == queue::schedule_action::skip, entry.date(), found);
     else
-      define(state, *change, entry.at);
+      define(state, *change, entry.date());
   }
   const auto* const insert = std::get_if<queue::insert>(&entry.command.what);
   const auto* const reply = std::get_if<queue::insert_reply>(&entry.reply);
@@ -24,7 +24,7 @@ bool schedule_runs::logged(const state_hashes::told& entry, findings& found) {
   expectation& state = schedules_[run.name];
   if (run.due <= state.last_sent) found.add("schedules", run.name + " has two messages for one due time");
   state.last_sent = run.due;
-  advance(state, run, true, entry.at, found);
+  advance(state, run, true, entry.date(), found);
   return true;
 }
 

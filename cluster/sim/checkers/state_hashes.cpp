@@ -43,7 +43,7 @@ void state_hashes::committed(log_index index, std::string_view record, const lis
   if (!command) return found.add("states", "a command that cannot be decoded is committed");
   time_ = std::max(time_, command->now);
   view state(state_);
-  const auto out = queue::apply({shard_, index, time_}, command->what, state);
+  const auto out = queue::apply({shard_, index, time_, command->offsets.date}, command->what, state);
   auto& hash = hashes_.back();
   for (const auto& c : out.changes.changes) {
     const auto old = state_.find(c.key);
@@ -55,7 +55,8 @@ void state_hashes::committed(log_index index, std::string_view record, const lis
     else state_.erase(c.key);
   }
   if (out.state_hash) found.add("states", "entry " + std::to_string(index.value) + " has to repair the state");
-  for (std::size_t i = 0; i < out.replies.size(); ++i) each({index, time_, command->what.commands[i], out.replies[i]});
+  for (std::size_t i = 0; i < out.replies.size(); ++i)
+    each({index, time_, command->what.commands[i], out.replies[i], command->offsets.date});
   whole(command->what, out);
 }
 

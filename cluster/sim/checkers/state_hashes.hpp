@@ -24,6 +24,8 @@ class state_hashes {
     instant at;
     const queue::command& command;
     const queue::reply& reply;
+    duration date_offset{0};
+    [[nodiscard]] instant date() const { return at + date_offset; }
   };
   using listener = std::function<void(const told&)>;
 

@@ -142,7 +142,7 @@ void replica_world::read_everything(std::size_t shard) {
     const auto& facts = shards_[shard];
     if (queue.tenant == moving_tenant) moves_.read_all(facts.states.shard(), queue.queue, answer.items, found_);
     else if (!answer.more && queue.tenant != lossy_tenant)
-      acknowledged::read_all(queue, answer, facts.book, found_);
+      facts.answers.read_all(queue, answer, facts.book, found_);
     if (queue.tenant == changing_tenant || queue.tenant == lossy_tenant) drain_queue(shard, queue);
   }
 }

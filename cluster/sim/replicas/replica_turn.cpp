@@ -86,6 +86,8 @@ void replica_world::commit(replica_slot& s, log_index index) {
       index, record->second,
       [&](const state_hashes::told& t) {
         facts.answers.logged(t, found_);
+        if (t.date_offset != duration{0} && !plan_.wild_clock && plan_.base.drift_per_mille == 0)
+          found_.add("times", "a step of the date is logged although all clocks are right");
         if (t.command.queue.tenant != lossy_tenant) facts.again.logged(t, found_); // its dedupe_window changes
         const auto* const set = std::get_if<queue::settings_reply>(&t.reply);
         if (set != nullptr && set->problem == errc::ok) ++met_.settings_changed;

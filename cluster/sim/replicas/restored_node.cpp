@@ -22,7 +22,8 @@ result<void> restored_node::restore(backup::target& from, const backup::manifest
   options.version_known = queue::version_supported;
   const auto unobserved = [](std::uint64_t) { return result<void>{}; };
   if (auto done = backup::restore_store(from, backup, store_, options.self, chance_, unobserved); !done) return done;
-  for (const auto& copy : backup.shards) now_.wall = std::max(now_.wall, copy.applied.time);
+  for (const auto& copy : backup.shards)
+    now_.wall = std::max(now_.wall, shifted(copy.applied.time, copy.applied.offsets.wall));
   // The backup contains its own holds. Claims are shorter than these, so some nodes start before they have ended.
   if (chance_.chance(700)) now_.wall = now_.wall + backup::hold_length;
   for (const auto& copy : backup.shards) {

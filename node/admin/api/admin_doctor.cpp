@@ -5,6 +5,7 @@
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
+#include "node/admin/common/clock_report.hpp"
 #include "node/admin/doctor/capacity_doctor.hpp"
 #include "node/admin/doctor/cluster_doctor.hpp"
 #include "node/admin/common/cluster_names.hpp"
@@ -124,6 +125,8 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
     if (shard.replica.quarantined) facts.quarantined[shard.shard.value] = shard.why;
     facts.time_ahead_s = std::max(facts.time_ahead_s, std::chrono::duration<double>(shard.replica.time_ahead).count());
   }
+  facts.clock_step_s = largest_seconds(*known, &replica_status::clock_step);
+  facts.date_lag_s = largest_seconds(*known, &replica_status::date_lag);
   facts.unchecked = admin.facts.loss->pending();
   auto recent = admin.trouble.increases(read_clocks().steady, trouble_counters(admin.facts));
   if (const auto stalls = recent.extract(store_stalls_counter))

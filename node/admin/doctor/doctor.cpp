@@ -108,6 +108,19 @@ private:
   }
 
   void clock() {
+    if (f.date_lag_s != 0)
+      return say(severity::warn, "clock", "step",
+                 fmt::format("the clock was stepped by {:+.0f} s; due times and schedules follow a step of more than a "
+                             "day only after an hour",
+                             f.date_lag_s),
+                 "if the clock is wrong, correct it within that hour");
+    if (f.clock_step_s != 0)
+      return say(
+          severity::warn, "clock", "step",
+          fmt::format(
+              "the clock was stepped by {:+.0f} s within the last hour; due times and schedules have followed it",
+              f.clock_step_s),
+          "check that the clock is right now, and that a time service keeps it so");
     if (f.time_ahead_s > 0)
       return say(
           severity::warn, "clock", "shard time",

@@ -1,6 +1,7 @@
 #include "node/admin/metrics/scrape.hpp"
 
 #include "actors/gateway/api/names.hpp"
+#include "node/admin/common/clock_report.hpp"
 #include "node/admin/metrics/cluster_health.hpp"
 #include "node/base/resource_usage.hpp"
 #include "node/version.hpp"
@@ -97,6 +98,8 @@ std::string metrics_scrape::text(bool with_names) {
 
   const auto led = shards_led_here(*own, cluster.get(), options_.self);
   page.add("burrow_shards_led", led.size());
+  page.add("burrow_clock_step_seconds", largest_seconds(*own, &replica_status::clock_step));
+  page.add("burrow_date_lag_seconds", largest_seconds(*own, &replica_status::date_lag));
   page.add("burrow_disk_low", own->disk_low || own->disk_stop);
   page.add("burrow_disk_hung", own->disk_hung);
   if (cluster) add_cluster_metrics(page, *cluster, *own, options_.self);

@@ -1,6 +1,7 @@
 #include "node/server/setup/schedule_service.hpp"
 
 #include "actors/gateway/access/queue_rights.hpp"
+#include "actors/replica/clock_watch.hpp"
 #include "actors/scheduler/scheduler_actor.hpp"
 #include "node/base/node_process.hpp"
 
@@ -31,8 +32,11 @@ schedule_service::schedule_service(caf::actor_system& system, const caf::actor& 
       end_process({errc::unavailable, "the scheduler exited: " + caf::to_string(reason)});
   });
   caf::anon_send(supervisor, use_scheduler{scheduler_});
+  clock_watch_ = spawn_clock_watch(system, {supervisor, read_clocks});
 }
 
-schedule_service::~schedule_service() { caf::anon_send_exit(scheduler_, caf::exit_reason::user_shutdown); }
+schedule_service::~schedule_service() {
+  for (const auto& one : {scheduler_, clock_watch_}) caf::anon_send_exit(one, caf::exit_reason::user_shutdown);
+}
 
 } // namespace burrow

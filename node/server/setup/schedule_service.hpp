@@ -17,7 +17,7 @@ class schedule_service {
   schedule_service& operator=(const schedule_service&) = delete;
 
  private:
-  caf::actor scheduler_;
+  caf::actor scheduler_, clock_watch_;
 };
 
 } // namespace burrow

@@ -1,4 +1,5 @@
 // What a shard tells the people who look after the node: once when it happens, in the metrics as long as it lasts.
+#include "actors/replica/replica_actor.hpp"
 #include "cluster/storage/keys.hpp"
 #include "test/support/actor/actor_world.hpp"
 #include "test/support/queue/queue_names.hpp"
@@ -51,8 +52,9 @@ TEST_CASE("a damaged shard is told once, counted, shown, and keeps no other from
   CHECK(w.notices.size() == 1);
 }
 
-TEST_CASE("a shard whose clock was set back tells so, and when it has met the clock") {
+TEST_CASE("before version 7, a shard whose clock was set back tells so, and when it has met the clock") {
   actor_world w;
+  caf::anon_send(w.supervisor(), know_version{6});
   w.put(jobs, "hello");
   w.run(1s);
   w.shift_wall(-60s);

@@ -61,9 +61,9 @@ TEST_CASE("a time that has passed ticks at once") {
   CHECK(f.a.size() == 1);
 }
 
-TEST_CASE("a distant tick keeps its one timer, however many earlier ticks come and go") {
+TEST_CASE("a distant tick needs one timer at a time, however many earlier ticks come and go") {
   ticker_fixture f;
-  std::size_t clock_reads = 0; // one for each timer that fires
+  std::size_t clock_reads = 0; // two for each timer
   f.ticker = spawn_ticker(f.w.system(), {[&] { return ++clock_reads, f.w.now(); }});
   f.w.keep(f.ticker);
   f.wake(f.first, 10s);
@@ -75,5 +75,19 @@ TEST_CASE("a distant tick keeps its one timer, however many earlier ticks come a
   f.w.run(6s);
   CHECK(f.a.size() == 1);
   CHECK(f.b.size() == 50);
-  CHECK(clock_reads == 1);
+  CHECK(clock_reads <= 24);
+}
+
+TEST_CASE("ticks come within a second after the machine has slept") {
+  ticker_fixture f;
+  duration slept{0};
+  f.ticker = spawn_ticker(f.w.system(), {[&] { return clock_reading{f.w.now().steady + slept, {}}; }});
+  f.w.keep(f.ticker);
+  f.wake(f.first, 5h);
+  f.w.run(1s);
+  slept = 8h;
+  f.wake(f.second, slept + 100ms);
+  f.w.run(1s);
+  CHECK(f.a.size() == 1);
+  CHECK(f.b.size() == 1);
 }

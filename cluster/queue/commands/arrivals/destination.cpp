@@ -36,7 +36,7 @@ move_route choose_partition(work& txn, const queue_state& target, const message&
   if ((!is_current && !own.is_retired()) || txn.version() < version_arrivals) return {txn.shard()};
   const shard_id shard =
       current.shards.at(own.is_retired() ? 0 : partition_index(target.record, item, kind, sender_revision != 0));
-  return shard == txn.shard() ? move_route{shard} : move_route{shard, current.revision, txn.now()};
+  return shard == txn.shard() ? move_route{shard} : move_route{shard, current.revision, txn.date()};
 }
 
 move_route route_move(work& txn, const queue_ref& target, shard_id shard, const message& item, arrival_kind kind) {
@@ -47,7 +47,7 @@ move_route route_move(work& txn, const queue_ref& target, shard_id shard, const 
 bool awaits_settings(const work& txn, const queue_state& target, const move_route& route) {
   if (route.revision <= target.record.partition.layout.revision) return false;
   // The two shards have separate clocks.
-  const bool is_recent = txn.now() < route.chosen + settings_wait_max && route.chosen < txn.now() + settings_wait_max;
+  const bool is_recent = txn.date() < route.chosen + settings_wait_max && route.chosen < txn.date() + settings_wait_max;
   return is_recent && !target.record.has_settings() && !target.exists();
 }
 

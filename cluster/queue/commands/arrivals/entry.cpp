@@ -149,8 +149,10 @@ class queue_entry {
     if (!in_.fallback_delay || !obeys(arrival_rule::default_hide)) return;
     const auto own = rules().default_hide_s;
     const duration delay = own ? duration(std::chrono::seconds(*own)) : *in_.fallback_delay;
-    if (delay.count() > 0)
-      in_.item.hidden_until = std::max(in_.item.hidden_until, txn_.now() + bounded_hide(std::nullopt, delay));
+    const instant until = txn_.now() + bounded_hide(std::nullopt, delay);
+    if (delay.count() <= 0 || until <= in_.item.hidden_until) return;
+    in_.item.hidden_until = until;
+    in_.item.due_date = no_instant;
   }
 
   /// Whether a default ttl starts at the end of the delay, so that it cannot expire the message before it is due.

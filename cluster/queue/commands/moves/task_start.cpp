@@ -81,6 +81,8 @@ task_record new_task(work& w, const queue_state& q, const redrive& request) {
   if (const auto& part = request.plan->part) {
     task.parent = part->parent;
     task.view.started = part->parent.started;
+    if (part->date_offset != date_offset(w))
+      task.view.started = std::min(shifted(task.view.started, part->date_offset - date_offset(w)), w.now());
   }
   return task;
 }

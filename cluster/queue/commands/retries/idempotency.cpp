@@ -155,7 +155,8 @@ insert_reply repeat_of(const work& w, const remembered_key& first, const insert&
     if (x.status == insert_status::duplicate) continue;
     r.place = x.place;
     const instant at = first.at + x.later;
-    r.id = x.status == insert_status::created ? message_id::make(at.ms, w.shard(), x.place.value) : x.id;
+    const instant id_time = again.audience ? at + date_offset(w) : at; // as in publish()
+    r.id = x.status == insert_status::created ? message_id::make(id_time.ms, w.shard(), x.place.value) : x.id;
     r.revision = x.revision;
     r.ttl = x.ttl;
     r.expires = x.ttl.count() == 0 ? no_instant : at + x.ttl;

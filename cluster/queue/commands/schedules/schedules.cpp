@@ -98,6 +98,8 @@ void add_schedule(work& txn, queue_state& queue, const stored_schedule& stored, 
 void restart_schedule(schedule& item, instant now, const schedule_run& hint) {
   item.due = item.retry_at = no_instant;
   if (item.paused) return;
+  // The date may have been set back since the last run.
+  if (item.last && item.last->at > now) now = std::max(now, std::min(item.last->due, item.last->at));
   if (item.timing.every_s > 0) {
     const duration interval = std::chrono::seconds(item.timing.every_s);
     item.due = item.since + interval * (std::max(now - item.since, duration{0}) / interval + 1);
@@ -142,7 +144,7 @@ errc check_schedule_room(work& txn, const queue_state& queue, const change_sched
 errc put_schedule(work& txn, queue_state& queue, const change_schedule& command,
                   const std::optional<stored_schedule>& before) {
   stored_schedule stored = before.value_or(stored_schedule{
-      .item = {.queue = queue.ref, .name = command.run.name, .created = txn.now()}, .message_hash = {}});
+      .item = {.queue = queue.ref, .name = command.run.name, .created = txn.date()}, .message_hash = {}});
   schedule& item = stored.item;
   if (command.sets_hold) item.is_held = command.paused;
   const bool paused = command.paused || item.is_held;
@@ -157,8 +159,8 @@ errc put_schedule(work& txn, queue_state& queue, const change_schedule& command,
   if (problem != errc::ok || !txn.ok()) return problem;
   item.revision = txn.number();
   item.retry_at = no_instant;
-  if (has_new_timing) item.since = txn.now();
-  if (has_new_timing || toggles_pause) restart_schedule(item, txn.now(), command.run);
+  if (has_new_timing) item.since = txn.date();
+  if (has_new_timing || toggles_pause) restart_schedule(item, txn.date(), command.run);
   if (before) erase_schedule(txn, queue, *before);
   add_schedule(txn, queue, stored, command.message);
   return errc::ok;
@@ -170,7 +172,7 @@ void pause_schedule(work& txn, queue_state& queue, const stored_schedule& before
   after.item.is_held = command.paused && (before.item.is_held || command.sets_hold);
   if (after == before) return;
   after.item.revision = txn.number();
-  restart_schedule(after.item, txn.now(), {});
+  restart_schedule(after.item, txn.date(), {});
   replace_schedule(txn, queue, before, after);
 }
 
@@ -201,8 +203,9 @@ errc postpone_schedule(work& txn, queue_state& queue, const stored_schedule& bef
   item.missed += planned.missed;
   item.retry_at = no_instant;
   if (!command.result.empty()) {
-    item.retry_at = earlier(txn.now() + schedule_retry_interval, planned.next > txn.now() ? planned.next : no_instant);
-    item.last = schedule_attempt{planned.due, txn.now(), command.result};
+    item.retry_at =
+        earlier(txn.date() + schedule_retry_interval, planned.next > txn.date() ? planned.next : no_instant);
+    item.last = schedule_attempt{planned.due, txn.date(), command.result};
   }
   replace_schedule(txn, queue, before, after);
   return errc::ok;
@@ -214,8 +217,8 @@ errc change_stored_schedule(work& txn, queue_state& queue, const stored_schedule
   if (command.action == schedule_action::erase) erase_schedule(txn, queue, before);
   if (command.action == schedule_action::set_paused) pause_schedule(txn, queue, before, command);
   if (command.action != schedule_action::skip) return errc::ok;
-  if (!can_settle_run(before.item, command.run, txn.now())) return errc::etag_mismatch;
-  replace_schedule(txn, queue, before, after_settled_run(before, command.run, txn.now(), "skipped"));
+  if (!can_settle_run(before.item, command.run, txn.date())) return errc::etag_mismatch;
+  replace_schedule(txn, queue, before, after_settled_run(before, command.run, txn.date(), "skipped"));
   return errc::ok;
 }
 
@@ -241,7 +244,7 @@ done_reply run(work& txn, queue_state& queue, const change_schedule& command) {
 errc check_schedule_run(work& txn, queue_state& queue, const schedule_run& planned) {
   const auto stored = load_schedule(txn, queue, planned.name);
   if (!txn.ok()) return errc::not_here;
-  if (!stored || !can_settle_run(stored->item, planned, txn.now())) return errc::etag_mismatch;
+  if (!stored || !can_settle_run(stored->item, planned, txn.date())) return errc::etag_mismatch;
   // The queue may have become a FIFO queue since the schedule was stored.
   if (!stored->has_group && requires_scheduled_group(queue)) return errc::group_required;
   if (!stored->item.skips_overlap || stored->last_message.low == 0) return errc::ok;
@@ -254,9 +257,25 @@ void complete_schedule_run(work& txn, queue_state& queue, const schedule_run& pl
   const auto before = load_schedule(txn, queue, planned.name);
   BURROW_ASSERT(before || !txn.ok());
   if (!before) return;
-  stored_schedule after = after_settled_run(*before, planned, txn.now(), "sent");
+  stored_schedule after = after_settled_run(*before, planned, txn.date(), "sent");
   after.last_message = sent;
   replace_schedule(txn, queue, *before, after);
+}
+
+void rewind_schedule(work& txn, const stored_schedule& before) {
+  stored_schedule after = before;
+  schedule& item = after.item;
+  const instant today = txn.date();
+  const bool ran_ahead = item.last && item.last->at > today;
+  const bool is_due_too_late = item.timing.every_s > 0 && item.due > today + std::chrono::seconds(item.timing.every_s);
+  if (!ran_ahead && !is_due_too_late && item.since <= today) return;
+  queue_state& queue = txn.open(item.queue);
+  if (!txn.ok()) return;
+  if (ran_ahead) item.last.reset();
+  item.since = std::min(item.since, today);
+  item.revision = txn.number();
+  restart_schedule(item, today, {});
+  replace_schedule(txn, queue, before, after);
 }
 
 void delete_schedules(work& txn, queue_state& queue) {
@@ -272,7 +291,7 @@ void restore_schedule(work& txn, const stored_schedule& original, const schedule
 }
 
 schedules_answer read_schedules(work& txn, const queue_state& queue, const list_schedules& request) {
-  schedules_answer out{.now = txn.now()};
+  schedules_answer out{.now = txn.date()};
   const std::size_t limit = std::clamp<std::size_t>(request.limit, 1, schedules_page_max);
   std::vector<stored_schedule> found;
   if (request.name.empty())
@@ -296,9 +315,9 @@ schedules_answer read_schedules(work& txn, const queue_state& queue, const list_
 
 due_schedules_answer read_due_schedules(work& txn, const list_due_schedules& request) {
   due_schedules_answer out;
-  if (txn.shard_state().schedules == 0 || request.after > txn.now()) return out;
+  if (txn.shard_state().schedules == 0 || request.after > txn.date()) return out;
   const auto page = txn.state().scan({.from = key::schedule_due(request.after, request.after_revision) + '\0',
-                                      .to = key::schedule_due(txn.now() + duration{1}, 0),
+                                      .to = key::schedule_due(txn.date() + duration{1}, 0),
                                       .order = direction::ascending,
                                       .items_max = schedules_per_scan});
   for (const auto& [key, schedule_key] : page.items) {

@@ -14,6 +14,8 @@ namespace burrow::queue {
 /// Advances the schedule after that insert has stored its message.
 void complete_schedule_run(work& txn, queue_state& queue, const schedule_run& planned, const message_id& sent);
 
+/// Continues the schedule from the present date, if it was defined or has run at a later one.
+void rewind_schedule(work& txn, const stored_schedule& before);
 void delete_schedules(work& txn, queue_state& queue);
 /// For a repair: stores both records, and everything that follows from them.
 void restore_schedule(work& txn, const stored_schedule& original, const schedule_message& message);

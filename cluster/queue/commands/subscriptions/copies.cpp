@@ -31,6 +31,7 @@ message copy_of(const work& txn, const message& original) {
   copy.ttl_from = ttl_source::queue;
   const instant due = original.claimed ? original.rerun_at : original.hidden_until;
   if (due > txn.now()) copy.ttl_restarted = copy.hidden_until = due;
+  if (due > txn.now()) copy.due_date = original.due_date;
   return copy;
 }
 
