@@ -22,7 +22,7 @@ bool is_text(std::string_view text, std::size_t size_max) {
   return text.size() <= size_max && std::ranges::all_of(text, [](char c) { return c > 0x20 && c < 0x7F; });
 }
 
-bool is_sound(const membership::member_facts& f) {
+bool are_valid_facts(const membership::member_facts& f) {
   if (!is_member_name(f.name) || !is_member_name(f.zone)) return false;
   for (const auto* address : {&f.cluster, &f.http, &f.admin})
     if (!is_text(*address, limits::member_address_bytes_max)) return false;
@@ -66,7 +66,7 @@ std::optional<rumour> read(const proto::gossip_rumour& in) {
                      static_cast<std::uint16_t>(std::clamp<std::uint32_t>(f.machine(), 1, 0xFFFF))};
   out.about.facts.disk_size &= disk_size_mask;
   out.about.facts.disk = static_cast<membership::disk_condition>(f.disk_size() >> disk_condition_shift);
-  if (!is_sound(out.about.facts)) return std::nullopt;
+  if (!are_valid_facts(out.about.facts)) return std::nullopt;
   return out;
 }
 

@@ -31,7 +31,7 @@ using json = nlohmann::ordered_json;
 namespace fs = std::filesystem;
 constexpr std::size_t piece_bytes = std::size_t{1} << 20, sync_bytes = std::size_t{16} << 20;
 
-error failed(const char* what, const std::string& path) {
+error backup_file_error(const char* what, const std::string& path) {
   return {errc::io_failed, fmt::format("{} {}: {}", what, path, std::strerror(errno))};
 }
 
@@ -79,7 +79,7 @@ result<void> write_all(int fd, std::string_view bytes, const std::string& path) 
   while (!bytes.empty()) {
     const auto wrote = ::write(fd, bytes.data(), bytes.size());
     if (wrote < 0 && errno == EINTR) continue;
-    if (wrote <= 0) return failed("write", path);
+    if (wrote <= 0) return backup_file_error("write", path);
     bytes.remove_prefix(static_cast<std::size_t>(wrote));
   }
   return {};
@@ -156,11 +156,11 @@ result<backup_manifest> read_manifest(const std::string& directory) {
 
 result<backup_file> hash_file(const std::string& from, const std::string& to, const progress& step) {
   const open_file in(from, O_RDONLY);
-  if (in.get() < 0) return failed("open", from);
+  if (in.get() < 0) return backup_file_error("open", from);
   std::optional<open_file> out;
   if (!to.empty()) {
     out.emplace(to, O_WRONLY | O_CREAT | O_EXCL);
-    if (out->get() < 0) return failed("create", to);
+    if (out->get() < 0) return backup_file_error("create", to);
   }
   backup_file made;
   sha256 sum;
@@ -169,7 +169,7 @@ result<backup_file> hash_file(const std::string& from, const std::string& to, co
   while (true) {
     const auto got = ::read(in.get(), piece.data(), piece.size());
     if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return failed("read", from);
+    if (got < 0) return backup_file_error("read", from);
     if (got == 0) break;
     const std::string_view bytes(piece.data(), static_cast<std::size_t>(got));
     sum.add(bytes);
@@ -178,7 +178,7 @@ result<backup_file> hash_file(const std::string& from, const std::string& to, co
       if (auto done = write_all(out->get(), bytes, to); !done) return done.error();
       // In portions: a large amount at once is what a sync of the log would have to wait for.
       if (made.size - synced >= sync_bytes) {
-        if (::fdatasync(out->get()) != 0) return failed("sync", to);
+        if (::fdatasync(out->get()) != 0) return backup_file_error("sync", to);
         synced = made.size;
       }
     }
@@ -187,7 +187,7 @@ result<backup_file> hash_file(const std::string& from, const std::string& to, co
   // What is read once must not drive out of memory what the node reads again and again.
   ::posix_fadvise(in.get(), 0, 0, POSIX_FADV_DONTNEED);
   if (out) {
-    if (::fsync(out->get()) != 0) return failed("sync", to);
+    if (::fsync(out->get()) != 0) return backup_file_error("sync", to);
     ::posix_fadvise(out->get(), 0, 0, POSIX_FADV_DONTNEED);
   }
   made.sha256 = sum.hex();

@@ -30,22 +30,22 @@ namespace {
 namespace fs = std::filesystem;
 using json = nlohmann::ordered_json;
 
-error wrong(std::string text) { return {errc::config_invalid, std::move(text)}; }
+error recovery_refused(std::string text) { return {errc::config_invalid, std::move(text)}; }
 
 /// What lies in a file: of one survivor, or all that `burrow recover --output json` prints.
 result<std::vector<placement::survivor>> read_survivors(const std::string& path) {
   if (std::error_code failed; !std::filesystem::exists(path, failed) && !failed)
-    return wrong(fmt::format("{}: no such data directory or file", path));
+    return recovery_refused(fmt::format("{}: no such data directory or file", path));
   const auto text = read_text_file(path);
-  if (!text) return wrong(text.error().context);
+  if (!text) return recovery_refused(text.error().context);
   const auto parsed = parse_json_document(*text);
-  if (!parsed) return wrong(fmt::format("{} cannot be parsed. {}", path, parsed.error().context));
+  if (!parsed) return recovery_refused(fmt::format("{} cannot be parsed. {}", path, parsed.error().context));
   const auto& all = parsed->root;
   std::vector<placement::survivor> out;
   const auto list = all.is_object() && all.contains("survivors") ? all["survivors"] : json::array({all});
   for (const auto& one : list) {
     auto read = read_survivor(one);
-    if (!read) return wrong(fmt::format("{} {}", path, read.error().context));
+    if (!read) return recovery_refused(fmt::format("{} {}", path, read.error().context));
     out.push_back(std::move(*read));
   }
   return out;
@@ -54,17 +54,18 @@ result<std::vector<placement::survivor>> read_survivors(const std::string& path)
 /// A node's directory that may be recovered, or why it may not.
 result<placement::map_order> map_in(const std::string& directory) {
   std::error_code unseen;
-  if (!fs::exists(directory + "/rocks", unseen)) return wrong(fmt::format("{} is not a data directory", directory));
+  if (!fs::exists(directory + "/rocks", unseen))
+    return recovery_refused(fmt::format("{} is not a data directory", directory));
   if (fs::exists(directory + '/' + left_file, unseen))
-    return wrong(fmt::format("{} belongs to a node that has left its cluster permanently and holds none of its data",
-                             directory));
+    return recovery_refused(fmt::format(
+        "{} belongs to a node that has left its cluster permanently and holds none of its data", directory));
   if (fs::exists(directory + '/' + restoring_file, unseen))
-    return wrong(fmt::format("a restore into {} did not finish; restore again", directory));
+    return recovery_refused(fmt::format("a restore into {} did not finish; restore again", directory));
   auto map = read_cluster_file(directory);
   if (!map) return map.error();
   const bool begun = fs::exists(directory + '/' + recovering_file, unseen); // then it may be that of the new cluster
   if (!*map || (!begun && (**map).nodes.size() < 2))
-    return wrong(
+    return recovery_refused(
         fmt::format("{} belongs to the only node of its cluster, which needs no recovery; start the node", directory));
   return std::move(**map);
 }
@@ -86,8 +87,8 @@ result<placement::survivor> look_into(const std::string& directory, const placem
   const auto identity = found->found ? codec::decode_node(found->value) : result<codec::node_record>(errc::corrupt);
   if (!identity) return error{errc::corrupt, fmt::format("the node record in {} is damaged", directory)};
   if (!keys::reads_format(identity->format))
-    return wrong(fmt::format("{} has format {}, but this version reads formats up to {}", directory, identity->format,
-                             keys::format_latest));
+    return recovery_refused(fmt::format("{} has format {}, but this version reads formats up to {}", directory,
+                                        identity->format, keys::format_latest));
   const auto* const self = placement::find(map.nodes, identity->node);
   if (self == nullptr || identity->cluster != map.cluster)
     return error{errc::corrupt, fmt::format("{}/{} does not list the node that owns the store in this directory",
@@ -130,7 +131,7 @@ class recover_impl final : public recover_job {
     for (const auto& s : sources_)
       if (s.here) here.insert(s.what.self.node);
     std::erase_if(sources_, [&](const recover_source& s) { return !s.here && here.contains(s.what.self.node); });
-    if (here.empty()) return wrong("no data directory was specified, only reports from other nodes");
+    if (here.empty()) return recovery_refused("no data directory was specified, only reports from other nodes");
     for (const auto& s : sources_) {
       all.push_back(s.what);
       given_up_.erase(s.what.self.node);

@@ -25,7 +25,24 @@
 namespace burrow {
 namespace {
 
-using namespace placement;
+using placement::ask_effect;
+using placement::bootstrap;
+using placement::bootstrap_options;
+using placement::check_bootstrap;
+using placement::create_effect;
+using placement::first_map_of;
+using placement::join_answer;
+using placement::join_answer_effect;
+using placement::join_effect;
+using placement::join_news;
+using placement::join_request;
+using placement::known_dead_within;
+using placement::map_order;
+using placement::news_in;
+using placement::no_admission;
+using placement::node_entry;
+using placement::promise_effect;
+using placement::standing;
 using namespace std::chrono_literals;
 using steady = std::chrono::steady_clock;
 constexpr const char* promise_file = "PROMISE";

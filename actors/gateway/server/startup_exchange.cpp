@@ -73,12 +73,11 @@ void startup_exchange::close() {
 }
 
 void startup_exchange::advance() {
-  using waits = tls_session::waits;
   if (!socket_.is_open()) return;
   tls_session::step step;
   if (phase_ == phase::handshake) {
     step = tls_->shake_hands();
-    if (step.for_what == waits::nothing) phase_ = phase::reading;
+    if (step.for_what == tls_session::waits::nothing) phase_ = phase::reading;
   } else if (phase_ == phase::reading) {
     step = read_request();
   } else if (phase_ == phase::writing) {
@@ -88,11 +87,11 @@ void startup_exchange::advance() {
     std::array<char, startup_read_bytes> discarded{};
     step = receive(discarded);
   }
-  if (step.for_what == waits::ended || step.for_what == waits::broken) return close();
-  if (step.for_what == waits::nothing)
+  if (step.for_what == tls_session::waits::ended || step.for_what == tls_session::waits::broken) return close();
+  if (step.for_what == tls_session::waits::nothing)
     return boost::asio::post(socket_.get_executor(), [self = shared_from_this()] { self->advance(); });
   using socket_base = boost::asio::socket_base;
-  socket_.async_wait(step.for_what == waits::input ? socket_base::wait_read : socket_base::wait_write,
+  socket_.async_wait(step.for_what == tls_session::waits::input ? socket_base::wait_read : socket_base::wait_write,
                      [self = shared_from_this()](boost::system::error_code) { self->advance(); });
 }
 

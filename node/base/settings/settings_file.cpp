@@ -15,15 +15,15 @@ namespace burrow {
 namespace {
 
 /// What opens a text, and what closes it; word processors turn the plain ones into the others.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 9> quotes{{{"\"", "\""},
-                                                                               {"'", "'"},
-                                                                               {"\u201C", "\u201D"},
-                                                                               {"\u201D", "\u201D"},
-                                                                               {"\u201E", "\u201C"},
-                                                                               {"\u201E", "\u201D"},
-                                                                               {"\u2018", "\u2019"},
-                                                                               {"\u2019", "\u2019"},
-                                                                               {"\u00AB", "\u00BB"}}};
+constexpr std::array<std::pair<std::string_view, std::string_view>, 9> quote_pairs{{{"\"", "\""},
+                                                                                    {"'", "'"},
+                                                                                    {"\u201C", "\u201D"},
+                                                                                    {"\u201D", "\u201D"},
+                                                                                    {"\u201E", "\u201C"},
+                                                                                    {"\u201E", "\u201D"},
+                                                                                    {"\u2018", "\u2019"},
+                                                                                    {"\u2019", "\u2019"},
+                                                                                    {"\u00AB", "\u00BB"}}};
 
 bool blank(char c) { return c == ' ' || c == '\t' || c == '\v' || c == '\f'; }
 
@@ -37,7 +37,7 @@ bool is_comment(std::string_view text) { return text.starts_with('#') || text.st
 
 /// Between quotes, if at most a comment stands behind them.
 std::optional<std::string> quoted(std::string_view text) {
-  for (const auto& [opens, closes] : quotes) {
+  for (const auto& [opens, closes] : quote_pairs) {
     if (!text.starts_with(opens)) continue;
     const auto end = text.find(closes, opens.size());
     if (end == std::string_view::npos) continue;
@@ -89,7 +89,7 @@ result<std::string> setting_value(std::string_view raw, hash_sign hash) {
   auto text = trimmed(spaced);
   if (auto inner = quoted(text)) return std::move(*inner);
   if (hash == hash_sign::text) return std::string(text);
-  if (std::ranges::any_of(quotes, [&](const auto& pair) { return text.starts_with(pair.first); }))
+  if (std::ranges::any_of(quote_pairs, [&](const auto& pair) { return text.starts_with(pair.first); }))
     return error{errc::config_invalid,
                  fmt::format("missing closing quote, or extra text after it: {}", one_line(text, 60))};
   for (auto at = text.find('#'); at != std::string_view::npos; at = text.find('#', at + 1)) {

@@ -75,9 +75,10 @@ int show_upgrade(const cli_context& context) {
 
 /// A cluster cannot be backed up before it has version 5, so the warning would leave its operator nothing to do.
 void warn_without_backup(const cli_json& state) {
-  constexpr std::uint64_t day_s = 86'400, version_with_cluster_backups = 5;
+  constexpr std::uint64_t backup_age_max_s = 86'400, version_with_cluster_backups = 5;
   if (state.at("nodes").size() > 1 && count_in(state, "version") < version_with_cluster_backups) return;
-  if (count_in(state.at("last_backup"), "unix") + day_s >= static_cast<std::uint64_t>(std::time(nullptr))) return;
+  if (count_in(state.at("last_backup"), "unix") + backup_age_max_s >= static_cast<std::uint64_t>(std::time(nullptr)))
+    return;
   fmt::print(stderr, "warning: there is no backup of the last 24 hours, and after this step the only way back is to "
                      "restore one; see burrow backup create\n");
 }

@@ -43,22 +43,22 @@ constexpr std::array export_only_fields = {"created"sv, "claims"sv, "sender"sv, 
 constexpr std::size_t misspelt_bytes_min = 5;
 
 std::string json_text_of(std::string_view text) {
-  std::string json;
-  json_string(json, text);
-  return json;
+  std::string encoded;
+  json_string(encoded, text);
+  return encoded;
 }
 
-std::string string_or_json(std::string_view json) {
-  return json.starts_with('"') ? json_unquoted(json) : json_compact(json);
+std::string string_or_json(std::string_view encoded) {
+  return encoded.starts_with('"') ? json_unquoted(encoded) : json_compact(encoded);
 }
 
 error entry_error(std::string reason) { return {errc::invalid_parameter, std::move(reason)}; }
 
-/// `json` is valid. `owner` names it in an error.
-result<json_fields> fields_of(std::string_view json, std::string_view owner) {
+/// `encoded` is valid. `owner` names it in an error.
+result<json_fields> fields_of(std::string_view encoded, std::string_view owner) {
   json_fields fields;
   auto mistake = fmt::format("{} must be an object", owner);
-  json_scan scan{json};
+  json_scan scan{encoded};
   const bool is_object = json_object(scan, [&](std::string_view name, std::string_view value) {
     if (!fields.emplace(name, value).second)
       mistake = fmt::format("\"{}\" occurs twice", one_line(name, 60));
@@ -103,10 +103,10 @@ class entry_converter {
   }
 
   /// Native fields come first, and take precedence.
-  void set(std::string_view name, std::string_view json, std::string_view source_name) {
-    if (json.empty()) return;
-    const auto [field, is_new] = entry_.fields.emplace(name, json);
-    if (!is_new && field->second != json) ignored_.add(source_name, line_);
+  void set(std::string_view name, std::string_view encoded, std::string_view source_name) {
+    if (encoded.empty()) return;
+    const auto [field, is_new] = entry_.fields.emplace(name, encoded);
+    if (!is_new && field->second != encoded) ignored_.add(source_name, line_);
   }
 
   void convert_native() {
@@ -225,14 +225,14 @@ class entry_converter {
 
   void check_fields() {
     if (entry_.has("body") == entry_.has("body_base64")) fail("expected either body or body_base64");
-    for (const auto& [name, json] : entry_.fields) {
+    for (const auto& [name, encoded] : entry_.fields) {
       const bool is_base64 = name == "body_base64" || name == "dialect_data";
-      if ((is_base64 || name == "id" || name == "group" || name == "content_type") && !json.starts_with('"'))
+      if ((is_base64 || name == "id" || name == "group" || name == "content_type") && !encoded.starts_with('"'))
         return fail(name + " must be a string");
-      if (is_base64 && !base64_decoded(json_unquoted(json))) fail(name + " must be padded Base64");
-      if (const auto why = name == "id" ? name_problem(json_unquoted(json)) : ""sv; !why.empty())
+      if (is_base64 && !base64_decoded(json_unquoted(encoded))) fail(name + " must be padded Base64");
+      if (const auto why = name == "id" ? name_problem(json_unquoted(encoded)) : ""sv; !why.empty())
         fail(fmt::format("id is not a valid name. {}", why));
-      if (name == "persistent" && json != "true" && json != "false") fail("persistent must be true or false");
+      if (name == "persistent" && encoded != "true" && encoded != "false") fail("persistent must be true or false");
     }
     if (entry_.has("at") && !parse_rfc3339(entry_.text("at"))) fail("at must be a time in RFC 3339 with an offset");
     if (entry_.has("at") && entry_.has("hide")) fail("at cannot be combined with hide or delay");
@@ -265,11 +265,11 @@ http_client::fields raw_headers(const import_entry& entry) {
     if (entry.has(name)) headers.emplace_back(header, entry.text(name));
   for (const auto& [name, header] : {std::pair{"last_error", "Burrow-Last-Error"}, {"topic", "Burrow-Topic"}}) {
     if (!entry.has(name)) continue;
-    auto json = entry.text(name);
+    auto encoded = entry.text(name);
     // JSON allows DEL in a string, but a header field does not.
-    for (auto at = json.find('\x7F'); at != std::string::npos; at = json.find('\x7F', at))
-      json.replace(at, 1, "\\u007f");
-    headers.emplace_back(header, std::move(json));
+    for (auto at = encoded.find('\x7F'); at != std::string::npos; at = encoded.find('\x7F', at))
+      encoded.replace(at, 1, "\\u007f");
+    headers.emplace_back(header, std::move(encoded));
   }
   if (!entry.has("meta")) return headers;
   const auto meta = fields_of(entry.fields.at("meta"), "meta");
@@ -298,9 +298,9 @@ std::string import_entry::text(std::string_view name) const {
 }
 
 std::string import_entry::batch_json(const std::string& producer, std::uint64_t sequence) const {
-  auto json = fmt::format(R"({{"producer":"{}","sequence":{})", producer, sequence);
-  for (const auto& [name, value] : fields) json.append(",\"").append(name).append("\":").append(value);
-  return json += '}';
+  auto encoded = fmt::format(R"({{"producer":"{}","sequence":{})", producer, sequence);
+  for (const auto& [name, value] : fields) encoded.append(",\"").append(name).append("\":").append(value);
+  return encoded += '}';
 }
 
 result<raw_insert> import_entry::raw_request(const std::string& producer, std::uint64_t sequence) const {

@@ -19,7 +19,7 @@ namespace {
 constexpr std::string_view look = "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n";
 constexpr std::size_t mib = limits::mib;
 
-std::string request(std::string_view line) {
+std::string bare_request(std::string_view line) {
   return std::string{line} + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n";
 }
 
@@ -79,7 +79,7 @@ TEST_CASE("with too many connections the one idle for longest makes room, and a 
     options.threads = threads;
     gateway_world world{std::move(options)};
     raw_client waits{world.port()};
-    waits.send(request("POST /v1.0/a/q?wait=30&hide=30&detail=id"));
+    waits.send(bare_request("POST /v1.0/a/q?wait=30&hide=30&detail=id"));
     CHECK(eventually([&] { return world.service->held == 1; }));
     std::vector<std::unique_ptr<raw_client>> idle;
     for (int i = 0; i < 20; ++i) {
@@ -88,7 +88,7 @@ TEST_CASE("with too many connections the one idle for longest makes room, and a 
     }
     CHECK(idle[0]->until_closed().empty());
     CHECK(idle[19]->ask(look).status == 200);
-    CHECK(idle[19]->ask(request("PUT /v1.0/a/q/m")).status == 201);
+    CHECK(idle[19]->ask(bare_request("PUT /v1.0/a/q/m")).status == 201);
     CHECK(waits.receive().body == "[\"m\"]");
   }
 }
@@ -100,7 +100,7 @@ TEST_CASE("where all connections wait another one is refused, but for probes and
   std::vector<std::unique_ptr<raw_client>> waiting;
   for (std::size_t i = 1; i <= 3; ++i) {
     waiting.push_back(std::make_unique<raw_client>(world.port()));
-    waiting.back()->send(request("GET /v1.0/a/q?wait=30"));
+    waiting.back()->send(bare_request("GET /v1.0/a/q?wait=30"));
     CHECK(eventually([&] { return world.service->held == i; }));
   }
   const auto refused = world.ask(look);
@@ -111,7 +111,7 @@ TEST_CASE("where all connections wait another one is refused, but for probes and
   // Clients that say nothing cannot keep a probe out either.
   std::vector<std::unique_ptr<raw_client>> silent(300);
   for (auto& one : silent) one = std::make_unique<raw_client>(world.port());
-  const auto probe = world.ask(request("GET /healthz/live"));
+  const auto probe = world.ask(bare_request("GET /healthz/live"));
   CHECK(probe.status == 200);
   CHECK(probe.field("Connection") == "close");
   CHECK(silent.front()->receive().body.size() == 172);
@@ -158,7 +158,7 @@ struct large_world : gateway_world {
   }
   std::unique_ptr<raw_client> sleeper(std::string_view line) {
     auto out = std::make_unique<raw_client>(port(), 256 * 1024);
-    out->send(request(line));
+    out->send(bare_request(line));
     return out;
   }
 };
@@ -174,7 +174,7 @@ TEST_CASE("answers that are not read take the room of their own account") {
   CHECK(world.put("/v1.0/b/q/more", std::string(mib, 'x')).status == 201);
   CHECK(world.get("/v1.0/b/q?detail=body").status == 200);
   // A claim is refused as well, and nothing stays claimed.
-  CHECK(world.ask(request("POST /v1.0/a/q?hide=60&detail=body")).status == 503);
+  CHECK(world.ask(bare_request("POST /v1.0/a/q?hide=60&detail=body")).status == 503);
   CHECK(world.get("/v1.0/a/q?detail=id").body.find("\"0\"") != std::string::npos);
   sleepers.clear();
   CHECK(eventually([&] { return world.get("/v1.0/a/q?detail=body").status == 200; }));
@@ -223,9 +223,9 @@ TEST_CASE("a client that goes in the middle of its answer has claimed nothing, o
   gone->read_some(1000);
   gone.reset();
   CHECK(eventually([&] { return world.service->unclaimed == 8; }));
-  CHECK(world.ask(request("POST /v1.0/a/q?hide=60&detail=body&limit=8")).status == 200);
+  CHECK(world.ask(bare_request("POST /v1.0/a/q?hide=60&detail=body&limit=8")).status == 200);
   raw_client half{world.port()};
-  half.send(request("POST /v1.0/b/q?hide=60&detail=id&limit=8"));
+  half.send(bare_request("POST /v1.0/b/q?hide=60&detail=id&limit=8"));
   half.end();
   CHECK(half.receive().status == 200);
   CHECK(half.until_closed().empty());

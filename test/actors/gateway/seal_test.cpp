@@ -10,7 +10,7 @@ namespace burrow::test {
 namespace {
 
 const queue_ref mine{"shop", "orders"};
-const receipt sample{claim_id{77}, 3, burrow::place{123456}};
+const receipt sample_receipt{claim_id{77}, 3, burrow::place{123456}};
 
 std::vector<seal_key> keys(std::initializer_list<std::uint32_t> numbers) {
   std::vector<seal_key> out;
@@ -20,19 +20,19 @@ std::vector<seal_key> keys(std::initializer_list<std::uint32_t> numbers) {
 
 TEST_CASE("a receipt opens where it was made, and says what it said") {
   const sealer seals{keys({1})};
-  const auto text = seals.seal(mine, sample);
+  const auto text = seals.seal(mine, sample_receipt);
   CHECK(text.starts_with("r1."));
   CHECK(text.size() <= 128);
   CHECK(text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-") ==
       std::string::npos);
-  CHECK(seals.open_receipt(mine, text) == sample);
+  CHECK(seals.open_receipt(mine, text) == sample_receipt);
   CHECK(seals.open_receipt(mine, seals.seal(mine, {claim_id{UINT64_MAX}, UINT32_MAX,
       burrow::place{UINT64_MAX}})).has_value());
 }
 
 // The values are those of Python's hmac.
 TEST_CASE("receipts outlive the program: they are HMAC-SHA256 to the letter") {
-  CHECK(sealer{keys({1})}.seal(mine, sample) == "r1.AU0DwMQHJkL3Zu6ufMl6mxCQd7p15A");
+  CHECK(sealer{keys({1})}.seal(mine, sample_receipt) == "r1.AU0DwMQHJkL3Zu6ufMl6mxCQd7p15A");
   const auto digits = [](std::size_t key_bytes) {
     std::string out;
     append_hex(out, hmac_sha256{std::string(key_bytes, 'k')}.of("text"));
@@ -44,7 +44,7 @@ TEST_CASE("receipts outlive the program: they are HMAC-SHA256 to the letter") {
 
 TEST_CASE("one changed, added or missing character spoils a receipt") {
   const sealer seals{keys({1})};
-  const auto text = seals.seal(mine, sample);
+  const auto text = seals.seal(mine, sample_receipt);
   for (std::size_t i = 0; i < text.size(); ++i) {
     for (const char c : {'A', 'B', 'a', '0', '.', '-'}) {
       if (text[i] == c) continue;
@@ -60,7 +60,7 @@ TEST_CASE("one changed, added or missing character spoils a receipt") {
 
 TEST_CASE("another queue's or tenant's receipt is invalid") {
   const sealer seals{keys({1})};
-  const auto text = seals.seal(mine, sample);
+  const auto text = seals.seal(mine, sample_receipt);
   CHECK_FALSE(seals.open_receipt({"shop", "other"}, text).has_value());
   CHECK_FALSE(seals.open_receipt({"other", "orders"}, text).has_value());
   CHECK_FALSE(seals.open_receipt({"shopo", "rders"}, text).has_value());
@@ -69,12 +69,13 @@ TEST_CASE("another queue's or tenant's receipt is invalid") {
 TEST_CASE("what was sealed for an earlier tenant of the name does not open for the next one") {
   std::uint64_t life = 0;
   const sealer seals{keys({1}), [&](std::string_view tenant) { return tenant == "shop" ? life : 0; }};
-  const auto text = seals.seal(mine, sample), page = seals.seal_name("shop", "orders");
-  CHECK(sealer{keys({1})}.open_receipt(mine, text) == sample); // the first life is that of accounts without a tenant
+  const auto text = seals.seal(mine, sample_receipt), page = seals.seal_name("shop", "orders");
+  CHECK(sealer{keys({1})}.open_receipt(mine, text) ==
+        sample_receipt); // the first life is that of accounts without a tenant
   life = 123456789012;
   CHECK_FALSE(seals.open_receipt(mine, text).has_value());
   CHECK_FALSE(seals.open_name("shop", page).has_value());
-  CHECK(seals.open_receipt(mine, seals.seal(mine, sample)) == sample);
+  CHECK(seals.open_receipt(mine, seals.seal(mine, sample_receipt)) == sample_receipt);
 }
 
 TEST_CASE("a cursor is no receipt, nor the other way round") {
@@ -82,7 +83,7 @@ TEST_CASE("a cursor is no receipt, nor the other way round") {
   const auto cursor = seals.seal(mine, place_cursor{burrow::place{9}, true});
   CHECK(seals.open_cursor(mine, cursor) == place_cursor{burrow::place{9}, true});
   CHECK_FALSE(seals.open_receipt(mine, "r" + cursor.substr(1)).has_value());
-  CHECK_FALSE(seals.open_cursor(mine, "c" + seals.seal(mine, sample).substr(1)).has_value());
+  CHECK_FALSE(seals.open_cursor(mine, "c" + seals.seal(mine, sample_receipt).substr(1)).has_value());
   CHECK(seals.open_name("shop", seals.seal_name("shop", "last")) == "last");
   CHECK_FALSE(seals.open_name("other", seals.seal_name("shop", "last")).has_value());
   CHECK_FALSE(seals.open_name("shop", cursor).has_value());
@@ -90,10 +91,10 @@ TEST_CASE("a cursor is no receipt, nor the other way round") {
 
 TEST_CASE("what an older key sealed stays good until that key is dropped") {
   const sealer before{keys({1})}, rotated{keys({1, 2})}, after{keys({2})};
-  const auto old = before.seal(mine, sample);
-  CHECK(rotated.open_receipt(mine, old) == sample);
+  const auto old = before.seal(mine, sample_receipt);
+  CHECK(rotated.open_receipt(mine, old) == sample_receipt);
   CHECK_FALSE(after.open_receipt(mine, old).has_value());
-  CHECK(after.open_receipt(mine, rotated.seal(mine, sample)) == sample);
+  CHECK(after.open_receipt(mine, rotated.seal(mine, sample_receipt)) == sample_receipt);
 }
 
 TEST_CASE("names follow native.md section 2.2") {

@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-const queue_ref dead{"acme", "dead"}, here{"acme", "here"}, there{"acme", "there"};
+const queue_ref dead{"acme", "dead"}, same_shard{"acme", "here"}, there{"acme", "there"};
 constexpr queue::task_id task{5};
 
 struct task_bench : test::replica_part {
@@ -26,7 +26,7 @@ struct task_bench : test::replica_part {
     queue::look_ahead_answer out;
     out.runs = true;
     out.upto = 9;
-    out.ask = {{{3}, "a", here, {2}}, {{4}, "b", there, {3}}, {{6}, "c", here, {2}}};
+    out.ask = {{{3}, "a", same_shard, {2}}, {{4}, "b", there, {3}}, {{6}, "c", same_shard, {2}}};
     return out;
   }
   void pass(duration time) { in.now.steady += time; }

@@ -9,7 +9,7 @@
 namespace burrow::test {
 namespace {
 
-instant now() {
+instant wall_now() {
   const auto t = std::chrono::system_clock::now().time_since_epoch();
   return {std::chrono::duration_cast<std::chrono::milliseconds>(t).count()};
 }
@@ -33,7 +33,7 @@ fake_message* fake_service::find(std::vector<fake_message>& in, std::string_view
 void fake_service::drop_expired(queue_ref name) {
   const auto at = queues_.find(name);
   if (at == queues_.end()) return;
-  std::erase_if(at->second, [t = now()](const fake_message& m) { return m.head.is_gone(t); });
+  std::erase_if(at->second, [t = wall_now()](const fake_message& m) { return m.head.is_gone(t); });
   if (at->second.empty()) queues_.erase(at);
 }
 
@@ -47,7 +47,7 @@ std::vector<std::size_t> fake_service::matches(const std::vector<fake_message>& 
   for (std::size_t i = 0; i < in.size(); ++i) {
     const auto at = in[i].head.place.value;
     const bool beyond = after == 0 || (lifo ? at < after : at > after);
-    if (beyond && (hidden || in[i].head.is_visible(now()))) out.push_back(i);
+    if (beyond && (hidden || in[i].head.is_visible(wall_now()))) out.push_back(i);
   }
   if (lifo) std::reverse(out.begin(), out.end());
   return out;
@@ -64,14 +64,14 @@ void fake_service::run_insert(const operation& what, const queue::insert& in, op
     if (r.problem != errc::ok) continue;
     fake_message made;
     made.head.place.value = old != nullptr ? old->head.place.value : next_;
-    made.head.id = old != nullptr ? old->head.id : message_id::make(now().ms, shard_id{1}, next_);
+    made.head.id = old != nullptr ? old->head.id : message_id::make(wall_now().ms, shard_id{1}, next_);
     made.head.name = old != nullptr ? old->head.name : item.name;
     made.head.revision = next_++;
     made.head.attributes = item.attributes;
-    made.head.created = now();
+    made.head.created = wall_now();
     const auto ttl = item.ttl.value_or(in.fallback.ttl), hide = item.hide.value_or(in.fallback.hide);
-    if (ttl.count() > 0) made.head.expires = now() + ttl;
-    if (hide.count() > 0) made.head.hidden_until = now() + hide;
+    if (ttl.count() > 0) made.head.expires = wall_now() + ttl;
+    if (hide.count() > 0) made.head.hidden_until = wall_now() + hide;
     made.body = what.bodies.at(item.body);
     r.status = old != nullptr ? queue::insert_status::replaced : queue::insert_status::created;
     r.id = made.head.id;
@@ -90,7 +90,7 @@ void fake_service::run_insert(const operation& what, const queue::insert& in, op
 
 void fake_service::run_take(const operation& what, const queue::take& in, operation_result& out) {
   queue::take_reply reply;
-  reply.now = now();
+  reply.now = wall_now();
   reply.lifo = in.order == queue::take_order::lifo;
   reply.queue_exists = queues_.contains(what.queue);
   auto& messages = queues_[what.queue];
@@ -109,8 +109,8 @@ void fake_service::run_take(const operation& what, const queue::take& in, operat
     ++reply.count;
     reply.last = m.head.place;
     if (in.action == queue::take_action::remove) gone.push_back(m.head.place.value);
-    if (in.ttl) m.head.expires = in.ttl->count() > 0 ? now() + *in.ttl : no_instant;
-    if (in.hide) m.head.hidden_until = in.hide->count() > 0 ? now() + *in.hide : no_instant;
+    if (in.ttl) m.head.expires = in.ttl->count() > 0 ? wall_now() + *in.ttl : no_instant;
+    if (in.hide) m.head.hidden_until = in.hide->count() > 0 ? wall_now() + *in.hide : no_instant;
     if (in.action == queue::take_action::claim) {
       m.head.claim = claim;
       m.head.claimed = true;
@@ -133,7 +133,7 @@ void fake_service::run_take(const operation& what, const queue::take& in, operat
 
 void fake_service::run_list(const operation& what, const queue::list_messages& in, operation_result& out) {
   queue::messages_answer answer;
-  answer.now = now();
+  answer.now = wall_now();
   answer.queue_exists = queues_.contains(what.queue);
   const auto at = queues_.find(what.queue);
   if (at != queues_.end()) {
@@ -158,7 +158,7 @@ template <class Act>
 void fake_service::run_targets(const operation& what, const std::vector<queue::target>& targets, operation_result& out,
                                Act act) {
   queue::targets_reply reply;
-  reply.now = now();
+  reply.now = wall_now();
   reply.queue_exists = queues_.contains(what.queue);
   auto& messages = queues_[what.queue];
   for (const auto& t : targets) {
@@ -188,8 +188,8 @@ std::shared_ptr<operation_result> fake_service::run(const operation& what) {
   if (const auto* in = std::get_if<queue::list_messages>(&what.what)) run_list(what, *in, *out);
   if (const auto* in = std::get_if<queue::change>(&what.what)) {
     run_targets(what, in->targets, *out, [&](auto&, fake_message& m) {
-      if (in->ttl) m.head.expires = in->ttl->count() > 0 ? now() + *in->ttl : no_instant;
-      if (in->hide) m.head.hidden_until = in->hide->count() > 0 ? now() + *in->hide : no_instant;
+      if (in->ttl) m.head.expires = in->ttl->count() > 0 ? wall_now() + *in->ttl : no_instant;
+      if (in->hide) m.head.hidden_until = in->hide->count() > 0 ? wall_now() + *in->hide : no_instant;
       return m.head;
     });
   }
@@ -202,7 +202,7 @@ std::shared_ptr<operation_result> fake_service::run(const operation& what) {
   }
   if (const auto* in = std::get_if<queue::get_message>(&what.what)) {
     queue::message_answer answer;
-    answer.now = now();
+    answer.now = wall_now();
     const auto at = queues_.find(what.queue);
     if (at != queues_.end()) {
       if (auto* m = find(at->second, in->id)) answer.item = m->head, out->bodies.push_back(m->body);
@@ -224,7 +224,7 @@ std::shared_ptr<operation_result> fake_service::run(const operation& what) {
   if (std::holds_alternative<queue::get_settings>(what.what)) out->what = queue::settings_answer{};
   if (std::holds_alternative<queue::queue_stats>(what.what)) {
     queue::stats_answer answer;
-    answer.now = now();
+    answer.now = wall_now();
     answer.summary.visible = queues_.contains(what.queue) ? queues_[what.queue].size() : 0;
     out->what = answer;
   }
@@ -238,7 +238,7 @@ queue::answer fake_service::answer(const queue::query& what) {
   };
   if (const auto* in = std::get_if<queue::list_queues>(&what.what)) {
     queue::queues_answer out;
-    out.now = now();
+    out.now = wall_now();
     for (const auto& [name, messages] : queues_) {
       if (name.tenant != in->tenant || !fits(name.queue, in->after, in->prefix)) continue;
       if (out.items.size() == in->limit) return out.more = true, out;

@@ -21,7 +21,7 @@ namespace fs = std::filesystem;
 // The WAL's format (RocksDB wiki, "Write Ahead Log File Format"): blocks of 32 KiB; in them fragments of a masked
 // CRC-32C over type and payload (4 bytes), a length (2), a type (1) and the payload, all little endian; a block's last
 // 6 bytes or fewer stay empty. Recycled and compressed files look different, and we never write them.
-constexpr std::size_t block_bytes = 32 * 1024, header_bytes = 7;
+constexpr std::size_t wal_block_bytes = 32 * 1024, header_bytes = 7;
 enum fragment_type : std::uint8_t { whole = 1, first = 2, middle = 3, last = 4 };
 
 std::uint32_t masked_crc(std::uint8_t type, std::string_view payload) {
@@ -42,10 +42,10 @@ void put_little(std::string& out, std::uint32_t value, int bytes) {
 void append_record(std::string& out, std::string_view record) {
   bool begun = false;
   do {
-    auto room = block_bytes - out.size() % block_bytes;
+    auto room = wal_block_bytes - out.size() % wal_block_bytes;
     if (room < header_bytes) {
       out.append(room, '\0');
-      room = block_bytes;
+      room = wal_block_bytes;
     }
     const auto part = record.substr(0, room - header_bytes);
     record.remove_prefix(part.size());
@@ -87,8 +87,8 @@ enum class flaw : std::uint8_t { damaged, unknown };
 /// Hands on each whole record of a WAL, and says where there is none: damage, or a type of a later version.
 void read_records(std::string_view wal, record_sink sink, const std::function<void(flaw)>& met) {
   assembler records(std::move(sink));
-  for (std::size_t start = 0; start < wal.size(); start += block_bytes) {
-    auto block = wal.substr(start, block_bytes);
+  for (std::size_t start = 0; start < wal.size(); start += wal_block_bytes) {
+    auto block = wal.substr(start, wal_block_bytes);
     while (block.size() >= header_bytes) {
       const auto length = little(block.substr(4, 2));
       const auto type = static_cast<std::uint8_t>(block[6]);
