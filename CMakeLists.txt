@@ -6,8 +6,10 @@ project(burrow VERSION 0.4.0 LANGUAGES C CXX)
 set(BURROW_SANITIZE "" CACHE STRING "Sanitizers: empty, 'address,undefined' or 'thread'")
 option(BURROW_FUZZ "Build the fuzz targets (clang only)" OFF)
 option(BURROW_TESTS "Build the tests and benchmarks" ON)
-# Warnings are errors with the compilers of Debian 12, which the checks use. Another compiler's warnings stop no build.
-string(REGEX MATCH "^(GNU-12|Clang-14)\\." ci_compiler "${CMAKE_CXX_COMPILER_ID}-${CMAKE_CXX_COMPILER_VERSION}")
+# Warnings are errors only where CI has seen them first: on Debian 12 for amd64, with its compilers, at -O1.
+cmake_host_system_information(RESULT codename QUERY DISTRIB_VERSION_CODENAME)
+string(REGEX MATCH "^bookworm-x86_64-(GNU-12|Clang-14)\\..* -O1" ci_compiler
+  "${codename}-${CMAKE_SYSTEM_PROCESSOR}-${CMAKE_CXX_COMPILER_ID}-${CMAKE_CXX_COMPILER_VERSION} ${BURROW_OPTIMIZE}")
 string(COMPARE NOTEQUAL "${ci_compiler}" "" is_ci_compiler)
 option(BURROW_WERROR "Warnings are errors" ${is_ci_compiler})
 # Sources are compiled in the batches of deploy/presets/batches.txt, so a name in an unnamed namespace must be unique in
@@ -45,7 +47,7 @@ target_include_directories(burrow_options INTERFACE ${PROJECT_SOURCE_DIR})
 target_compile_options(burrow_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wextra-semi -Wcast-align -Wundef
   -Wimplicit-fallthrough -Wformat=2 -fno-omit-frame-pointer
-  $<$<AND:$<BOOL:${BURROW_WERROR}>,$<NOT:$<BOOL:$<TARGET_PROPERTY:BURROW_PROFILED>>>>:-Werror>
+  $<$<BOOL:${BURROW_WERROR}>:-Werror>
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<BOOL:${CMAKE_UNITY_BUILD}>>:-Wno-subobject-linkage>
   $<$<CXX_COMPILER_ID:GNU>:-Wduplicated-cond;-Wlogical-op;-Wno-restrict;-Wno-maybe-uninitialized;-Wno-stringop-overflow>)
 if(BURROW_SANITIZE)

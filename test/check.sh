@@ -55,7 +55,7 @@ run_part() {
     build) deploy/build dev ;;
     suites) deploy/build dev && suites dev "$slots" ;;
     sim | mutations) deploy/build dev && suites dev "$cores" ;;
-    bench) deploy/build release burrow_bench ;;
+    bench) deploy/build release burrow burrow_bench ;;
     asan) deploy/build asan && suites asan "$cores" ;;
     fuzz) deploy/build asan burrow_fuzz && suites asan "$cores" ;;
     tsan) deploy/build tsan burrow_{threads,gateway,transport}_test && suites tsan "$cores" ;;
@@ -97,10 +97,12 @@ for part; do
 done
 
 # All packages come first, so that sudo asks for a password only at the start.
-if ! deploy/install --for "${pending[*]}" deploy/packages.txt test/packages.txt; then
-  failures+=(--failed packages)
-  pending=()
-fi
+deploy/install --for "${pending[*]}" deploy/packages.txt test/packages.txt
+case $? in
+  0) ;;
+  3) echo "Continuing without those packages. The suites that need them will fail." ;;
+  *) failures+=(--failed packages) && pending=() ;;
+esac
 trap 'exit 130' INT
 for part in "${pending[@]}"; do
   echo "== $part"

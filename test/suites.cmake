@@ -98,7 +98,6 @@ endforeach()
 burrow_test(build_scripts PART lint COMMAND test/python test/deploy/build_scripts_test.py)
 burrow_test(batches PART lint COMMAND test/lint/batches.py ${PROJECT_BINARY_DIR})
 # Each version of a formatter or linter has other findings, so those of Debian 12 define the style.
-cmake_host_system_information(RESULT codename QUERY DISTRIB_VERSION_CODENAME)
 if(codename STREQUAL "bookworm")
   burrow_test(new_code PART lint COST 30 COMMAND test/lint/changed.py format shell python types)
   burrow_test(clang_tidy PART lint COST 60 TIMEOUT 3000 ALONE COMMAND test/lint/changed.py tidy)

@@ -4,6 +4,4 @@ find_program(CMAKE_CXX_COMPILER NAMES clang++-14 clang++ REQUIRED)
 find_program(CMAKE_C_COMPILER NAMES clang-14 clang REQUIRED)
 set(BURROW_OPTIMIZE "-O0" CACHE STRING "")
 set(BURROW_NODE_OPTIMIZE "-O0" CACHE STRING "")
-# A warning, such as one about a variable that is not used yet, must not stop the edit loop.
-set(BURROW_WERROR OFF CACHE BOOL "")
 set(BURROW_TEST_OPTIONS "" CACHE STRING "")

@@ -20,8 +20,6 @@ endif()
 
 foreach(library proto base queue raft routing identity storage codec replica rocks actors gateway transport)
   target_compile_options(burrow_${library} PRIVATE ${profile_options})
-  # The warnings of the optimiser depend on the profile, which differs from run to run, so they are not errors.
-  set_target_properties(burrow_${library} PROPERTIES BURROW_PROFILED "${BURROW_PROFILE}")
   # A profile depends on the paths of the sources, and some versions of ccache rewrite them in only one of the passes.
   if(BURROW_PROFILE)
     set_target_properties(burrow_${library} PROPERTIES CXX_COMPILER_LAUNCHER "")

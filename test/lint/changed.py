@@ -25,6 +25,7 @@ SINCE = '5085720'
 LAYOUT_SINCE = '2c8235d'
 TYPES_SINCE = 'ed327ef'
 ROOT = root_of(sys.argv)
+BUILD_JOBS = os.path.join(root_of([]), 'deploy/build_jobs')
 ALL = [(1, 10 ** 6)]
 
 
@@ -98,8 +99,9 @@ def findings(*command):
     return done.stdout
 
 
-def in_parallel(function, items):
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+def in_parallel(function, items, job_mib=100):
+    jobs = int(subprocess.check_output([BUILD_JOBS, str(job_mib)]))
+    with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
         return list(pool.map(function, items))
 
 
@@ -156,7 +158,7 @@ def tidy(changed, _):
     linter = ClangTidy(ROOT)
     work = sorted(linter.plan(changed).items(), key=lambda item: -len(item[1]))
     print(f'clang-tidy: {sum(len(files) for _, files in work)} files are not in the cache', flush=True)
-    for found in in_parallel(lambda item: linter.check(*item, changed), work):
+    for found in in_parallel(lambda item: linter.check(*item, changed), work, job_mib=1800):
         yield from found
 
 

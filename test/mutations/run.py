@@ -16,7 +16,7 @@ import threading
 import time
 
 from mutation_list import read_mutations, write_test
-from patched_build import WHOLE, WORK, Failed, PatchedBuild, run
+from patched_build import ROOT, WHOLE, WORK, Failed, PatchedBuild, run
 
 SIMULATOR = 'burrow_sim'
 TEST_SECONDS = 120
@@ -133,7 +133,7 @@ def count_failures(step, builder, mutations, jobs):
 def main():
     parser = argparse.ArgumentParser(usage=__doc__.split('\n')[2][7:])
     parser.add_argument('--tree', default='dev')
-    parser.add_argument('--jobs', type=int, default=os.cpu_count())
+    parser.add_argument('--jobs', type=int, default=int(subprocess.check_output([ROOT + '/deploy/build_jobs', '1800'])))
     parser.add_argument('--list', action='store_true')
     parser.add_argument('--dry-run', action='store_true', help='only check that each applies and that its test exists')
     parser.add_argument('--search', action='store_true', help='find new seeds, and write them to planted.txt')

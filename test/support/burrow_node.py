@@ -1,8 +1,7 @@
 """Starts, kills and talks to a node of our own, for the tests that need a real process. Standard library only.
 
 The program is that of the build tree BURROW_TREE (by default build/dev), or what BURROW_BINARY names.
-Every node has its own temporary directory and free
-ports on loopback; nothing else is ever signalled.
+Every node has its own temporary directory and free ports on loopback; nothing else is ever signalled.
 """
 import http.client
 import json
@@ -23,6 +22,8 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 _IS_BENCHMARK = os.path.dirname(os.path.abspath(sys.argv[0])) == os.path.join(ROOT, 'test/bench')
 TREE = os.environ.get('BURROW_TREE', os.path.join(ROOT, 'build/release' if _IS_BENCHMARK else 'build/dev'))
 BINARY = os.environ.get('BURROW_BINARY', os.path.join(TREE, 'burrow'))
+if _IS_BENCHMARK and os.path.islink(BINARY) and 'BURROW_BINARY' not in os.environ:
+    sys.exit(f'{BINARY} is a link to the less optimized program; run: deploy/build release burrow')
 TIMING = '--timing' in sys.argv
 SHIM = os.environ.get('BURROW_SLOW_SYNC', os.path.join(TREE, 'test/slow_sync.so'))
 # A node sizes itself for the machine. Tests expect the same threads and buffers everywhere, unless they choose others.
