@@ -53,7 +53,8 @@ result<void> restored_queues::add_schedule(queue::schedule original) {
                                  .timing = original.timing,
                                  .message = std::move(original.message.value()),
                                  .skips_overlap = original.skips_overlap,
-                                 .paused = true};
+                                 .paused = true,
+                                 .sets_hold = original.is_held};
   return send_command(cluster_, {shard_of(name), {{options_.as, name}, {}, std::move(command)}});
 }
 

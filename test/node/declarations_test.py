@@ -96,6 +96,8 @@ def amazon_names(node: Node) -> None:
         sns.publish(TopicArn=sns.create_topic(Name='events')['TopicArn'], Message=json.dumps({'total': total}))
     copy, = sqs.receive_message(QueueUrl='large-orders', WaitTimeSeconds=20, MaxNumberOfMessages=10)['Messages']
     checks.equal('the subscription filters, and has an envelope', json.loads(copy['Body'])['Message'], '{"total": 500}')
+    applies(node, 'a declaration without the filter', HEAD + 'subscriptions: [{source: shop/events, queue: large-orders, sns: {}}]')
+    checks.equal('removes it', call(node, 'GET', 'shop/events/~subscriptions').json()[0].get('filter'), None)
     applies(node, 'envelope: true', HEAD + 'subscriptions: [{source: shop/events, queue: all, envelope: true}]')
     checks.equal('its export changes nothing', cli(node, 'apply', '-f', '-', stdin=cli(node, 'export').stdout).stdout, 'no changes\n')
     for fields, error in (('sqs: {Visibility: 1}', 'Unknown Attribute'), ('sqs: {DelaySeconds: 1h}', 'between 0 and 900'),
@@ -117,6 +119,9 @@ schedules:
 """, 0, '--prune')
     shown = [(item['message'].get('body'), item['time_zone']) for item in call(node, 'GET', 'shop/reports/~schedules').json()]
     checks.equal('bodies keep their types', shown, [({'n': 1, 'ok': True, 'id': '2'}, 'Europe/Berlin'), ('1.10', 'Europe/Berlin'), ('', None)])
+    warnings = [call(node, 'PUT', 'shop/reports/~schedules/d', {'cron': '0 9 ? * ' + day, 'message': {}}).headers.get('burrow-warning', '')
+                for day in ('2#1', 'mon#1')]
+    checks.equal("Quartz's weekday numbers get a warning", [text.split(' ')[0] for text in warnings], ['weekday-number', ''])
     for zone, advice in ('GMT+2', 'Etc/GMT-2'), ('UTC-05:00', 'Etc/GMT+5'), ('PST', 'Los_Angeles'), ('IST', 'IANA'), ('GMT+5:30', 'IANA'):
         refusal = node.client().call('PUT', '/v1.0/shop/reports/~schedules/d', {'cron': '@daily ' + zone, 'message': {}})
         checks.check(f'the advice for {zone}', advice in refusal.json()['detail'], refusal.body)
@@ -154,6 +159,7 @@ def restored_topic(node: Node) -> None:
     fails(checks, 'a topic is restored with its subscriptions', cli(node, *restore), 0, 'subscription resume shop/alerts --all')
     restored, = call(node, 'GET', 'shop/alerts/~subscriptions').json()
     checks.equal('which are paused', (restored['paused'], restored['rate'], list(restored['filter'])), (True, 50, ['a']))
+    wait(lambda: 'as after a restore: 1' in cli(node, 'doctor').stdout, 'the doctor to list it', interval=0.5)
     call(node, 'POST', 'shop/alerts/~messages', {'messages': [{'body': 'fire', 'meta': {'b': 'c'}}]})
     as_operator(node, 'subscription', 'resume', 'shop/alerts', '--all', '--yes')
     wait(lambda: stored(node.http, 'shop', 'pager', 'body') == ['fire'], 'the copy')

@@ -24,6 +24,7 @@ enum class warning_code : std::uint8_t {
   setting_without_effect,
   policy_not_enforced,
   still_paused,
+  weekday_number,
 };
 /// In the order of warning_code. Clients may depend on them.
 inline constexpr auto warning_code_names = std::to_array<std::string_view>({
@@ -35,6 +36,7 @@ inline constexpr auto warning_code_names = std::to_array<std::string_view>({
     "setting-without-effect",
     "policy-not-enforced",
     "still-paused",
+    "weekday-number",
 });
 
 struct warning {

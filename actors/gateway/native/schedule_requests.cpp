@@ -19,6 +19,12 @@ plan schedule_plan(const http_request& request, step first) {
   return out;
 }
 
+/// A question mark suggests an expression from Quartz.
+bool may_count_sunday_as_one(std::string_view cron) {
+  cron = cron.substr(0, cron.find_last_not_of(" \t\r\n") + 1);
+  return cron.find('?') != cron.npos && cron.substr(cron.find_last_of(" \t") + 1).find_first_of("1234567") == 0;
+}
+
 problem schedule_refusal(errc code) {
   switch (code) {
   case errc::partitioned:
@@ -93,6 +99,9 @@ step read_schedule_back(const http_request& request, const queue_ref& queue, con
     if (is_put && item.is_held && !command.paused)
       add_warning(out, warning_code::still_paused,
                   "An operator has paused the schedule. To resume it, set paused to false.");
+    if (is_put && may_count_sunday_as_one(item.timing.cron))
+      add_warning(out, warning_code::weekday_number,
+                  "Monday is 1 here, but 2 in Quartz and EventBridge. Write the day of the week as a name.");
     if (is_new) out.fields.emplace_back("Location", request.public_path());
     change_fields(out);
     return out;

@@ -215,7 +215,8 @@ int set_schedules_paused(const cli_context& context, bool paused) {
   const cli_json patch{{"paused", paused}};
   if (!context.has("all")) return request_schedule(context, "PATCH", patch);
   return with_schedules_in_scope(context, [&](cli_client& client, std::vector<cli_json>& all) -> int {
-    std::erase_if(all, [&](const cli_json& item) { return item.at("paused") == paused; });
+    // An operator's pause also replaces that of an application.
+    if (!paused) std::erase_if(all, [](const cli_json& item) { return item.at("paused") == false; });
     const auto question =
         fmt::format("This {} {}.", paused ? "pauses" : "resumes", human_count(all.size(), "schedule"));
     if (!all.empty() && !cli_confirm(context, question)) return exit_refused;

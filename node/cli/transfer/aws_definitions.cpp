@@ -96,11 +96,11 @@ std::string expand_aws_subscription(aws_json& item) {
     if (const auto conflict = merge_without_conflict(item, fields); !conflict.empty())
       return fmt::format("sns already sets {}; remove that field", conflict);
   }
+  if (has_attributes) item.emplace("envelope", true);
+  if ((has_attributes || item.value("envelope", false)) && item["dialect_data"].is_null()) item["dialect_data"] = "{}";
   auto named = aws_json::array();
   for (const auto& field : item.items()) named.push_back(field.key());
   item["named"] = std::move(named);
-  if (has_attributes) item.emplace("envelope", true);
-  if ((has_attributes || item.value("envelope", false)) && item["dialect_data"].is_null()) item["dialect_data"] = "{}";
   return {};
 }
 

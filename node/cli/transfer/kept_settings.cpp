@@ -111,7 +111,7 @@ definitions::json with_kept_settings(const std::string& name, const kept_json& c
 definitions::json with_kept_fields(const kept_json& current, kept_json wanted) {
   const auto named = wanted.value("named", kept_json::array());
   const auto is_named = [&](const char* field) { return std::find(named.begin(), named.end(), field) != named.end(); };
-  // An export has one of these fields, and omits only defaults.
+  // A complete declaration has one of these fields, and omits only defaults.
   if (current.at("format") == "raw" || is_named("dialect_data") || is_named("format")) return wanted;
   const auto keep = [&](std::initializer_list<const char*> fields) {
     for (const auto* const field : fields)

@@ -82,6 +82,7 @@ void plan_schedules(const definitions& current, const definitions& wanted, apply
     std::string detail = entry.at("paused") == true ? "paused" : "";
     if (exists) detail = schedule_differences(found->second, entry);
     if (exists && detail.empty()) continue;
+    if (entry.at("paused") == false) entry.erase("paused"); // an operator may pause it before this step runs
     plan.steps.push_back({exists ? "change" : "create", "schedule", name, std::move(detail), "PUT",
                           schedule_step_path(entry), schedule_request_body(entry), queue});
   }
