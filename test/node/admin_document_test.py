@@ -12,7 +12,7 @@ from jsonschema import Draft4Validator, Draft202012Validator
 
 from support.burrow_cluster import Cluster
 from support.burrow_node import Checks, Client, Node
-from conformance.native.document import Document
+from conformance.native.document import Document, responses_without_room
 from conformance.native.documents import ENVELOPE, references_in, schemas_in, without_schemas
 
 PATH = '/admin/v1/openapi.json'
@@ -45,6 +45,7 @@ def is_valid(doc):
     used = set(references_in(doc))
     unused = [n for n in named if f'#/components/schemas/{n}' not in used]
     checks.check('every schema is used', not unused, repr(unused))
+    checks.equal('responses may get new fields', responses_without_room(doc), [])
     ids = [o['operationId'] for item in doc['paths'].values() for o in item.values()]
     checks.check('every operation has an id of its own', len(ids) == len(set(ids)) > 20, repr(ids))
 

@@ -33,7 +33,8 @@ def on_one_node():
         if TIMING:
             run(service, [shared_cases.throughput], [command_cases.overhead])
         else:
-            run(service, shared_cases.QUICK, command_cases.QUICK, (*scenario_cases.QUICK, *client_cases.QUICK), at_once=6)
+            run(service, (*shared_cases.QUICK, scenario_cases.replaced_key), command_cases.QUICK,
+                (*scenario_cases.QUICK, *client_cases.QUICK), at_once=6)
 
 
 def on_three_nodes():
@@ -43,8 +44,9 @@ def on_three_nodes():
         cluster.wait(cluster.settled, 120, 'the cluster')
         service = Service(cluster.members, [f'https://127.0.0.1:{member.front}' for member in cluster.members],
                           matrix.certificates() + '/http-ca.pem')
-        run(service, (*shared_cases.FULL, manual_cases.dead_letter_and_redrive), (*command_cases.FULL, manual_cases.shipped_files),
-            (*client_cases.FULL, *scenario_cases.FULL, application_cases.loaders), at_once=3)
+        run(service, (*shared_cases.FULL, scenario_cases.replaced_key, manual_cases.dead_letter_and_redrive),
+            (*command_cases.FULL, manual_cases.shipped_files),
+            (*client_cases.FULL, *scenario_cases.FULL, application_cases.loaders, application_cases.generated_worker), at_once=3)
         run(service, [shared_cases.leader_killed], clients=[application_cases.web_application])
 
 

@@ -1,4 +1,5 @@
-"""The installed packages, in the web applications of the manual and in the tools that load them."""
+"""The installed packages, in the web applications of the manual and in the tools that load them; a generated client."""
+import os
 import re
 import shutil
 import signal
@@ -9,7 +10,7 @@ from support.npm import npm_package
 from support.ports import free_ports
 from support.waiting import wait
 from workers.client_cases import succeeds
-from workers.harness import NODE, PYTHON
+from workers.harness import HERE, NODE, PYTHON
 
 PAGE = 'deploy/manual/client-applications.md'
 
@@ -56,6 +57,23 @@ def loaders(case):
     compiled = run('tsc', '--strict', '--target', 'es2022', '--module', 'node16', *sources, cwd=case.directory)
     case.check('and under TypeScript with node16, in both module systems', compiled.returncode == 0
                and [case.launch([NODE, name]).exit_code() for name in ('typed.cjs', 'typed.mjs')] == [0, 0], compiled.stdout)
+
+
+def generated_worker(case):
+    if case.front_end != 'javascript':
+        return
+    if not shutil.which('npm'):
+        return case.checks.skip(case.name, 'npm is not installed')
+    tools = npm_package('openapi-typescript', '7.4.4', 'openapi-fetch@0.13.3', 'typescript@5.6.3')
+    os.symlink(tools + '/node_modules', case.directory + '/node_modules')
+    token = case.service.tokens['owner']
+    case.write('openapi.json', Client(case.service.nodes[0].http, token=token).call('GET', '/openapi.json').body.decode())
+    succeeds(case, 'node_modules/.bin/openapi-typescript', 'openapi.json', '-o', 'api.d.ts')
+    succeeds(case, 'node_modules/.bin/tsc', '--strict', '--target', 'es2022', '--module', 'node16',
+             shutil.copy(HERE + '/generated_worker.mts', case.directory))
+    worker = case.launch([NODE, 'generated_worker.mjs', case.service.urls[0], *case.queue.split('/'), token])
+    case.check('a worker that is generated from the OpenAPI document compiles and runs', worker.exit_code() == 0
+               and 'settings 7 2\njob mail 1\njob mail 2\n' in worker.output() and not case.messages())
 
 
 def start_application(case, urls, port):

@@ -1,15 +1,18 @@
 """The cases that concern only `burrow work`: its commands, its URLs and its flags."""
 import contextlib
+import gzip
 import http.server
 import json
 import os
 import pathlib
 import signal
+import socket
 import subprocess
 import threading
 import time
 import urllib.parse
 
+from support.burrow_node import BINARY
 from support.stand_in import Server
 from support.waiting import wait
 from workers.harness import HERE, TRACE, closed_url, is_alive
@@ -102,6 +105,47 @@ def straggler(case):
     leader = wait(lambda: path.exists() and path.read_text().strip(), 'the command')
     wait(lambda: not is_alive(leader), 'the command to exit')
     case.check('a command that has exited keeps its outcome in a shutdown', worker.stop() == 0 and not case.messages())
+    case.check('and the processes that it left are reported', 'left running' in worker.output())
+
+
+def output_filter(case):
+    case.send('job')
+    worker = case.burrow_work('--exit-when-empty', '--', 'bash', '-c', 'exec > >(sleep 0.2; gzip >out.gz); seq 5000')
+    code, path = worker.exit_code(), pathlib.Path(case.directory, 'out.gz')
+    case.check('a filter of the output can finish', code == 0 and path.exists() and len(gzip.decompress(path.read_bytes()).split()) == 5000)
+
+
+def reads_terminal(case):
+    case.configure(retry_delay=600)
+    case.send('job')
+    master, terminal = os.openpty()
+    name = os.ttyname(terminal)
+    code = case.burrow_work('--max-jobs=1', '--job-timeout=20', '--', 'cat', '/dev/tty', start_new_session=True,
+                            preexec_fn=lambda: os.open(name, os.O_RDWR)).exit_code()
+    for descriptor in (master, terminal):
+        os.close(descriptor)
+    error = case.messages()['job']['last_error']['text']
+    case.check('a job that reads the terminal fails with the reason', code == 0 and 'a job has no terminal' in error, error)
+
+
+def endpoint_list(case):
+    def burrow(*words, **variables):
+        command = case.launch([BINARY, *words], case.service.tokens['owner'], variables)
+        return command.exit_code(), command.output()
+
+    case.send('job')
+    urls = ','.join([closed_url(), *case.service.urls])
+    burrow('work', case.queue, '--max-jobs=1', '--', BINARY, 'queue', 'put', case.queue + '-next', 'x', BURROW_ENDPOINT=urls)
+    case.check("a job's command takes the inherited list of endpoints", len(case.messages('-next')) == 1)
+    with socket.create_server(('127.0.0.1', 0)) as silent:
+        burrow('context', 'add', 'all', f'http://127.0.0.1:{silent.getsockname()[1]}, {urls}', '--key-file',
+               case.write('owner', case.service.tokens['owner']), XDG_CONFIG_HOME=None)
+        burrow('queue', 'put', case.queue + '-next', 'y', '--context=all', BURROW_KEY_FILE=None, XDG_CONFIG_HOME=None)
+    case.check('a context can have a list, and a silent node is skipped', len(case.messages('-next')) == 2)
+    codes = [burrow('queue', 'put', case.queue, 'x', '--endpoint', text)[0] for text in (f'{closed_url()},{closed_url()}', urls + ',')]
+    case.check('a list that is unreachable or invalid is an error', codes == [7, 2], codes)
+    code, output = burrow('node', 'leave', '--dry-run', '--endpoint', urls)
+    case.check('node leave does not choose its node from a list', code == 2 and 'only that one' in output)
 
 
 def job_timeout(case):
@@ -185,6 +229,15 @@ def url(case):
     case.check('429 and a shutdown release the job', code == 0 and left == {'429': (0, True), 'hang': (0, False)}, left)
 
 
+def url_headers(case):
+    case.send('job', body=gzip.compress(b'text'), meta={'do': '503', 'content-encoding': 'gzip'}, traceparent=TRACE, tracestate='a=1')
+    with serving(address := closed_url(), Application) as server:
+        case.burrow_work('--url', address, '--max-jobs=1').exit_code()
+    headers, job = server.seen['job'][1], case.messages()['job']
+    case.check('a URL gets the encoding and the trace state', (headers['Content-Encoding'], headers['tracestate']) == ('gzip', 'a=1'), headers)
+    case.check('Retry-After delays the next attempt', job['claims'] == 1 and 300 < job['hide'] <= 500, job)
+
+
 def overhead(case):
     """One job at a time, so it includes the request that settles a job and claims the next."""
     count = 2000
@@ -198,5 +251,5 @@ def overhead(case):
     case.check(f'it adds {added:.2f} ms to starting a command', code == 0 and added < 2 and not case.messages())
 
 
-QUICK = (usage, process_state, cannot_start, url)
+QUICK = (usage, process_state, cannot_start, url, url_headers, output_filter, reads_terminal, endpoint_list)
 FULL = (*QUICK, gives_up, closed_output, terminal_signals, straggler, job_timeout, endless_output)

@@ -111,7 +111,8 @@ QUICK = (self_checking('arguments', 'natural arguments work, or fail with the re
          self_checking('recipes', 'follow-up, unique and debounced jobs need no raw HTTP'),
          self_checking('ordered_sending', 'a group stays in order in a full or partitioned queue'),
          self_checking('several_queues', 'several queues share the slots'),
+         self_checking('last_attempt', 'a handler knows its last attempt'),
          self_checking('process_pool', 'jobs and exceptions can be pickled', ['python']),
          self_checking('asynchronous', 'async calls and handlers run, and can be cancelled', ['python']),
-         warnings, two_workers, own_signals, replaced_key)
+         warnings, two_workers, own_signals)
 FULL = (*QUICK, self_checking('time_limit', 'a job that exceeds its time is retried, and frees its slot'), silent_node, surplus_job)

@@ -11,9 +11,33 @@ from support.matrix import Client
 ITEMS_CHECKED = 30  # of a long list: pages of a thousand differ in nothing
 
 
+def closed(schema):
+    """A copy in which objects have only the fields that are described. The document allows more, for later releases."""
+    if isinstance(schema, list):
+        return [closed(item) for item in schema]
+    if not isinstance(schema, dict):
+        return schema
+    copy = {key: closed(value) for key, value in schema.items()}
+    return {'additionalProperties': False, **copy} if 'properties' in schema and 'type' in schema else copy
+
+
+def responses_without_room(doc):
+    """The names of the schemas of responses that would reject a new field."""
+    texts = {name: json.dumps(schema) for name, schema in doc['components']['schemas'].items()}
+    pending = [json.dumps(operation['responses']) for item in doc['paths'].values() for operation in item.values()]
+    reached = set()
+    while pending:
+        names = set(re.findall(r'#/components/schemas/(\w+)', pending.pop())) - reached
+        reached |= names
+        pending += [texts[name] for name in names]
+    return sorted(name for name in reached if '"additionalProperties": false' in texts[name])
+
+
 class Document:
     def __init__(self, doc):
         self.doc, self.validators = doc, {}
+        self.schemas = {name: schema if name in ('Document', 'Problem') else closed(schema)
+                        for name, schema in doc['components']['schemas'].items()}
         # What names a tail is matched before what takes any segment.
         templates = sorted(doc['paths'], key=lambda t: t.count('{'))
         self.paths = [(re.compile('/'.join('[^/]+' if s.startswith('{') else re.escape(s) for s in t.split('/'))), t)
@@ -30,7 +54,7 @@ class Document:
     def validator(self, schema):
         key = json.dumps(schema, sort_keys=True)
         if key not in self.validators:
-            self.validators[key] = Draft202012Validator({**schema, 'components': self.doc['components']})
+            self.validators[key] = Draft202012Validator({**schema, 'components': {'schemas': self.schemas}})
         return self.validators[key]
 
     def fault(self, method, path, answer):

@@ -8,7 +8,7 @@ from jsonschema import Draft4Validator, Draft202012Validator
 
 from support.assertions import eq, that
 from support.matrix import Client, Node
-from conformance.native.document import document_of
+from conformance.native.document import document_of, responses_without_room
 from conformance.native.harness import KNOWN, Case, check, want
 
 # The packaged schema of OpenAPI 3.0. What 3.1 changed of the envelope (webhooks, paths that may be left out, new members
@@ -76,6 +76,7 @@ def valid(t):
             at = at[part]
     used = set(references_in(doc))
     eq([n for n in named if f'#/components/schemas/{n}' not in used], [], 'schemas that nothing uses')
+    eq(responses_without_room(doc), [], 'schemas of responses that forbid new fields')
     ids = [o['operationId'] for _, _, o in operations(doc)]
     eq(len(ids), len(set(ids)), 'operationId twice')
     for template, method, operation in operations(doc):
