@@ -235,7 +235,7 @@ def url_headers(case):
         case.burrow_work('--url', address, '--max-jobs=1').exit_code()
     headers, job = server.seen['job'][1], case.messages()['job']
     case.check('a URL gets the encoding and the trace state', (headers['Content-Encoding'], headers['tracestate']) == ('gzip', 'a=1'), headers)
-    case.check('Retry-After delays the next attempt', job['claims'] == 1 and 300 < job['hide'] <= 500, job)
+    case.check('a 503 with Retry-After postpones the job', job['claims'] == 0 and 300 < job['hide'] <= 500, job)
 
 
 def overhead(case):

@@ -31,7 +31,7 @@ using process_clock = std::chrono::steady_clock;
 
 constexpr std::chrono::seconds kill_delay{3};
 /// For the processes that outlive a command, such as a filter of its output, to finish by themselves.
-constexpr std::chrono::seconds linger_time{2};
+constexpr std::chrono::seconds linger_time{5};
 /// The interval of checks for what poll() cannot report.
 constexpr int check_interval_ms = 10;
 /// Leaves room for the exit status in what a node keeps.
@@ -191,9 +191,6 @@ class error_relay {
     pipe_.reset();
   }
 
-  /// Prints a line of ours after the command's.
-  void append(std::string_view line) { pending_ += line; }
-
   [[nodiscard]] std::string tail() const {
     const auto is_continuation = [](char byte) { return (static_cast<unsigned char>(byte) & 0xC0U) == 0x80U; };
     std::string text(std::ranges::find_if_not(tail_, is_continuation), tail_.end());
@@ -330,14 +327,12 @@ class command_handler final : public job_handler {
     group = 0;
     if (setup.failure != 0) return start_failure(setup.failure);
     errors.close();
-    if (end.was_signalled && !end.was_interrupted)
-      errors.append(fmt::format("warning: stopped the processes that job {} left running; its command should wait for "
-                                "them\n",
-                                one_line(message.id, 255)));
     pollfd cancelled{cancel.get(), POLLIN, 0};
     errors.step();
     while (errors.is_blocked() && ::poll(&cancelled, 1, check_interval_ms) <= 0) errors.step();
     if (end.was_interrupted) return {.error = errors.tail(), .was_interrupted = true};
+    if (end.was_signalled && end.status == 0)
+      return {.error = "the processes that it left running were stopped; the command should wait for them"};
     return result_of_status(end.status, errors.tail());
   }
 

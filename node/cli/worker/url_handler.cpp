@@ -78,11 +78,13 @@ std::optional<std::uint64_t> requested_delay(const outbound_response& reply) {
 
 job_result result_of_response(const outbound_response& reply) {
   if (reply.status >= 200 && reply.status < 300) return {};
-  if (reply.status == 429) return {.kind = outcome::release, .after = requested_delay(reply).value_or(release_delay_s)};
+  // As the delay of a retry, a short Retry-After would replace the back-off and use up the attempts within seconds.
+  const auto delay = requested_delay(reply);
+  if (reply.status == 429 || (reply.status == 503 && delay))
+    return {.kind = outcome::release, .after = delay.value_or(release_delay_s)};
   auto text = fmt::format("status {}: {}", reply.status, std::string_view(reply.body).substr(0, error_bytes_max));
   text.erase(text.find_last_not_of(": \t\r\n") + 1);
-  if (reply.status == 422) return {.kind = outcome::reject, .error = std::move(text)};
-  return {.kind = outcome::retry, .after = requested_delay(reply), .error = std::move(text)};
+  return {.kind = reply.status == 422 ? outcome::reject : outcome::retry, .error = std::move(text)};
 }
 
 int note_connection(void* is_connected, char* /*remote_ip*/, char* /*local_ip*/, int /*remote_port*/,
@@ -115,6 +117,7 @@ class url_handler final : public job_handler {
       return {.kind = outcome::release,
               .error = fmt::format("cannot connect to the server of --url: {}", curl_easy_strerror(code)),
               .never_started = true};
+    // Unlike a webhook's receiver, the application may still be working while it writes the body.
     if (post.has_all_headers() && (code == CURLE_OK || post.is_body_truncated()))
       return result_of_response(post.take_response());
     if (code == CURLE_ABORTED_BY_CALLBACK) return {.was_interrupted = true};
