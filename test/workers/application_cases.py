@@ -53,6 +53,9 @@ def loaders(case):
     jest = case.launch([NODE, npm_package('jest', '29.7.0') + '/node_modules/jest/bin/jest.js', '--cacheDirectory=cache'],
                        case.service.tokens['owner'], {'QUEUE_URL': f'{case.service.urls[0]}/v1.0/{case.queue}'})
     case.check('the package works under Jest 29', jest.exit_code() == 0)
+    succeeds(case, npm_package('esbuild', '0.24.2') + '/node_modules/.bin/esbuild', case.write('bundled.mts', TYPESCRIPT), '--bundle',
+             '--platform=node', '--format=esm', '--outfile=bundle.mjs')
+    case.check('and in a bundle that is an ES module', case.launch([NODE, 'bundle.mjs']).exit_code() == 0)
     sources = [case.write(name, TYPESCRIPT) for name in ('typed.cts', 'typed.mts')]
     compiled = run('tsc', '--strict', '--target', 'es2022', '--module', 'node16', *sources, cwd=case.directory)
     case.check('and under TypeScript with node16, in both module systems', compiled.returncode == 0

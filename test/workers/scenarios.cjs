@@ -84,12 +84,22 @@ const scenarios = {
     equal([type, sent.map(Boolean), await texts()], ['/problems/queue-full', [true, false, false], bodies.slice(0, 1)]);
     await queue.sendMany(bodies, options);
     equal(await texts(), bodies.slice(1));
+    const invalid = await queue.sendMany(['x'.repeat(2000), 'a', 'b'], { group: 'g' }).catch((error) => error);
+    equal([invalid.status, await texts()], [413, ['a', 'b']]);
     const spread = connect('-spread');
     await spread.configure({ groups: 'fifo', partitions: 3 });
     for (const groups of [5, 15]) {
       const ids = await spread.sendMany(range(30).map((index) => new Message(index, { group: index % groups })));
       equal((await drained(spread)).sort((one, other) => one.group - other.group).map((job) => job.id),
         range(groups).flatMap((group) => ids.filter((_, index) => index % groups === group)));
+    }
+    const mixed = ['1', '2', new Message('3', { group: 'g' }), new Message('44', { group: 'g' })];
+    for (const idempotencyKey of 'abcd') { // the first call has to split the batch, and its repetition does not
+      await spread.configure({ max_body: 1 });
+      await rejects(spread.sendMany(mixed, { idempotencyKey }), /too-large/);
+      await spread.configure({ max_body: 2 });
+      await spread.sendMany(mixed, { idempotencyKey });
+      equal((await drained(spread)).map((job) => job.text).sort(), ['1', '2', '3', '44']);
     }
   },
 

@@ -106,11 +106,20 @@ def ordered_sending():
     equal(([bool(id) for id in caught.exception.sent], [job.text for job in drained(queue)]), ([True, False, False], bodies[:1]))
     queue.send_many(bodies, group='g', idempotency_key='three')
     equal([job.text for job in drained(queue)], bodies[1:])
+    with raises(BurrowError, 'too-large') as caught:
+        queue.send_many(['x' * 2000, 'a', 'b'], group='g')
+    equal(caught.exception.sent, [None] + [job.id for job in drained(queue)])
     spread = connect('-spread')
     spread.configure(groups='fifo', partitions=3)
     for groups in (5, 15):
         ids = spread.send_many(Message(index, group=index % groups) for index in range(30))
         equal([job.id for job in sorted(drained(spread), key=lambda job: int(job.group))], [id for g in range(groups) for id in ids[g::groups]])
+    for key in 'abcd':  # the first call has to split the batch, and its repetition does not
+        for max_body in (1, 2):
+            spread.configure(max_body=max_body)
+            with contextlib.suppress(BurrowError):
+                spread.send_many(['1', '2', Message('3', group='g'), Message('44', group='g')], idempotency_key=key)
+        equal(sorted(job.text for job in drained(spread)), ['1', '2', '3', '44'])
 
 
 def several_queues():

@@ -17,17 +17,17 @@ export type QueueOptions = {
 
 export type MessageOptions = {
   /** Replaces the message that has this id. */
-  id?: Name;
+  id?: string;
   /** Seconds until the message is due. */
   delay?: number;
   /** When the message is due. Text is in RFC 3339. */
   at?: Date | string;
   /** Seconds until the message expires. */
   ttl?: number;
-  group?: Name;
+  group?: string;
   priority?: number;
-  /** Names have lower-case letters, digits and hyphens. Values are stored as text. */
-  meta?: Record<string, Name | boolean | undefined>;
+  /** Names have lower-case letters, digits and hyphens. */
+  meta?: Record<string, string>;
   traceparent?: string;
   contentType?: string;
 };

@@ -1,8 +1,7 @@
 // The key that requests carry.
 'use strict';
 
-const { readFileSync } = require('node:fs');
-const { resolve } = require('node:path');
+const { fs, path } = require('burrow-queue/builtins');
 const { monotonic } = require('./time.js');
 
 const REREAD_INTERVAL = 1;
@@ -19,7 +18,7 @@ class Credentials {
    */
   constructor(key, keyFile) {
     if (key && keyFile) throw new TypeError('pass either `key` or `keyFile`, not both');
-    this.#file = keyFile && resolve(keyFile);
+    this.#file = keyFile && path.resolve(keyFile);
     this.#token = this.#file ? readToken(this.#file) : findToken(key ?? '');
     if (key && !this.#token) {
       throw new TypeError('the key must be brw_ID_SECRET, or the text of a key file; for a path, use `keyFile`');
@@ -41,7 +40,7 @@ class Credentials {
 
 /** @param {string} file */
 function readToken(file) {
-  const token = findToken(readFileSync(file, 'utf8').trim());
+  const token = findToken(fs.readFileSync(file, 'utf8').trim());
   if (!token) throw new TypeError(`${file} contains no key; write one with \`burrow key create --out\``);
   return token;
 }

@@ -1,8 +1,7 @@
 // Turns a Message into an entry of a batch, or into a request of its own.
 'use strict';
 
-const { Buffer } = require('node:buffer');
-const { inspect, types } = require('node:util');
+const { Buffer, util } = require('burrow-queue/builtins');
 const values = require('./values.js');
 
 /** @typedef {import('./messages.js').Message} Message */
@@ -11,6 +10,7 @@ const values = require('./values.js');
  * @typedef {object} Entry
  * @property {number} position Among all messages of the call.
  * @property {string | undefined} group
+ * @property {boolean} choosesPartition It has a group or an id.
  * @property {string} json
  */
 
@@ -24,7 +24,8 @@ const MESSAGE_OPTIONS = ['id', 'delay', 'at', 'ttl', 'group', 'priority', 'meta'
 function batchEntry(message, position) {
   const { body, fields } = encode(message);
   const content = typeof body === 'string' ? { body } : { body_base64: body.toString('base64') };
-  return { position, group: fields.group, json: values.toJson(Object.assign(fields, content)) };
+  const choosesPartition = 'group' in fields || 'id' in fields;
+  return { position, group: fields.group, choosesPartition, json: values.toJson(Object.assign(fields, content)) };
 }
 
 /**
@@ -54,7 +55,7 @@ function putIfAbsent(message) {
 function encode({ body, options }) {
   const fields = encodeOptions(options);
   if (ArrayBuffer.isView(body)) return { body: Buffer.from(body.buffer, body.byteOffset, body.byteLength), fields };
-  if (types.isArrayBuffer(body)) return { body: Buffer.from(body), fields };
+  if (util.types.isArrayBuffer(body)) return { body: Buffer.from(body), fields };
   if (typeof body === 'string') {
     if (/\p{Surrogate}/u.test(body)) throw new TypeError('the body has a lone surrogate, which UTF-8 cannot represent');
     return { body, fields };
@@ -86,7 +87,7 @@ function encodeOptions({ id, delay, at, ttl, group, priority, meta, traceparent,
 function headerValue(value) {
   if (/[\x00-\x1f\x7f]|^ | $/.test(value)) {
     throw new TypeError('with `ifAbsent`, an option cannot have control characters or surrounding spaces: '
-      + inspect(value));
+      + util.inspect(value));
   }
   return Buffer.from(value).toString('latin1'); // so that fetch() writes UTF-8
 }

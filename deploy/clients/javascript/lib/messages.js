@@ -1,7 +1,7 @@
 // A message as a sender describes it, as a queue stores it, and as a handler receives it.
 'use strict';
 
-const { Buffer } = require('node:buffer');
+const { Buffer } = require('burrow-queue/builtins');
 
 class Message {
   /**

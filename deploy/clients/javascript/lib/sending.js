@@ -4,10 +4,12 @@
 //
 // A nearly full queue can refuse a large entry and accept a smaller one behind it. A batch with several messages of one
 // group is therefore atomic. If the node cannot store it as a whole, it is sent in parts.
+//
+// A batch shares its key and its partition with its first part, and no other part is stored before that one. A repeated
+// call or a delayed attempt therefore cannot store the batch as well as its parts.
 'use strict';
 
-const { Buffer } = require('node:buffer');
-const { createHash, randomUUID } = require('node:crypto');
+const { Buffer, crypto } = require('burrow-queue/builtins');
 const { batchEntry, putIfAbsent } = require('./encoding.js');
 const { BurrowError, DuplicateError } = require('./errors.js');
 const { entryError } = require('./transport.js');
@@ -20,6 +22,7 @@ const MAX_BATCH_BYTES = 7 << 20; // a node accepts 8 MiB of JSON
 const KEY_REUSED = '/problems/idempotency-key-reused';
 const SPANS_PARTITIONS = '/problems/invalid-parameter';
 const DOES_NOT_FIT = ['/problems/batch-rejected', '/problems/batch-too-large'];
+const REASONS_TO_SPLIT = [...DOES_NOT_FIT, SPANS_PARTITIONS, KEY_REUSED]; // an earlier call may have split it
 
 /** One call of send() or sendMany(). */
 class Sender {
@@ -38,7 +41,7 @@ class Sender {
     if (idempotencyKey === '') throw new TypeError('`idempotencyKey` cannot be empty; leave it out for a random key');
     this.#transport = transport;
     this.#path = ifClaimed === 'wait' ? '/~messages?if_claimed=wait' : '/~messages';
-    this.#key = text(idempotencyKey ?? randomUUID(), 'idempotencyKey');
+    this.#key = text(idempotencyKey ?? crypto.randomUUID(), 'idempotencyKey');
   }
 
   /** @param {Message} message */
@@ -72,16 +75,42 @@ class Sender {
   }
 
   /** @param {Entry[]} batch */
-  async #sendInOrder(batch) {
+  async #sendInOrder(batch, forceAtomic = false) {
     const groups = batch.map((entry) => entry.group).filter(Boolean);
-    const isAtomic = new Set(groups).size < groups.length;
+    const isAtomic = batch.length > 1 && (forceAtomic || new Set(groups).size < groups.length);
+    const leader = batch.findIndex((entry) => entry.choosesPartition);
+    if (isAtomic && leader > 0) { // the entries before it would follow it only while the batch is whole
+      await this.#sendParts(splitAt(batch, leader), forceAtomic);
+      return;
+    }
     try {
       await this.#post(batch, isAtomic);
     } catch (error) {
-      const parts = isAtomic && error instanceof BurrowError && split(batch, error.type ?? '');
-      if (!parts) throw error;
-      for (const part of parts) await this.#sendInOrder(part);
+      if (!isAtomic || !(error instanceof BurrowError) || !REASONS_TO_SPLIT.includes(error.type ?? '')) throw error;
+      if (error.type === SPANS_PARTITIONS && batch.some((entry) => entry.group !== batch[0].group)) {
+        await this.#sendParts(splitForPartitions(batch), false);
+      } else {
+        await this.#sendParts(splitAt(batch, Math.floor(batch.length / 2)), true);
+      }
     }
+  }
+
+  /**
+   * As in a batch that is not atomic, an invalid message does not stop the others.
+   * @param {Entry[][]} parts
+   * @param {boolean} forceAtomic
+   */
+  async #sendParts(parts, forceAtomic) {
+    let invalid = null;
+    for (const part of parts) {
+      try {
+        await this.#sendInOrder(part, forceAtomic);
+      } catch (error) {
+        if (!(error instanceof BurrowError && [400, 413].includes(error.status))) throw error;
+        invalid ??= error;
+      }
+    }
+    if (invalid) throw invalid;
   }
 
   /**
@@ -113,12 +142,11 @@ class Sender {
 
   /**
    * The key of the request that starts with this message.
-   * A batch shares it with its first part, so a delayed attempt of the batch cannot be stored as well as the parts.
    * @param {number} position
    */
   #keyAt(position) {
     const key = position ? `${this.#key}#from-${position}` : this.#key;
-    return /^[!-~]{1,255}$/.test(key) ? key : createHash('sha256').update(key).digest('hex');
+    return /^[!-~]{1,255}$/.test(key) ? key : crypto.createHash('sha256').update(key).digest('hex');
   }
 }
 
@@ -142,19 +170,11 @@ function* batches(messages) {
 }
 
 /**
- * Returns the parts in which to send a refused atomic batch, or null if they would be refused too.
  * @param {Entry[]} batch
- * @param {string} problemType
+ * @param {number} index
  */
-function split(batch, problemType) {
-  if (problemType === SPANS_PARTITIONS && batch.some((entry) => entry.group !== batch[0].group)) {
-    return splitForPartitions(batch);
-  }
-  if (DOES_NOT_FIT.includes(problemType) || problemType === KEY_REUSED) { // an earlier call may have split it
-    const middle = Math.floor(batch.length / 2);
-    return [batch.slice(0, middle), batch.slice(middle)];
-  }
-  return null;
+function splitAt(batch, index) {
+  return [batch.slice(0, index), batch.slice(index)];
 }
 
 /**

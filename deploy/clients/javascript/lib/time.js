@@ -1,7 +1,7 @@
 // Time, in seconds.
 'use strict';
 
-const { setTimeout } = require('node:timers/promises');
+const { timers } = require('burrow-queue/builtins');
 
 function monotonic() {
   return performance.now() / 1000;
@@ -9,7 +9,7 @@ function monotonic() {
 
 /** @param {number} seconds */
 function sleep(seconds) {
-  return setTimeout(seconds * 1000);
+  return timers.setTimeout(seconds * 1000);
 }
 
 /**

@@ -1,7 +1,7 @@
 // Converts arguments to the forms that the HTTP API takes. A value that has no such form fails with the remedy.
 'use strict';
 
-const { inspect, types } = require('node:util');
+const { util } = require('burrow-queue/builtins');
 
 const MAX_HIDE = 14 * 24 * 3600;
 const MAX_BATCH_ENTRIES = 100;
@@ -22,14 +22,14 @@ function checkOptions(options, known) {
  */
 function seconds(value, argument) {
   if (typeof value === 'number' && !Number.isNaN(value)) return value;
-  throw new TypeError(`\`${argument}\` must be a number of seconds, not ${inspect(value)}`);
+  throw new TypeError(`\`${argument}\` must be a number of seconds, not ${util.inspect(value)}`);
 }
 
 /** @param {any} value Text, a Date, or the time of a library that gives it a toJSON(). */
 function timestamp(value) {
-  const time = types.isDate(value) ? value.toISOString() : value.toJSON?.() ?? value;
+  const time = util.types.isDate(value) ? value.toISOString() : value.toJSON?.() ?? value;
   if (typeof time === 'string') return time;
-  throw new TypeError(`\`at\` must be a Date or RFC 3339 text, not ${inspect(value)}; for seconds, use \`delay\``);
+  throw new TypeError(`\`at\` must be a Date or RFC 3339 text, not ${util.inspect(value)}; for seconds, use \`delay\``);
 }
 
 /**
@@ -39,7 +39,7 @@ function timestamp(value) {
 function text(value, argument) {
   const plain = value?.toJSON?.() ?? value; // such as a Date, or a database's id
   if (['string', 'bigint', 'boolean'].includes(typeof plain) || Number.isFinite(plain)) return String(plain);
-  throw new TypeError(`\`${argument}\` must be text or a number, not ${inspect(value)}`);
+  throw new TypeError(`\`${argument}\` must be text or a number, not ${util.inspect(value)}`);
 }
 
 /**

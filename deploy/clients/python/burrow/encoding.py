@@ -16,6 +16,7 @@ from .messages import Message
 class Entry(NamedTuple):
     position: int  # among all messages of the call
     group: str | None
+    chooses_partition: bool  # it has a group or an id
     json: bytes
 
 
@@ -25,7 +26,8 @@ def batch_entry(message: Message, position: int) -> Entry:
         fields['body'] = body
     else:
         fields['body_base64'] = base64.b64encode(body).decode()
-    return Entry(position, fields.get('group'), json.dumps(fields, ensure_ascii=False).encode())
+    chooses_partition = 'group' in fields or 'id' in fields
+    return Entry(position, fields.get('group'), chooses_partition, json.dumps(fields, ensure_ascii=False).encode())
 
 
 def put_if_absent(message: Message) -> Request:

@@ -4,6 +4,9 @@ Every request has an idempotency key. When a batch is retried, the node tries on
 
 A nearly full queue can refuse a large entry and accept a smaller one behind it. A batch with several messages of one
 group is therefore atomic. If the node cannot store it as a whole, it is sent in parts.
+
+A batch shares its key and its partition with its first part, and no other part is stored before that one. A repeated
+call or a delayed attempt therefore cannot store the batch as well as its parts.
 """
 from __future__ import annotations
 
@@ -28,6 +31,7 @@ MAX_BATCH_BYTES = 7 << 20  # a node accepts 8 MiB of JSON
 KEY_REUSED = '/problems/idempotency-key-reused'
 SPANS_PARTITIONS = '/problems/invalid-parameter'
 DOES_NOT_FIT = ('/problems/batch-rejected', '/problems/batch-too-large')
+REASONS_TO_SPLIT = (*DOES_NOT_FIT, SPANS_PARTITIONS, KEY_REUSED)  # an earlier call may have split it
 
 
 class Sender:
@@ -66,22 +70,38 @@ class Sender:
             raise
         return cast('list[str]', self._ids)
 
-    def _send_in_order(self, batch: list[Entry]) -> None:
+    def _send_in_order(self, batch: list[Entry], force_atomic: bool = False) -> None:
         groups = [entry.group for entry in batch if entry.group]
-        is_atomic = len(set(groups)) < len(groups)
+        is_atomic = len(batch) > 1 and (force_atomic or len(set(groups)) < len(groups))
+        leader = next((index for index, entry in enumerate(batch) if entry.chooses_partition), 0)
+        if is_atomic and leader > 0:  # the entries before it would follow it only while the batch is whole
+            self._send_parts([batch[:leader], batch[leader:]], force_atomic)
+            return
         try:
             self._post(batch, is_atomic)
             return
         except BurrowError as error:
-            if is_atomic and error.type == SPANS_PARTITIONS and len({entry.group for entry in batch}) > 1:
-                parts = _split_for_partitions(batch)
-            elif is_atomic and error.type in (*DOES_NOT_FIT, KEY_REUSED):  # an earlier call may have split it
-                middle = len(batch) // 2
-                parts = [batch[:middle], batch[middle:]]
-            else:
+            if not is_atomic or error.type not in REASONS_TO_SPLIT:
                 raise
+            reason = error.type
+        if reason == SPANS_PARTITIONS and len({entry.group for entry in batch}) > 1:
+            self._send_parts(_split_for_partitions(batch), force_atomic=False)
+        else:
+            middle = len(batch) // 2
+            self._send_parts([batch[:middle], batch[middle:]], force_atomic=True)
+
+    def _send_parts(self, parts: list[list[Entry]], force_atomic: bool) -> None:
+        """As in a batch that is not atomic, an invalid message does not stop the others."""
+        invalid: BurrowError | None = None
         for part in parts:
-            self._send_in_order(part)
+            try:
+                self._send_in_order(part, force_atomic)
+            except BurrowError as error:
+                if error.status not in (400, 413):
+                    raise
+                invalid = invalid or error
+        if invalid:
+            raise invalid
 
     def _post(self, batch: list[Entry], is_atomic: bool) -> None:
         def record_results(response: Response) -> None:
@@ -100,10 +120,7 @@ class Sender:
         self._transport.call(request, record_results, never_retry=DOES_NOT_FIT)
 
     def _key_at(self, position: int) -> str:
-        """The key of the request that starts with this message.
-
-        A batch shares it with its first part, so a delayed attempt of the batch cannot be stored as well as the parts.
-        """
+        """The key of the request that starts with this message."""
         key = f'{self._key}#from-{position}' if position else self._key
         return key if re.fullmatch('[!-~]{1,255}', key) else hashlib.sha256(key.encode()).hexdigest()
 

@@ -4,7 +4,7 @@
 // request unless a long poll is open, so a busy worker needs one round trip per batch of jobs.
 'use strict';
 
-const { randomUUID } = require('node:crypto');
+const { crypto } = require('burrow-queue/builtins');
 const { BurrowError } = require('../errors.js');
 const { backOff, monotonic } = require('../time.js');
 const { entryError } = require('../transport.js');
@@ -117,7 +117,7 @@ class Consumer {
     exchange.wait = exchange.claims.length ? 0 : wait;
     exchange.reportsAll = exchange.claims.length === this.claims.held.size;
     exchange.request.path += `?take=true&hide=${this.#options.hide}&limit=${limit}&wait=${exchange.wait}`;
-    exchange.request.headers['Idempotency-Key'] = randomUUID();
+    exchange.request.headers['Idempotency-Key'] = crypto.randomUUID();
     this.#claiming = exchange;
     if (exchange.claims.length) this.#reporting = exchange;
   }

@@ -1,7 +1,7 @@
 // Calls the application's handlers, and turns what they do into outcomes.
 'use strict';
 
-const { inspect, types } = require('node:util');
+const { util } = require('burrow-queue/builtins');
 const { Outcome, Retry } = require('../errors.js');
 const { DONE } = require('./claims.js');
 
@@ -12,7 +12,7 @@ const IS_GENERATOR = 'the handler must be a function, and not a generator';
 
 /** @param {Handler} handler */
 function checkHandler(handler) {
-  if (typeof handler !== 'function' || types.isGeneratorFunction(handler)) throw new TypeError(IS_GENERATOR);
+  if (typeof handler !== 'function' || util.types.isGeneratorFunction(handler)) throw new TypeError(IS_GENERATOR);
   return handler;
 }
 
@@ -23,11 +23,11 @@ function checkHandler(handler) {
  */
 async function runHandler(handler, job, log) {
   try {
-    if (types.isGeneratorObject(await handler(job))) throw new TypeError(IS_GENERATOR);
+    if (util.types.isGeneratorObject(await handler(job))) throw new TypeError(IS_GENERATOR);
     return DONE;
   } catch (/** @type {any} */ error) {
     if (error instanceof Outcome) return error.fields;
-    const text = error instanceof Error || typeof error !== 'object' ? String(error) : inspect(error);
+    const text = error instanceof Error || typeof error !== 'object' ? String(error) : util.inspect(error);
     const cause = error?.cause instanceof Error ? ` (${error.cause})` : '';
     if (!job.signal.aborted) {
       log(`attempt ${job.attempt} of ${JSON.stringify(job.id)} failed: ${error?.stack ?? text}${cause}`);

@@ -1,8 +1,7 @@
 // One SIGTERM or SIGINT drains every worker of the process. A second one ends their grace period.
 'use strict';
 
-const process = require('node:process');
-const { setTimeout } = require('node:timers');
+const { process, timers } = require('burrow-queue/builtins');
 const { monotonic } = require('../time.js');
 
 const SIGNALS = ['SIGTERM', 'SIGINT'];
@@ -32,7 +31,7 @@ class ProcessSignals {
     if (this.first && !this.#hasReminded) {
       const remedy = `the workers have stopped after ${this.first}, but the process is still running. Close your `
         + 'servers when work() returns, or pass `signals: false` and `signal`, and handle the signal yourself';
-      setTimeout(() => log(remedy), EXIT_TIME * 1000).unref();
+      timers.setTimeout(EXIT_TIME * 1000, remedy, { ref: false }).then(log);
       this.#hasReminded = true;
     }
     this.first = null;

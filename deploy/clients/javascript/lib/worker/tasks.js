@@ -1,7 +1,7 @@
 // Hands the results of requests and handlers back to the worker's loop.
 'use strict';
 
-const { setImmediate } = require('node:timers/promises');
+const { timers } = require('burrow-queue/builtins');
 
 class Tasks {
   /** @type {(() => void)[]} */
@@ -32,7 +32,7 @@ class Tasks {
       await new Promise((resolve) => { this.#wake = resolve; });
       clearTimeout(timer);
     }
-    await setImmediate(); // so that jobs that end together are reported together
+    await timers.setImmediate(); // so that jobs that end together are reported together
     for (const callback of this.#callbacks.splice(0)) callback();
   }
 

@@ -1,0 +1,13 @@
+// What the client uses of Node.js. The other modules load it as `burrow-queue/builtins`, which package.json maps to
+// builtins.mjs for bundlers: a bundle that is an ES module cannot require() the modules of Node.js.
+'use strict';
+
+module.exports = {
+  Buffer: require('node:buffer').Buffer,
+  crypto: require('node:crypto'),
+  fs: require('node:fs'),
+  path: require('node:path'),
+  process: require('node:process'),
+  timers: require('node:timers/promises'),
+  util: require('node:util'),
+};

@@ -1,0 +1,8 @@
+// builtins.js, for bundlers.
+export { Buffer } from 'node:buffer';
+export { default as crypto } from 'node:crypto';
+export { default as fs } from 'node:fs';
+export { default as path } from 'node:path';
+export { default as process } from 'node:process';
+export { default as timers } from 'node:timers/promises';
+export { default as util } from 'node:util';
