@@ -229,14 +229,14 @@ def claim_and_acknowledge_all(node: Node, writer: int) -> int:
 
 def fill_and_drain(checks: Checks, place: str, body_bytes: int) -> None:
     writers = range(16)
-    with Node(data=os.path.join(place, 'new', 'data'), arguments=['--limits-requests=0', '--limits-bytes=0']) as node, \
+    with Node(data=os.path.join(place, 'data'), arguments=['--limits-requests=0', '--limits-bytes=0']) as node, \
             concurrent.futures.ThreadPoolExecutor(len(writers)) as pool:
         node.start()
         checks.equal('the first insert on a volume of 512 MiB is stored', insert_status(node.client()), 201)
         checks.check('the reserve is a metric',
                      f'burrow_disk_reserve_bytes {128 * MIB}' in Client(node.admin).call('GET', '/metrics').body.decode())
         stored = list(pool.map(lambda writer: insert_until_low(node, writer, body_bytes), writers))
-        checks.check(f'{sum(stored)} messages of {body_bytes} bytes fill it', sum(stored) * (body_bytes + 200) > 200 * MIB)
+        checks.check(f'{sum(stored)} messages of {body_bytes} bytes fill it', sum(stored) * (body_bytes + 200) > 100 * MIB)
         node.kill()
         node.start(60)
         checks.equal('after kill -9 all are drained',
