@@ -9,6 +9,7 @@
 #include "actors/gateway/native/export/topic_json.hpp"
 #include "actors/gateway/native/schedule_json.hpp"
 #include "actors/gateway/native/settings_json.hpp"
+#include "actors/gateway/aws/common/identifiers.hpp"
 #include "actors/gateway/aws/dialect_sqs.hpp"
 #include "actors/gateway/aws/sns/topic_attributes.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
@@ -50,6 +51,7 @@ std::string add_aws_attributes(const std::string& name, bool is_topic, const aws
     const auto& rule = change.values.rules.dead_letter;
     return rule && sqs::is_fifo(rule->queue) != is_fifo ? "a queue and its dead-letter queue must be of one type" : "";
   }
+  if (!aws::is_topic_name(name)) return "the name must consist of letters, digits, hyphens and underscores";
   change.values.rules.topic = true;
   for (const auto& [attribute, value] : attributes) {
     if (attribute == "FifoTopic") {
@@ -76,6 +78,7 @@ std::vector<configured_dialect> configured_dialects(const settings& s) {
 }
 
 std::string_view anonymous_account_number() { return sqs::nobodys_number; }
+std::string sns_topic_suffix() { return aws::queue_of_topic({}); }
 
 std::vector<webhooks::message_attribute> attributes_for_webhook(const queue::message_attributes& attributes,
                                                                 std::string_view stored_body) {

@@ -23,6 +23,8 @@ struct configured_dialect {
 
 /// The account number in ARNs with auth = none.
 [[nodiscard]] std::string_view anonymous_account_number();
+/// An SNS topic is stored as the queue with its name and this suffix.
+[[nodiscard]] std::string sns_topic_suffix();
 
 /// The metadata and the SQS attributes of a message, as the SQS API shows them. It is a webhooks::attribute_reader.
 [[nodiscard]] std::vector<webhooks::message_attribute>

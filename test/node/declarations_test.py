@@ -24,7 +24,7 @@ from support.waiting import wait
 HEAD = 'burrow_definitions: 1\n'
 AWS = ['--shards', '4', '--sqs', '127.0.0.1:0', '--sqs-account', 'shop']
 EXAMPLE = blocks('deploy/manual/apply-aws.md', 'yaml')[0]
-MOVED = 'dead.fifo', 'steps.fifo', 'large-orders', 'events', 'ranked-dead', 'ranked', 'wide'
+MOVED = 'dead.fifo', 'steps.fifo', 'large-orders', 'events:topic', 'ranked-dead', 'ranked', 'wide'
 checks = Checks()
 
 
@@ -70,8 +70,8 @@ def other_apis(node: Node, zaqar: Client) -> None:
     applies(node, 'a file with native settings', HEAD + """queues:
       - {queue: shop/app.fifo, settings: {retry_delay: 5}}
       - {queue: shop/stack, settings: {retry_delay: 5}}
-      - {queue: shop/news, settings: {dedupe_window: 1m30s}}
-      \nsubscriptions: [{source: shop/news, queue: inbox, max_backlog: 100_000}]""")
+      - {queue: "shop/news:topic", settings: {dedupe_window: 1m30s}}
+      \nsubscriptions: [{source: "shop/news:topic", queue: inbox, max_backlog: 100_000}]""")
     checks.equal('SQS, SNS and Zaqar see no change', seen(), before)
     now = settings(node, 'app.fifo')
     checks.equal('other settings follow the file', (now['retry_delay'], now['max_messages']), (5, 0))
@@ -97,17 +97,17 @@ def amazon_names(node: Node) -> None:
     copy, = sqs.receive_message(QueueUrl='large-orders', WaitTimeSeconds=20, MaxNumberOfMessages=10)['Messages']
     checks.equal('the subscription filters, and has an envelope', json.loads(copy['Body'])['Message'], '{"total": 500}')
     applies(node, 'a declaration without the filter', HEAD + 'subscriptions: [{source: shop/events, queue: large-orders, sns: {}}]')
-    checks.equal('removes it', call(node, 'GET', 'shop/events/~subscriptions').json()[0].get('filter'), None)
-    applies(node, 'envelope: true', HEAD + 'subscriptions: [{source: shop/events, queue: all, envelope: true}]')
+    checks.equal('removes it', call(node, 'GET', 'shop/events:topic/~subscriptions').json()[0].get('filter'), None)
+    applies(node, 'envelope: true', HEAD + 'subscriptions: [{source: "shop/events:topic", queue: all, envelope: true}]')
     checks.equal('its export changes nothing', cli(node, 'apply', '-f', '-', stdin=cli(node, 'export').stdout).stdout, 'no changes\n')
     for fields, error in (('sqs: {Visibility: 1}', 'Unknown Attribute'), ('sqs: {DelaySeconds: 1h}', 'between 0 and 900'),
-                          ('sqs: {}, sns: {}', 'either sqs or sns'), ('sns: {FifoTopic: true}', 'suffix'),
+                          ('x-cron: 0 9 ? * mon', 'with ? in quotes'), ('sqs: {}, sns: {}', 'either sqs or sns'), ('sns: {FifoTopic: true}', 'suffix'),
                           ('sqs: {DelaySeconds: 1}, settings: {default_hide: 2}', 'already sets default_hide')):
         fails(checks, fields, cli(node, 'apply', '-f', '-', stdin=HEAD + f'queues: [{{queue: a/b, {fields}}}]'), 2, error)
 
 
 def yaml_forms(node: Node) -> None:
-    applies(node, 'a file of two documents', HEAD + """x-daily: &daily {queue: shop/reports, cron: 0 9 L * ? Europe/Berlin}
+    applies(node, 'a file of two documents', HEAD + """x-daily: &daily {queue: shop/reports, cron: "0 9 L * ? Europe/Berlin"}
 schedules: [{<<: *daily, name: a, message: {body: {n: 1, ok: true, id: "2"}}}, {<<: *daily, name: b, message: {body: 1.10}}]
 ---
 schedules:
@@ -260,6 +260,7 @@ def build_tenant(node: Node, chance: random.Random) -> None:
 ---
 queues:
   - {queue: shop/ranked, settings: {priorities: 4, rate: 1000, dead_letter: {queue: ranked-dead, max_claims: 1}}}
+  - {queue: shop/ranked-dead, settings: {priorities: 4}}
   - {queue: shop/wide, settings: {partitions: 3, groups: fifo}}
 """)
     for n in range(chance.randint(10, 20)):
@@ -282,7 +283,7 @@ def client_view(node: Node) -> dict[str, Any]:
     sqs, sns = aws(node, 'sqs'), aws(node, 'sns')
     view = {}
     for queue in MOVED:
-        messages = call(node, 'GET', f'shop/{queue}?match_hidden=true&detail=full&on_empty=200&limit=100').json() if queue != 'events' else []
+        messages = call(node, 'GET', f'shop/{queue}?match_hidden=true&detail=full&on_empty=200&limit=100').json() if queue != 'events:topic' else []
         fields = 'id body content_type meta priority group dialect_data dead_letter last_error'.split()
         view[queue] = [call(node, 'GET', f'shop/{queue}/~settings?detail=full').json(),
                        [[m['hide'] > 0, *map(m.get, fields)] for m in sorted(messages, key=lambda m: m.get('group') or '')]]
@@ -304,7 +305,7 @@ def moves() -> None:
         backup, file = old.scratch + '/backup', old.scratch + '/definitions'
         as_operator(old, 'backup', 'create', backup, '--incremental')
         cli(old, 'export', '--out', file).check_returncode()
-        exported = {f'shop/{queue}': f'{old.scratch}/{queue}.jsonl' for queue in MOVED if queue != 'events'}
+        exported = {f'shop/{queue}': f'{old.scratch}/{queue}.jsonl' for queue in MOVED if queue != 'events:topic'}
         for queue, path in exported.items():
             cli(old, 'queue', 'export', queue, '--out', path).check_returncode()
         ways = {'an import': [['apply', '-f', file, '--yes', '--keys-to', old.scratch],

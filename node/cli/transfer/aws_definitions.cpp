@@ -68,13 +68,21 @@ std::string add_subscription_attribute(const std::string& name, const std::strin
   return {};
 }
 
+/// Makes the field name the queue in which SNS stores the topic. Returns it without the suffix.
+std::string use_topic_queue(aws_json& item, const char* field) {
+  auto name = item.value(field, "");
+  if (name.ends_with(sns_topic_suffix())) name.resize(name.size() - sns_topic_suffix().size());
+  item[field] = name + sns_topic_suffix();
+  return name;
+}
+
 } // namespace
 
 std::string expand_aws_queue(aws_json& item) {
   const bool is_topic = item.contains("sns");
   if (is_topic == item.contains("sqs")) return is_topic ? "specify either sqs or sns" : "";
   const std::string api = is_topic ? "sns" : "sqs";
-  const auto queue = item.value("queue", "");
+  const auto queue = is_topic ? use_topic_queue(item, "queue") : item.value("queue", "");
   aws_attribute_list attributes;
   for (const auto& field : item.at(api).items())
     attributes.emplace_back(field.key(), aws_attribute_text(field.key(), field.value()));
@@ -93,6 +101,7 @@ std::string expand_aws_subscription(aws_json& item) {
       if (auto why = add_subscription_attribute(field.key(), aws_value_text(field.value()), fields); !why.empty())
         return "sns: " + why;
     item.erase("sns");
+    use_topic_queue(item, "source");
     if (const auto conflict = merge_without_conflict(item, fields); !conflict.empty())
       return fmt::format("sns already sets {}; remove that field", conflict);
   }

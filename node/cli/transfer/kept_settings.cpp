@@ -1,6 +1,7 @@
 #include "node/cli/transfer/kept_settings.hpp"
 
 #include "cluster/queue/types/settings_table.hpp"
+#include "node/server/dialects.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -21,7 +22,7 @@ kept_json properties_in(const kept_json& settings) {
   return object_at(object_at(settings, "dialect_data"), "properties");
 }
 
-/// Each API leaves labels or properties with its own prefix.
+/// SQS and Zaqar leave labels or properties with their own prefix.
 bool has_value_of_api(const kept_json& settings, std::string_view prefix) {
   for (const auto& values : {object_at(settings, "labels"), properties_in(settings)})
     for (const auto& value : values.items())
@@ -30,9 +31,7 @@ bool has_value_of_api(const kept_json& settings, std::string_view prefix) {
 }
 
 bool is_managed_by_aws(const std::string& name, const kept_json& settings) {
-  // Release 0.3.0 did not mark its topics.
-  const bool is_fifo_topic = name.ends_with(".fifo") && settings.contains("topic") && settings.contains("groups");
-  return is_fifo_topic || has_value_of_api(settings, "sqs.") || has_value_of_api(settings, "burrow:sns:");
+  return name.ends_with(sns_topic_suffix()) || has_value_of_api(settings, "sqs.");
 }
 
 /// The native settings in which other APIs store the attributes of this queue.

@@ -136,7 +136,6 @@ struct topic_creation {
   [[nodiscard]] step create(queue::settings_change change) const {
     change.named |= bit_of(queue::setting::topic);
     change.values.rules.topic = true;
-    change.values.properties["burrow:sns:topic"] = "true"; // so that `burrow apply` keeps what SNS has set
     if (sqs::is_fifo(topic)) {
       change.named |= bit_of(queue::setting::groups);
       change.values.rules.groups = queue::group_mode::fifo;
