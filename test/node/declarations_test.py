@@ -101,7 +101,7 @@ def amazon_names(node: Node) -> None:
     applies(node, 'envelope: true', HEAD + 'subscriptions: [{source: "shop/events:topic", queue: all, envelope: true}]')
     checks.equal('its export changes nothing', cli(node, 'apply', '-f', '-', stdin=cli(node, 'export').stdout).stdout, 'no changes\n')
     for fields, error in (('sqs: {Visibility: 1}', 'Unknown Attribute'), ('sqs: {DelaySeconds: 1h}', 'between 0 and 900'),
-                          ('x-cron: 0 9 ? * mon', 'with ? in quotes'), ('sqs: {}, sns: {}', 'either sqs or sns'), ('sns: {FifoTopic: true}', 'suffix'),
+                          ('x-cron: 0 9 * * ?', 'with ? in quotes'), ('sqs: {}, sns: {}', 'either sqs or sns'), ('sns: {FifoTopic: true}', 'suffix'),
                           ('sqs: {DelaySeconds: 1}, settings: {default_hide: 2}', 'already sets default_hide')):
         fails(checks, fields, cli(node, 'apply', '-f', '-', stdin=HEAD + f'queues: [{{queue: a/b, {fields}}}]'), 2, error)
 
