@@ -7,15 +7,17 @@ Timers and idle threads add several per cent to a round, depending on its durati
 each function's lowest count in any round. Use an idle machine, and compare a program with itself to see the noise."""
 import argparse
 import collections
+import json
 import os
 import re
 import subprocess
 
 from support import burrow_node
+from support.ports import free_ports
 from support.zone_cluster import timed
 
 QUEUE, BODY = '/v1.0/bench/jobs', b'x' * 1024
-STEPS = ('insert', 'take', 'acknowledge')
+STEPS = ('insert', 'take', 'acknowledge', 'SendMessage', 'ReceiveMessage', 'DeleteMessage')
 
 
 def read_profile(path):
@@ -33,7 +35,8 @@ def read_profile(path):
 
 class CountedNode(burrow_node.Node):
     def __init__(self):
-        super().__init__()
+        self.sqs, = free_ports(1)
+        super().__init__(arguments=['--sqs', f'127.0.0.1:{self.sqs}'])
         self.profile, self.dumps = os.path.join(self.scratch, 'callgrind'), 0
         self.by = ['valgrind', '--tool=callgrind', '--instr-atstart=no', '--compress-strings=no',
                    f'--callgrind-out-file={self.profile}']
@@ -41,9 +44,9 @@ class CountedNode(burrow_node.Node):
     def control(self, option):
         subprocess.run(['callgrind_control', option, str(self.process.pid)], check=True, capture_output=True)
 
-    def count(self, requests):
+    def count(self, requests, port=None):
         """The responses, and the profile of these requests."""
-        client = self.client()
+        client = burrow_node.Client(port or self.http)
         self.control('--zero')
         responses = [timed(client, *request)[0] for request in requests]
         self.control('--dump')
@@ -52,13 +55,22 @@ class CountedNode(burrow_node.Node):
         return responses, read_profile(f'{self.profile}.{self.dumps}')
 
 
+def sqs_request(action: str, **fields: str) -> tuple[str, str, bytes, dict[str, str]]:
+    headers = {'Content-Type': 'application/x-amz-json-1.0', 'X-Amz-Target': 'AmazonSQS.' + action}
+    return 'POST', '/', json.dumps({'QueueUrl': 'jobs', **fields}).encode(), headers
+
+
 def one_round(node, requests):
     """The profile of each step."""
     _, insert = node.count([('POST', f'{QUEUE}/~raw', BODY)] * requests)
     claims, take = node.count([('POST', f'{QUEUE}?limit=1&hide=3600&detail=full')] * requests)
     messages = [claim.json()[0] for claim in claims]
     _, acknowledge = node.count([('DELETE', f'{QUEUE}/{m["id"]}?receipt={m["receipt"]}') for m in messages])
-    return insert, take, acknowledge
+    _, send = node.count([sqs_request('SendMessage', MessageBody=BODY.decode())] * requests, node.sqs)
+    responses, receive = node.count([sqs_request('ReceiveMessage')] * requests, node.sqs)
+    handles = [response.json()['Messages'][0]['ReceiptHandle'] for response in responses]
+    _, delete = node.count([sqs_request('DeleteMessage', ReceiptHandle=handle) for handle in handles], node.sqs)
+    return insert, take, acknowledge, send, receive, delete
 
 
 def measure(program, requests, rounds):
@@ -66,6 +78,7 @@ def measure(program, requests, rounds):
     burrow_node.BINARY = program
     with CountedNode() as node:
         node.start(300)
+        timed(burrow_node.Client(node.sqs), *sqs_request('CreateQueue', QueueName='jobs'))
         node.control('--instr=on')
         one_round(node, 10)  # opens the queue and resolves symbols
         steps = zip(*[one_round(node, requests) for _ in range(rounds)])
