@@ -14,7 +14,7 @@ namespace burrow {
 namespace {
 
 template <class Builder>
-auto& family_of(Builder builder, std::string_view name, prometheus::Registry& registry) {
+auto& family_named(Builder builder, std::string_view name, prometheus::Registry& registry) {
   const auto rows = actor_metric_table();
   const auto at = std::ranges::find(rows, name, &metric_row::name);
   BURROW_ASSERT(at != rows.end());
@@ -25,12 +25,12 @@ auto& family_of(Builder builder, std::string_view name, prometheus::Registry& re
 
 cluster_metrics::cluster_metrics(std::shared_ptr<prometheus::Registry> registry)
   : registry_(registry ? std::move(registry) : std::make_shared<prometheus::Registry>()) {
-  auto& refusals = family_of(prometheus::BuildCounter(), "burrow_control_refused_total", *registry_);
+  auto& refusals = family_named(prometheus::BuildCounter(), "burrow_control_refused_total", *registry_);
   const char* reasons[] = {"cluster", "version", "identity", "garbage", "flood"};
   for (std::size_t i = 0; i < refused_.size(); ++i) refused_[i] = &refusals.Add({{"reason", reasons[i]}});
-  dropped_ = &family_of(prometheus::BuildCounter(), "burrow_control_dropped_total", *registry_).Add({});
-  links_ = &family_of(prometheus::BuildGauge(), "burrow_control_links", *registry_).Add({});
-  auto& moves = family_of(prometheus::BuildCounter(), "burrow_leader_moves_total", *registry_);
+  dropped_ = &family_named(prometheus::BuildCounter(), "burrow_control_dropped_total", *registry_).Add({});
+  links_ = &family_named(prometheus::BuildGauge(), "burrow_control_links", *registry_).Add({});
+  auto& moves = family_named(prometheus::BuildCounter(), "burrow_leader_moves_total", *registry_);
   for (std::size_t i = 0; i < leader_moves_.size(); ++i)
     leader_moves_[i] = &moves.Add({{"reason", std::string(placement::leader_reason_names[i])}});
 }

@@ -52,7 +52,7 @@ std::size_t index_of(std::string_view name) {
 }
 
 template <class Number, class Target>
-bool set_number(std::string_view text, Number high, Target& out) {
+bool set_numeric_parameter(std::string_view text, Number high, Target& out) {
   const auto x = whole_number(text, 0, high);
   if (!x) return false;
   out = static_cast<Number>(*x);
@@ -110,28 +110,28 @@ std::int64_t longest_hide(std::uint32_t known) {
 
 bool set(std::uint32_t bit, std::string& value, std::uint32_t known, parameters& out) {
   switch (bit) {
-    case with_ttl: return set_number(value, limits::ttl_s_max, out.ttl);
-    case with_hide: return set_number(value, longest_hide(known), out.hide);
-    case with_at: out.at = parse_rfc3339(value); return out.at.has_value();
-    case with_if_claimed: out.waits_if_claimed = value == "wait"; return value == "wait" || value == "replace";
-    case with_limit: return set_limit(value, out.limit);
-    case with_marker: out.marker = std::move(value); return true;
-    case with_match_hidden: out.match_hidden = equal_ignoring_case(value, "true"); return true;
-    case with_detail: return set_detail(value, known, out.detail);
-    case with_wait: return set_wait(value, out.wait);
-    case with_persistent: return set_bool(value, out.persistent);
-    case with_order: out.lifo = value == "lifo"; return value == "lifo" || value == "fifo";
-    case with_priority: return set_number(value, std::uint8_t{9}, out.priority);
-    case with_cursor: out.cursor = std::move(value); return true;
-    case with_on_empty: out.empty_is_ok = value == "200"; return value == "200" || value == "404";
-    case with_receipt: out.receipt = std::move(value); return true;
-    case with_prefix: out.prefix = std::move(value); return true;
-    case with_include_empty: return set_bool(value, out.include_empty);
-    case with_take: return set_bool(value, out.take);
-    case with_purge: return set_bool(value, out.purge);
-    case with_copies: return set_bool(value, out.copies);
-    case with_keep_origin: return set_bool(value, out.keep_origin);
-    default: return false;
+  case with_ttl: return set_numeric_parameter(value, limits::ttl_s_max, out.ttl);
+  case with_hide: return set_numeric_parameter(value, longest_hide(known), out.hide);
+  case with_at: out.at = parse_rfc3339(value); return out.at.has_value();
+  case with_if_claimed: out.waits_if_claimed = value == "wait"; return value == "wait" || value == "replace";
+  case with_limit: return set_limit(value, out.limit);
+  case with_marker: out.marker = std::move(value); return true;
+  case with_match_hidden: out.match_hidden = equal_ignoring_case(value, "true"); return true;
+  case with_detail: return set_detail(value, known, out.detail);
+  case with_wait: return set_wait(value, out.wait);
+  case with_persistent: return set_bool(value, out.persistent);
+  case with_order: out.lifo = value == "lifo"; return value == "lifo" || value == "fifo";
+  case with_priority: return set_numeric_parameter(value, std::uint8_t{9}, out.priority);
+  case with_cursor: out.cursor = std::move(value); return true;
+  case with_on_empty: out.empty_is_ok = value == "200"; return value == "200" || value == "404";
+  case with_receipt: out.receipt = std::move(value); return true;
+  case with_prefix: out.prefix = std::move(value); return true;
+  case with_include_empty: return set_bool(value, out.include_empty);
+  case with_take: return set_bool(value, out.take);
+  case with_purge: return set_bool(value, out.purge);
+  case with_copies: return set_bool(value, out.copies);
+  case with_keep_origin: return set_bool(value, out.keep_origin);
+  default: return false;
   }
 }
 

@@ -28,7 +28,7 @@ int unknown(const contexts& all, const std::string& name, int code) {
 
 /// The contexts, changed and written back.
 template <class Change>
-int change(Change with) {
+int change_contexts(Change with) {
   auto all = contexts::load();
   if (!all) return cli_error(exit_usage, all.error().context);
   if (const int code = with(*all); code != exit_done) return code;
@@ -84,7 +84,7 @@ int add(const cli_context& context) {
     key = found->token;
   }
   saved->key = std::move(key);
-  return change([&](contexts& all) {
+  return change_contexts([&](contexts& all) {
     all.by_name[name] = *saved;
     if (context.has("use") || all.by_name.size() == 1) all.current = name;
     if (!context.quiet) fmt::print("{} is {}{}\n", name, url, all.current == name ? " (in use)" : "");
@@ -93,7 +93,7 @@ int add(const cli_context& context) {
 }
 
 int use(const cli_context& context) {
-  return change([&](contexts& all) {
+  return change_contexts([&](contexts& all) {
     if (!all.by_name.contains(context.words[0])) return unknown(all, context.words[0], exit_not_found);
     all.current = context.words[0];
     if (!context.quiet) fmt::print("{} is in use: {}\n", all.current, all.by_name[all.current].endpoint);
@@ -102,7 +102,7 @@ int use(const cli_context& context) {
 }
 
 int remove(const cli_context& context) {
-  return change([&](contexts& all) {
+  return change_contexts([&](contexts& all) {
     if (all.by_name.erase(context.words[0]) == 0) return unknown(all, context.words[0], exit_not_found);
     if (all.current == context.words[0]) all.current.clear();
     return int{exit_done};

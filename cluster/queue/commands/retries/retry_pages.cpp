@@ -15,7 +15,7 @@ void write(byte_writer& out, const kept_number& x, std::uint64_t& before) {
   out.varint(x.number - std::exchange(before, x.number));
   out.varint(x.step);
 }
-kept_number read_number(byte_reader& in, std::uint64_t& before) {
+kept_number read_kept_number(byte_reader& in, std::uint64_t& before) {
   before += in.varint();
   return {before, static_cast<std::uint32_t>(in.varint())};
 }
@@ -31,7 +31,7 @@ void read(byte_reader& in, kept_page& x) {
   x.bytes = in.varint();
   x.hash = in.hash();
   std::uint64_t before = 0;
-  for (auto n = in.varint(); n > 0 && in.ok(); --n) x.replies.push_back(read_number(in, before));
+  for (auto n = in.varint(); n > 0 && in.ok(); --n) x.replies.push_back(read_kept_number(in, before));
 }
 
 } // namespace
@@ -87,7 +87,7 @@ std::optional<reply_page> decode_page(std::string_view bytes) {
   byte_reader in(bytes);
   reply_page x;
   for (std::uint64_t before = 0; in.ok() && !in.done();) {
-    const auto number = read_number(in, before);
+    const auto number = read_kept_number(in, before);
     const auto told = in.sized();
     if (!in.ok() || !x.emplace(number, told).second) return std::nullopt;
   }
