@@ -1,4 +1,4 @@
-// Compiles the large variants of this folder once (cluster/base/large_variant.hpp).
+// Compiles the large variants of types/ once (cluster/base/large_variant.hpp).
 #include "cluster/base/large_variant_members.hpp"
 #include "cluster/queue/types/command.hpp"
 #include "cluster/queue/types/query.hpp"
