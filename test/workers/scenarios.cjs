@@ -28,8 +28,9 @@ const scenarios = {
     const found = await queue.get(7);
     equal([found.id, found.group, found.meta, found.state], ['7', '5', { 'user-id': '17', new: 'true' }, 'delayed']);
     equal((await queue.get(await queue.send(new Message('own', { id: 8 }), { delay: -1, ttl: 600.5 }))).text, 'own');
+    await rejects(queue.send('x', { meta: { userId: '1' } }), { name: 'BurrowError', status: 400, message: /write 'user-id'/ });
     for (const [message, call] of [
-      [/write 'user-id'/, () => queue.send('x', { meta: { userId: '1' } })], [/Retry\(null, "text"/, () => new Retry('text')],
+      [/Retry\(null, "text"/, () => new Retry('text')],
       [/use `delay`/, () => queue.send('x', { at: 5 })], [/needs an `id`/, () => queue.send('x', { ifAbsent: true })],
       [/for each message/, () => queue.sendMany(['x'], { ifAbsent: true })], [/cannot be/, () => queue.cancel('~settings')],
       [/cannot be/, () => queue.cancel('..')], [/must be text/, () => queue.cancel()], [/either/, () => queue.reschedule('x', 5)],

@@ -46,7 +46,8 @@ def arguments():
     equal((found.id, found.group, found.meta, found.state), (str(name), '5', {'user-id': '17', 'new': 'true'}, 'delayed'))
     equal(queue.get(queue.send(Message('own', id=8), delay=-1, ttl=600.5)).text, 'own')
     equal(Retry(timedelta(minutes=1)).fields['after'], 60)
-    for remedy, call in (("write 'user-id'", lambda: queue.send('x', meta={'user_id': '1'})), (r"Retry\(error='text'", lambda: Retry('text')),
+    raises(BurrowError, "write 'user-id'.*400 /problems/invalid-parameter", queue.send, 'x', meta={'user_id': '1'})
+    for remedy, call in ((r"Retry\(error='text'", lambda: Retry('text')),
                          ('use `delay`', lambda: queue.send('x', at=timedelta(1))), ('convert it', lambda: queue.send([datetime.now()])),
                          ('needs an `id`', lambda: queue.send('x', if_absent=True)), ('AsyncQueue', lambda: queue.work(asyncio.sleep)),
                          ('for each message', lambda: queue.send_many(['x'], if_absent=True)), ('cannot be', lambda: queue.cancel('~settings')),

@@ -2,6 +2,7 @@
 'use strict';
 
 const { Buffer, util } = require('burrow-queue/builtins');
+const { BurrowError } = require('./errors.js');
 const values = require('./values.js');
 
 /** @typedef {import('./messages.js').Message} Message */
@@ -77,7 +78,7 @@ function encodeOptions({ id, delay, at, ttl, group, priority, meta, traceparent,
   if (ttl != null) fields.ttl = values.seconds(ttl, 'ttl') > 0 ? Math.ceil(ttl) : Math.floor(ttl);
   if (group != null) fields.group = values.text(group, 'group');
   if (priority != null) fields.priority = priority;
-  if (meta != null) fields.meta = values.metadata(meta);
+  if (meta != null) fields.meta = checkedMetadata(meta);
   if (traceparent != null) fields.traceparent = traceparent;
   if (contentType != null) fields.content_type = contentType;
   return fields;
@@ -90,6 +91,20 @@ function headerValue(value) {
       + util.inspect(value));
   }
   return Buffer.from(value).toString('latin1'); // so that fetch() writes UTF-8
+}
+
+/**
+ * An invalid name throws the error that a node would respond with, because callers catch that one.
+ * @param {Record<string, unknown>} meta
+ */
+function checkedMetadata(meta) {
+  const converted = values.metadata(meta);
+  const name = Object.keys(converted).find(key => !/^[a-z0-9-]{1,64}$/.test(key));
+  if (name === undefined) return converted;
+  const suggestion = name.replace(/[^a-zA-Z0-9]+|(?<=[a-z])(?=[A-Z])/g, '-').toLowerCase().slice(0, 64) || 'name';
+  const detail = 'a name in `meta` must have 1 to 64 lower-case letters, digits and hyphens; '
+    + `write '${suggestion}' instead of '${name}'`;
+  throw new BurrowError(400, { type: '/problems/invalid-parameter', detail });
 }
 
 module.exports = { MESSAGE_OPTIONS, batchEntry, putIfAbsent };

@@ -62,11 +62,6 @@ function metadata(meta) {
   const converted = {};
   for (const [name, value] of Object.entries(meta)) {
     if (value === undefined) continue;
-    if (!/^[a-z0-9-]{1,64}$/.test(name)) {
-      const suggestion = name.replace(/[^a-zA-Z0-9]+|(?<=[a-z])(?=[A-Z])/g, '-').toLowerCase().slice(0, 64) || 'name';
-      throw new TypeError('a name in `meta` must have 1 to 64 lower-case letters, digits and hyphens; '
-        + `write '${suggestion}' instead of '${name}'`);
-    }
     converted[name] = text(value, `meta.${name}`);
   }
   return converted;

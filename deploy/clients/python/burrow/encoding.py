@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 
 from . import values
 from .connections import Request
+from .errors import BurrowError
 from .messages import Message
 
 
@@ -18,6 +19,18 @@ class Entry(NamedTuple):
     group: str | None
     chooses_partition: bool  # it has a group or an id
     json: bytes
+
+
+def checked_metadata(meta: values.Meta) -> dict[str, str]:
+    """An invalid name raises the error that a node would respond with, because callers catch that one."""
+    converted = values.metadata(meta)
+    for name in converted:
+        if not re.fullmatch('[a-z0-9-]{1,64}', name):
+            suggestion = re.sub('[^a-zA-Z0-9]+|(?<=[a-z])(?=[A-Z])', '-', name).lower()[:64] or 'name'
+            detail = ('a name in `meta` must have 1 to 64 lower-case letters, digits and hyphens; '
+                      f'write {suggestion!r} instead of {name!r}')
+            raise BurrowError(400, {'type': '/problems/invalid-parameter', 'detail': detail})
+    return converted
 
 
 def batch_entry(message: Message, position: int) -> Entry:
@@ -63,7 +76,7 @@ def _encode(message: Message) -> tuple[str | bytes, dict[str, Any]]:
         'ttl': None if message.ttl is None else _ttl(message.ttl),
         'group': None if message.group is None else values.text(message.group, 'group'),
         'priority': message.priority,
-        'meta': values.metadata(message.meta) if message.meta else None,
+        'meta': checked_metadata(message.meta) if message.meta else None,
         'traceparent': message.traceparent,
         'content_type': content_type,
     }

@@ -3,7 +3,6 @@ from __future__ import annotations
 
 import json
 import math
-import re
 import urllib.parse
 import uuid
 from collections.abc import Mapping
@@ -59,10 +58,6 @@ def metadata(meta: Meta) -> dict[str, str]:
     converted = {}
     for key, value in dict(meta).items():
         name = text(key, 'a name in meta')
-        if not re.fullmatch('[a-z0-9-]{1,64}', name):
-            suggestion = re.sub('[^a-zA-Z0-9]+|(?<=[a-z])(?=[A-Z])', '-', name).lower()[:64] or 'name'
-            raise ValueError(f'a name in `meta` must have 1 to 64 lower-case letters, digits and hyphens; '
-                             f'write {suggestion!r} instead of {name!r}')
         converted[name] = text(value, f'meta[{name!r}]')
     return converted
 
