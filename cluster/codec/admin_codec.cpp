@@ -16,14 +16,14 @@ using namespace placement;
 using codec::read;
 using codec::write;
 
-constexpr std::uint32_t layout = 1;
+constexpr std::uint32_t admin_layout = 1;
 constexpr std::uint64_t map_seed = 0x706c61636d6170,
                         node_seed = 0x706c61636e6f64; // a value under a wrong key is damage
 
 // ---- writing ----------------------------------------------------------------------------------------------------
 
 void write(proto::placed_node& out, const node_entry& in) {
-  out.set_layout(layout);
+  out.set_layout(admin_layout);
   out.set_node(in.node.value);
   out.set_name(in.name);
   out.set_zone(in.zone);
@@ -48,7 +48,7 @@ std::vector<node_id> nodes_of(const shard_map& map) {
 }
 
 void write(proto::placed_map& out, const shard_map& in) {
-  out.set_layout(layout);
+  out.set_layout(admin_layout);
   out.set_epoch(in.epoch);
   out.set_next_replica(in.next_replica.value);
   out.set_version(in.version);
@@ -135,7 +135,7 @@ bool is_state(std::uint32_t x) {
 }
 
 result<node_entry> read(const proto::placed_node& in) {
-  if (in.layout() != layout) return bad("node entry has an unknown layout");
+  if (in.layout() != admin_layout) return bad("node entry has an unknown layout");
   if (!is_state(in.state())) return bad("unknown node state");
   node_entry out{{in.node()},  in.name(),  in.zone(),    in.cluster(),
                  in.http(),    in.admin(), in.version(), static_cast<node_state>(in.state())};
@@ -179,7 +179,7 @@ result<shard_place> read(const proto::placed_shard& in, const proto::placed_map&
 }
 
 result<shard_map> read(const proto::placed_map& in) {
-  if (in.layout() != layout) return bad("shard map has an unknown layout");
+  if (in.layout() != admin_layout) return bad("shard map has an unknown layout");
   if (static_cast<std::size_t>(in.shards_size()) > static_cast<std::size_t>(limits::shards_max) + 1 ||
       static_cast<std::size_t>(in.nodes_size()) > limits::node_entries_max) {
     return error{errc::too_large, "shard map exceeds the limits"};

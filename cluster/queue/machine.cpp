@@ -23,7 +23,7 @@ namespace burrow::queue {
 
 namespace {
 
-constexpr std::size_t pairs_max = 65'536; // more shards than there can be
+constexpr std::size_t shard_pairs_max = 65'536; // more shards than there can be
 
 // A command whose queue cannot have a key fails as a whole; its reply has the shape that its caller expects.
 struct refusal {
@@ -197,7 +197,8 @@ pending_work pending(view& state) {
   if (shard.moving > 0) {
     const auto pairs = w.state().scan({.from = std::string(1, key::pair_family),
                                        .to = key::family_end(key::pair_family),
-                                       .order = direction::ascending, .items_max = pairs_max});
+                                       .order = direction::ascending,
+                                       .items_max = shard_pairs_max});
     for (const auto& [key, bytes] : pairs.items)
       if (decode_pair(bytes).value().open > 0) waiting.leaving_to.push_back(key::shard_of(key));
   }

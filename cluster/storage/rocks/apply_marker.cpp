@@ -25,8 +25,8 @@ struct apply_marker::slot {
 namespace {
 
 // One page of header, then a slot for every shard there can be: 2 MiB, of which only touched pages exist.
-constexpr std::size_t marker_header_bytes = 4096, slot_bytes = 32, shards = 65'536;
-constexpr std::size_t file_bytes = marker_header_bytes + slot_bytes * shards;
+constexpr std::size_t marker_header_bytes = 4096, slot_bytes = 32, marker_slots = 65'536;
+constexpr std::size_t file_bytes = marker_header_bytes + slot_bytes * marker_slots;
 constexpr char magic[] = "burrow APPLYING 1";
 /// Of a word in the header: keys::format_latest of the last program that opened the file. 0.1.0 left it zero.
 constexpr std::size_t program_offset = 64;
@@ -50,7 +50,7 @@ std::uint64_t load(std::uint64_t& word) { return std::atomic_ref(word).load(std:
 } // namespace
 
 result<apply_marker> apply_marker::open(const std::string& directory, std::size_t shard_count) {
-  BURROW_ASSERT(shard_count <= shards);
+  BURROW_ASSERT(shard_count <= marker_slots);
   static_assert(sizeof(slot) == slot_bytes);
   const auto path = directory + '/' + file_name;
   const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640);

@@ -13,7 +13,7 @@ namespace {
 using rocksdb::Slice;
 using rocksdb::Status;
 
-constexpr const char* property = "burrow.erased";
+constexpr const char* erased_property = "burrow.erased";
 /// Beyond every key: none begins with so many of these.
 constexpr std::string_view beyond_all{"\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF", 8};
 
@@ -35,11 +35,11 @@ class collector final : public rocksdb::TablePropertiesCollector {
     return Status::OK();
   }
   Status Finish(rocksdb::UserCollectedProperties* properties) override {
-    properties->insert({property, ranges_.encode()});
+    properties->insert({erased_property, ranges_.encode()});
     return Status::OK();
   }
   [[nodiscard]] rocksdb::UserCollectedProperties GetReadableProperties() const override { return {}; }
-  [[nodiscard]] const char* Name() const override { return property; }
+  [[nodiscard]] const char* Name() const override { return erased_property; }
 
  private:
   key_ranges ranges_;
@@ -48,7 +48,7 @@ class collector final : public rocksdb::TablePropertiesCollector {
 class collector_factory final : public rocksdb::TablePropertiesCollectorFactory {
  public:
   rocksdb::TablePropertiesCollector* CreateTablePropertiesCollector(Context) override { return new collector; }
-  [[nodiscard]] const char* Name() const override { return property; }
+  [[nodiscard]] const char* Name() const override { return erased_property; }
 };
 
 /// Of a batch it hears the ranges alone.
@@ -150,7 +150,7 @@ key_ranges erased_by_tables(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* of) {
   std::vector<std::string> silent;
   for (const auto& [path, properties] : tables) {
     if (properties->num_range_deletions == 0) continue;
-    const auto said = properties->user_collected_properties.find(property);
+    const auto said = properties->user_collected_properties.find(erased_property);
     if (said == properties->user_collected_properties.end() || !out.add_encoded(said->second)) silent.push_back(path);
   }
   if (silent.empty()) return out;
@@ -178,7 +178,7 @@ key_ranges erased_after_table(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* of, 
     const auto newer = tables.find(file.db_path + file.name);
     if (newer == tables.end() || file.smallest_seqno <= old->largest_seqno) continue;
     const auto& properties = newer->second->user_collected_properties;
-    const auto listed = properties.find(property);
+    const auto listed = properties.find(erased_property);
     if (listed == properties.end()) continue;
     // A compaction copies a range deletion into each table that it overlaps, and only the table's bounds limit it.
     byte_reader in(listed->second);

@@ -28,11 +28,11 @@ namespace {
 
 constexpr std::uint64_t files_wanted = 32'768;
 constexpr double sync_slow_s = 0.1, sync_warn_s = 0.02;
-constexpr std::int64_t backup_age_max_s = 26 * 3600;
+constexpr std::int64_t backup_age_max_s = std::int64_t{26} * 3600;
 constexpr auto recent_minutes = recent_counters::window.count();
 constexpr int sync_rounds = 8;
 constexpr std::chrono::seconds sync_rounds_time{2};
-constexpr std::int64_t certificate_warn_s = 14 * 86'400, certificate_bad_s = 2 * 86'400;
+constexpr std::int64_t certificate_warn_s = std::int64_t{14} * 86'400, certificate_bad_s = std::int64_t{2} * 86'400;
 
 class examiner {
 public:
