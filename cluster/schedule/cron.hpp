@@ -17,7 +17,7 @@ struct cron_expression {
   std::uint64_t minutes = 0, hours = 0, days = 0, months = 0, weekdays = 0;
   std::uint64_t days_before_last = 0; ///< `L` is bit 0, and `L-2` bit 2
   std::uint64_t nth_weekdays = 0;     ///< `d#n` is bit 7 * n + d, and `dL` bit d
-  bool needs_either_day = false; ///< both day fields are restricted, so one of them suffices
+  bool needs_either_day = false;      ///< both day fields are restricted, so one of them suffices
   bool operator==(const cron_expression&) const = default;
 };
 

@@ -35,8 +35,9 @@ constexpr std::chrono::seconds sync_rounds_time{2};
 constexpr std::int64_t certificate_warn_s = std::int64_t{14} * 86'400, certificate_bad_s = std::int64_t{2} * 86'400;
 
 class examiner {
-public:
-  explicit examiner(const doctor_facts& facts) : f(facts) {}
+ public:
+  explicit examiner(const doctor_facts& facts)
+      : f(facts) {}
 
   std::vector<finding> run() {
     disk();
@@ -54,7 +55,7 @@ public:
     return std::move(out);
   }
 
-private:
+ private:
   void say(severity how, const char* check, std::string object, std::string evidence, std::string advice = {}) {
     out.push_back({how, check, std::move(object), std::move(evidence), std::move(advice), {}});
   }
@@ -280,7 +281,8 @@ private:
     const auto seen = fmt::format("the last backup is {} old", human_time(static_cast<double>(age)));
     if (age > (every > 0 ? 2 * every : backup_age_max_s))
       say(severity::warn, "backup", f.with.data, seen, advice);
-    else say(severity::ok, "backup", f.with.data, seen);
+    else
+      say(severity::ok, "backup", f.with.data, seen);
   }
 
   const doctor_facts& f;
@@ -350,16 +352,17 @@ severity worst(const std::vector<finding>& all) {
   return out;
 }
 
-std::string_view word_of(severity how) {
-  return how == severity::bad ? "bad" : how == severity::warn ? "warn" : "ok";
-}
+std::string_view word_of(severity how) { return how == severity::bad ? "bad" : how == severity::warn ? "warn" : "ok"; }
 
 nlohmann::ordered_json to_json(const std::vector<finding>& all) {
   nlohmann::ordered_json out{{"verdict", word_of(worst(all))}, {"findings", nlohmann::ordered_json::array()}};
   for (const auto& one : all)
-    out["findings"].push_back({{"severity", word_of(one.how)}, {"check", one.check},
+    out["findings"].push_back({{"severity", word_of(one.how)},
+                               {"check", one.check},
                                {"node", one.node.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(one.node)},
-                               {"object", one.object}, {"evidence", one.evidence}, {"advice", one.advice}});
+                               {"object", one.object},
+                               {"evidence", one.evidence},
+                               {"advice", one.advice}});
   return out;
 }
 
@@ -371,8 +374,10 @@ std::optional<std::vector<finding>> findings_of(const nlohmann::ordered_json& al
       return one.is_object() && one.contains(key) && one[key].is_string() ? one[key].get<std::string>() : std::string{};
     };
     const auto how = text("severity");
-    out.push_back({how == "bad" ? severity::bad : how == "warn" ? severity::warn : severity::ok, text("check"),
-                   text("object"), text("evidence"), text("advice"), text("node")});
+    out.push_back({how == "bad"    ? severity::bad
+                   : how == "warn" ? severity::warn
+                                   : severity::ok,
+                   text("check"), text("object"), text("evidence"), text("advice"), text("node")});
   }
   return out;
 }

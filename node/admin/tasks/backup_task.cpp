@@ -122,8 +122,10 @@ result<void> backup_task::prepare(const order& what, backup_manifest& manifest) 
                  what.directory + " is not an empty directory: it has a copy of the store, which is never overwritten. "
                                   "To back up to one place repeatedly, use a new directory with --incremental"};
   if (auto made = make_empty_directory(what.directory); !made) return made;
-  if (auto noted = o_.audit->write({"backup-create", what.who, "begins", what.request_id,
-                                    {{"directory", what.directory}}}); !noted) return noted;
+  if (auto noted =
+          o_.audit->write({"backup-create", what.who, "begins", what.request_id, {{"directory", what.directory}}});
+      !noted)
+    return noted;
   const auto copy = o_.data + '/' + checkpoint_name;
   if (auto made = make_empty_directory(copy); !made) return error{errc::io_failed, made.error().context};
   // Finalizing an upgrade changes the node record, and the manifest must have the one in the checkpoint.

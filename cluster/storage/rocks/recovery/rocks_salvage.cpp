@@ -21,7 +21,7 @@ namespace fs = std::filesystem;
 // The WAL's format (RocksDB wiki, "Write Ahead Log File Format"): blocks of 32 KiB; in them fragments of a masked
 // CRC-32C over type and payload (4 bytes), a length (2), a type (1) and the payload, all little endian; a block's last
 // 6 bytes or fewer stay empty. Recycled and compressed files look different, and we never write them.
-constexpr std::size_t wal_block_bytes = 32 * 1024, header_bytes = 7;
+constexpr std::size_t wal_block_bytes = std::size_t{32} * 1024, header_bytes = 7;
 enum fragment_type : std::uint8_t { whole = 1, first = 2, middle = 3, last = 4 };
 
 std::uint32_t masked_crc(std::uint8_t type, std::string_view payload) {
