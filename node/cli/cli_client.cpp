@@ -76,7 +76,8 @@ std::string explain(const http_reply& reply) {
   if (problem.value("type", "") == "/problems/not-found") text += " Use the admin port: --endpoint http://HOST:PORT";
   if (problem.value("type", "") == "/problems/subscription-exists")
     text += fmt::format(" Its id is {}.", one_line(text_of(problem, "id"), 40));
-  if (const auto after = reply.field("retry-after"); !after.empty()) text += fmt::format(" Try again in {} s.", after);
+  if (const auto after = reply.field("retry-after"); !after.empty())
+    text += fmt::format("{} Try again in {} s.", text.ends_with('.') ? "" : ".", after);
   if (reply.status == 401) text += key_hint();
   if (reply.status == 504) text += " The request may have taken effect; check before you retry.";
   return text;
@@ -95,6 +96,7 @@ std::optional<std::uint64_t> cli_client::retry_delay(const result<http_reply>& r
   const bool unknown =
       reply ? reply->status == 504 : reached_ && (reply.code() == errc::unavailable || reply.code() == errc::timed_out);
   if (unknown && retries_ == retries::all) return 1;
+  if (!reply && retries_ == retries::startup && reply.error().cause == error_cause::not_connected) return 1;
   if (!reply || retries_ == retries::none || (reply->status != 429 && reply->status != 503)) return std::nullopt;
   // `unavailable` lasts until an operator acts, unless it comes from a node that is starting.
   const auto problem = parse_json(reply->body);

@@ -36,7 +36,8 @@ public:
   enum class retries : std::uint8_t {
     none,
     refusals, ///< 503, and 429 with Retry-After: the request changed nothing
-    all,      ///< also 504 and lost connections; for requests that are safe to repeat
+    startup,  ///< also refused connections, because the node may not listen yet
+    all,      ///< refusals, 504 and lost connections; for requests that are safe to repeat
   };
   /// For commands that send many requests. call() then retries each for up to a minute.
   void retry(retries which) { retries_ = which; }

@@ -90,9 +90,10 @@ def undo_while_starting(c: Cluster) -> None:
     cli(c[0], 'node', 'drain', 'n2').check_returncode()
     for member in (c[0], c[1], c[4]):
         member.kill()
+    undo = start_cli(c[1], 'node', 'drain', 'n2', '--undo')
+    eventually(lambda: undo.poll() is not None, 2)  # its first connections are refused
     c[1].start()
     c.wait(lambda: 'starting' in reasons(c[1]), 30, 'n2 to respond')
-    undo = start_cli(c[1], 'node', 'drain', 'n2', '--undo')
     c[0].start()
     c[4].start()
     output = undo.communicate(timeout=150)

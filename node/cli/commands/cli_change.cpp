@@ -122,7 +122,7 @@ int node_drain(const cli_context& context) {
   const auto& node = context.words[0];
   const char* const action = context.has("undo") ? "undo" : "drain";
   // It usually follows a restart, when a node may still be starting or have an outdated shard map.
-  if (context.has("undo")) client->retry(cli_client::retries::refusals);
+  if (context.has("undo")) client->retry(cli_client::retries::startup);
   if (const auto ended = carry_out(context, *client, {{"action", action}, {"node", node}})) return *ended;
   if (context.has("undo")) {
     if (!context.quiet) fmt::print(stderr, "{} accepts leaders and replicas again\n", node);
