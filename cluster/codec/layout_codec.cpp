@@ -8,6 +8,7 @@ void write(proto::layout& out, const queue::layout& in) {
   if (in.shards.empty()) return;
   for (const shard_id shard : in.shards) out.add_shards(shard.value);
   out.set_keyed(in.keyed);
+  out.set_spreads(in.spreads);
   out.set_revision(in.revision);
   out.set_ending(in.ending);
   out.set_created(in.created);
@@ -21,6 +22,7 @@ queue::layout read(reader& r, const proto::layout& in) {
   if (in.shards().empty() || !r.ok) return out;
   for (const auto shard : in.shards()) out.shards.push_back({r.narrow<std::uint16_t>(shard)});
   out.keyed = r.narrow<std::uint8_t>(in.keyed());
+  out.spreads = in.spreads();
   out.revision = in.revision();
   out.ending = in.ending();
   out.created = in.created();

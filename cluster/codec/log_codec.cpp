@@ -73,6 +73,7 @@ void write(proto::command& out, const queue::insert& in) {
   c.set_atomic(in.atomic);
   c.set_copies(in.copies);
   c.set_skips_copies(in.skips_copies);
+  c.set_only_replays(in.only_replays);
   if (in.scheduled) write(*c.mutable_scheduled(), *in.scheduled);
   if (in.audience) write(*c.mutable_audience(), *in.audience);
   c.set_waits_for_claim(in.waits_for_claim);

@@ -83,6 +83,7 @@ queue::action read(reader& r, const proto::insert& in) {
   out.atomic = in.atomic();
   out.copies = r.narrow<std::uint8_t>(in.copies());
   out.skips_copies = in.skips_copies();
+  out.only_replays = in.only_replays();
   if (in.has_scheduled()) out.scheduled = read(r, in.scheduled());
   if (in.has_audience()) out.audience = read(r, in.audience());
   out.waits_for_claim = in.waits_for_claim();

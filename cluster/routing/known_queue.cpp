@@ -90,7 +90,7 @@ void known_queue::run(request_number number, const job_ptr& owner) {
 }
 
 job_ptr known_queue::job_for(const operation& what) {
-  if (is_one_of<queue::insert>(what)) return make_insert_job(free_choice_);
+  if (is_one_of<queue::insert>(what)) return make_insert_job(free_choice_, expired_keys_);
   if (is_one_of<queue::change, queue::remove, queue::settle>(what)) return make_targets_job();
   if (is_one_of<queue::configure>(what)) return make_settings_job();
   const bool names_partitions = what.cursor || !what.only_shards.empty();

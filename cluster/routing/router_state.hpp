@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cluster/routing/inserts/free_choice.hpp"
+#include "cluster/routing/inserts/key_search.hpp"
 #include "cluster/routing/job.hpp"
 #include "cluster/routing/limits/limit_gate.hpp"
 #include "cluster/routing/reads/shared_reads.hpp"
@@ -96,6 +97,7 @@ class known_queue final : public queue_context, private part_control {
   bool refreshing_ = false, completing_end_ = false;
   std::map<shard_id, std::vector<part_number>> repairs_; ///< parts that wait for their shard to get the layout
   free_choice free_choice_;
+  expired_keys expired_keys_;
   std::shared_ptr<limit_gate> limits_;
   std::shared_ptr<shared_reads> shared_reads_;
   job_ptr reads_;        ///< created on first use

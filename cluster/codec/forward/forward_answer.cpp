@@ -167,6 +167,7 @@ void write(proto::answer& out, const queue::look_answer& in) {
   m.set_queue_exists(in.queue_exists);
   m.set_next_visible_ms(in.next_visible.ms);
   m.set_remembered(in.remembered);
+  m.set_has_former_keys(in.has_former_keys);
 }
 
 void write(proto::answer& out, const queue::queues_answer& in) {
@@ -367,8 +368,11 @@ queue::answer read(reader& r, const proto::answer& in) {
   case proto::answer::kMessage: return read(r, in.message());
   case proto::answer::kStats: return read(r, in.stats());
   case proto::answer::kLook:
-    return queue::look_answer{
-        in.look().maybe(), in.look().queue_exists(), {in.look().next_visible_ms()}, in.look().remembered()};
+    return queue::look_answer{in.look().maybe(),
+                              in.look().queue_exists(),
+                              {in.look().next_visible_ms()},
+                              in.look().remembered(),
+                              in.look().has_former_keys()};
   case proto::answer::kQueues: return read(r, in.queues());
   case proto::answer::kTenants: return read(r, in.tenants());
   case proto::answer::kRegistry: return read(r, in.registry());

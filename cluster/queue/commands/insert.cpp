@@ -281,6 +281,10 @@ insert_reply run(work& w, queue_state& q, const insert& what) {
     for (const auto& item : what.items) not_stored(w, item);
     return repeat_of(w, *key.record, what);
   }
+  if (what.only_replays) {
+    refuse(w, what, errc::message_not_found, out);
+    return out;
+  }
   if (const errc problem = reserve(w, q, key, what.bounds, &what.fallback); problem != errc::ok) {
     refuse(w, what, problem, out);
     return out;

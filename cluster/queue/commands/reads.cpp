@@ -225,6 +225,7 @@ answer read_queue(work& w, queue_state& q, const look& what) {
   const bool hidden = r.claimed + r.delayed > 0;
   a.queue_exists = q.exists();
   a.remembered = is_remembered(w, q, what.idempotency_key);
+  a.has_former_keys = r.partition.former_keys_expire > w.now();
   // A take from a paused queue or a topic must get an error, not an empty result.
   a.maybe = r.takeable() > 0 || r.rules.refuses_takes() || (hidden && what.match_hidden) ||
             (hidden && r.group_due != no_instant && r.group_due <= w.now()) ||

@@ -173,6 +173,8 @@ struct queue_fanout {
 struct queue_partition {
   queue::layout layout;
   std::uint8_t index = 0; ///< of this partition; 0 = the home. A tombstone keeps it
+  /// When the idempotency keys expire that it had at the last change of `layout.spreads`; no_instant while that is 0.
+  instant former_keys_expire{};
   bool operator==(const queue_partition&) const = default;
   [[nodiscard]] bool has_layout() const { return layout.revision != 0; }
   /// Whether it was a partition of a deleted queue. The home of that queue is free for a new one.

@@ -10,18 +10,22 @@ namespace {
 /// marker.
 constexpr std::uint8_t layout_marker = 0x80, discards_marker = 0x81, rate_marker = 0x82, schedules_marker = 0x83,
                        retrying_marker = 0x84, topic_marker = 0x85;
+constexpr std::uint8_t layout_ends = 1, layout_has_spreads = 2;
 
 void write_partition(byte_writer& out, const queue_partition& x) {
   const layout& all = x.layout;
   out.u8(layout_marker);
   out.u8(x.index);
   out.u8(all.keyed);
-  out.u8(all.ending ? 1 : 0);
+  out.u8(static_cast<std::uint8_t>((all.ending ? layout_ends : 0) | (all.spreads != 0 ? layout_has_spreads : 0)));
   out.u8(static_cast<std::uint8_t>(all.shards.size()));
   for (const shard_id shard : all.shards) out.u16(shard.value);
   for (const std::uint64_t n :
        {all.revision, all.created, all.retention_revision, static_cast<std::uint64_t>(all.retention_fallback.count())})
     out.varint(n);
+  if (all.spreads == 0) return;
+  out.varint(all.spreads);
+  out.varint(ms(x.former_keys_expire));
 }
 
 bool read_partition(byte_reader& in, queue_partition& x) {
@@ -29,14 +33,19 @@ bool read_partition(byte_reader& in, queue_partition& x) {
   static_cast<void>(in.u8());
   x.index = in.u8();
   all.keyed = in.u8();
-  const auto ending = in.u8();
-  all.ending = ending == 1;
+  const auto flags = in.u8();
+  all.ending = (flags & layout_ends) != 0;
   all.shards.resize(in.u8());
   for (shard_id& shard : all.shards) shard = {in.u16()};
   for (auto* n : {&all.revision, &all.created, &all.retention_revision}) *n = in.varint();
   all.retention_fallback = duration{static_cast<std::int64_t>(in.varint())};
+  if ((flags & layout_has_spreads) != 0) {
+    all.spreads = in.varint();
+    x.former_keys_expire = read_instant(in);
+    if (all.spreads == 0) return false;
+  }
   const std::size_t indexes = all.is_tombstone() ? std::size_t{limits::partitions_max} : all.shards.size();
-  return ending <= 1 && x.index < indexes && is_valid(all);
+  return flags <= (layout_ends | layout_has_spreads) && x.index < indexes && is_valid(all);
 }
 
 void write_tally(byte_writer& out, const discard_tally& tally) {

@@ -95,6 +95,8 @@ struct insert {
   /// Set by the router for a topic (version_topics). The insert fails with topic_changed unless it has the topic's
   /// revision, or is absent and the queue is no topic.
   std::optional<topic_audience> audience{};
+  /// Unless its idempotency key is remembered, nothing is stored and the problem is message_not_found (version 7).
+  bool only_replays = false;
   bool operator==(const insert&) const = default;
 };
 

@@ -4,6 +4,7 @@
 #include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
+#include <bit>
 
 namespace burrow::queue {
 
@@ -19,6 +20,7 @@ bool is_valid(const layout& x) {
   for (std::size_t n = 0; n < x.shards.size(); ++n)
     if (x.index_of(x.shards[n]) != n) return false;
   if (x.is_tombstone()) return x == layout{.shards = x.shards, .revision = x.revision};
+  if (static_cast<std::size_t>(std::bit_width(x.spreads)) > x.shards.size()) return false;
   return x.keyed >= 1 && x.keyed <= x.shards.size() && x.retention_fallback >= duration{0} &&
          x.retention_fallback <= std::chrono::seconds(limits::ttl_s_max);
 }

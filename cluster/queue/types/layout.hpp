@@ -26,6 +26,9 @@ struct layout {
   std::uint64_t created = 0;            ///< the first revision of the settings (settings_guard.hpp)
   std::uint64_t retention_revision = 0; ///< the last one that applied its default_ttl to stored messages
   duration retention_fallback{0};       ///< the server's default ttl at that revision
+  /// From version 7, an insert whose only key is its idempotency key can use more than `keyed` partitions. Bit n - 1 is
+  /// set if such inserts have been spread over n partitions. The highest bit is in force, and none is ever cleared.
+  std::uint64_t spreads = 0;
   bool operator==(const layout&) const = default;
 
   [[nodiscard]] bool is_partitioned() const { return shards.size() > 1; }

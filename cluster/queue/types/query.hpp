@@ -168,6 +168,8 @@ struct look_answer {
   bool queue_exists = false;
   instant next_visible; ///< of this queue, when nothing is visible: earliest known deadline; no_instant = none known
   bool remembered = false; ///< the claim with this key was made before
+  /// The partition may still remember idempotency keys that an earlier layout sent to it (layout::spreads).
+  bool has_former_keys = false;
   // For a queue with a rate. Never forwarded.
   duration rate_wait{0};     ///< as in take_reply; `next_visible` is then the end of that time
   std::uint64_t allowed = 0; ///< how many messages can be taken now

@@ -56,6 +56,7 @@ std::uint16_t version_needed(const settings_change& change) {
 std::uint16_t version_of(const insert& command) {
   std::uint16_t version = std::max({version_if(command.copies > 0, version_subscriptions),
                                     version_for(command.fallback), version_if(command.skips_copies, version_imports)});
+  if (command.only_replays) version = std::max(version, version_0_4);
   if (command.waits_for_claim) version = std::max(version, version_jobs);
   if (command.audience) version = std::max(version, version_topics);
   if (command.scheduled) version = std::max(version, version_schedules);
@@ -84,6 +85,7 @@ std::uint16_t version_of(const arrive& command) {
 std::uint16_t version_of(const hold_arrivals&) { return version_backups; }
 
 std::uint16_t version_of(const configure& command) {
+  if (command.copied && command.copied->spreads != 0) return version_0_4;
   const bool has_layout =
       command.copied || command.erases_layout || command.others_blank || !command.new_shards.empty();
   return std::max(version_needed(command.to), version_if(has_layout, version_partitions));

@@ -33,8 +33,9 @@ error atomic_over_partitions() {
 /// idempotency key could meet in a partition after a change of layout, and the second would count as a retry.
 class insert_job final : public job {
  public:
-  explicit insert_job(free_choice& choice)
-      : choice_(choice) {}
+  insert_job(free_choice& choice, expired_keys& expired)
+      : choice_(choice)
+      , search_(expired) {}
 
   void start(queue_context& queue, request what) override {
     request_ = std::move(what);
@@ -47,10 +48,18 @@ class insert_job final : public job {
   }
 
   void completed(queue_context& queue, const part& sent, result_ptr outcome) override {
+    if (sent.tag == key_search::tag) {
+      search_.completed(sent.shard, *outcome);
+      if (is_moved(*outcome)) ++moves_;
+      if (--open_ == 0) send_round(queue);
+      return;
+    }
     choice_.returned(sent.shard);
     const insert_share& share = shares_.at(sent.tag);
     const auto* reply = std::get_if<queue::insert_reply>(&outcome->what);
-    if (is_moved(*outcome)) {
+    const bool has_key_expired = search_.holder() && reply != nullptr && reply->problem == errc::message_not_found;
+    if (is_moved(*outcome) || has_key_expired) {
+      search_.invalidate();
       ++moves_;
       send_later(share.items);
     } else if (reply != nullptr && reply->items.size() == share.items.size()) {
@@ -71,12 +80,17 @@ class insert_job final : public job {
     const bool had_moves = std::exchange(moves_, 0U) > 0;
     if (!items.empty() && (layout.ending || (had_moves && ++reroutes_ > reroutes_max)))
       results_.fail(command(), std::exchange(items, {}), layout.ending ? being_deleted() : changing_too_often());
+    if (!items.empty()) {
+      open_ = search_.start(queue, *this, command());
+      if (open_ > 0) return send_later(items);
+      if (const auto why = search_.read_failure()) results_.fail(command(), std::exchange(items, {}), *why);
+    }
     shares_ = split_insert(command(), items, layout);
     if (command().atomic && shares_.size() > 1)
       return queue.delegate(request_.number, make_refusal_job(failure(atomic_over_partitions())));
     for (std::size_t n = 0; n < shares_.size(); ++n) {
       const auto& share = shares_[n];
-      const shard_id shard = share.is_free() ? choice_.choose(queue, tried_) : share.shard;
+      const shard_id shard = share.is_free() ? choice_.choose(queue, tried_) : search_.holder().value_or(share.shard);
       // A receipt may name a partition that this dispatcher has yet to learn of, or one of a deleted queue.
       if (had_moves && !layout.index_of(shard)) {
         results_.fail(command(), share.items, errc::message_not_found);
@@ -85,7 +99,9 @@ class insert_job final : public job {
       BURROW_ASSERT(std::ranges::none_of(share.items, [this](std::size_t item) { return in_doubt_.contains(item); }));
       ++open_;
       choice_.sent(shard);
-      queue.send(*this, shard, insert_part(*request_.what, share.items, shard, layout), n);
+      operation next = insert_part(*request_.what, share.items, shard, layout);
+      std::get<queue::insert>(next.what).only_replays = search_.holder().has_value();
+      queue.send(*this, shard, std::move(next), n);
     }
     if (open_ == 0) queue.finish(request_.number, results_.take_result());
   }
@@ -130,6 +146,7 @@ class insert_job final : public job {
   void send_later(const item_list& items) { unsent_.insert(unsent_.end(), items.begin(), items.end()); }
 
   free_choice& choice_;
+  key_search search_;
   request request_;
   instant started_;
   joined_insert results_{0};
@@ -143,6 +160,8 @@ class insert_job final : public job {
 
 } // namespace
 
-job_ptr make_insert_job(free_choice& choice) { return std::make_shared<insert_job>(choice); }
+job_ptr make_insert_job(free_choice& choice, expired_keys& expired) {
+  return std::make_shared<insert_job>(choice, expired);
+}
 
 } // namespace burrow::partitioning

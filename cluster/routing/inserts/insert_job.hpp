@@ -5,10 +5,11 @@
 #pragma once
 
 #include "cluster/routing/inserts/free_choice.hpp"
+#include "cluster/routing/inserts/key_search.hpp"
 
 namespace burrow::partitioning {
 
-/// `choice` must outlive the job.
-[[nodiscard]] job_ptr make_insert_job(free_choice& choice);
+/// Both arguments must outlive the job.
+[[nodiscard]] job_ptr make_insert_job(free_choice& choice, expired_keys& expired);
 
 } // namespace burrow::partitioning

@@ -4,6 +4,7 @@
 #include "cluster/queue/types/layout.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 namespace burrow::partitioning {
@@ -26,6 +27,15 @@ bool leaves_its_group(const queue::insert_item& item, shard_id shard, const queu
   return item.guard.receipt && !item.attributes.group.empty() && shard_of_key(item.attributes.group, layout) != shard;
 }
 
+bool is_spread(const queue::insert& whole, const queue::layout& layout) {
+  const auto has_own_key = [&](const queue::insert_item& item) { return shard_by_own_key(item, layout).has_value(); };
+  return layout.spreads != 0 && !whole.idempotency_key.empty() && std::ranges::none_of(whole.items, has_own_key);
+}
+
+std::size_t current_spread(const queue::layout& layout) {
+  return static_cast<std::size_t>(std::bit_width(layout.spreads));
+}
+
 } // namespace
 
 shard_id shard_of_name(std::string_view name, const queue::layout& layout) {
@@ -40,7 +50,8 @@ std::vector<insert_share> split_insert(const queue::insert& whole, const item_li
   for (const std::size_t n : items) own.push_back(shard_by_own_key(whole.items[n], layout));
   const auto first = std::ranges::find_if(own, [](const auto& shard) { return shard.has_value(); });
   const bool are_free = layout.is_partitioned() && whole.idempotency_key.empty();
-  const shard_id others = are_free ? shard_id{} : shard_of_key(whole.idempotency_key, layout);
+  const std::size_t spread = is_spread(whole, layout) ? current_spread(layout) : layout.keyed;
+  const shard_id others = are_free ? shard_id{} : layout.shards[queue::partition_of(whole.idempotency_key, spread)];
 
   std::vector<insert_share> shares;
   for (std::size_t i = 0; i < items.size(); ++i) {
@@ -54,10 +65,23 @@ std::vector<insert_share> split_insert(const queue::insert& whole, const item_li
   return shares;
 }
 
+std::set<shard_id> former_shards(const queue::insert& whole, const queue::layout& layout) {
+  if (!is_spread(whole, layout)) return {};
+  const auto shard_at = [&](std::size_t spread) {
+    return layout.shards[queue::partition_of(whole.idempotency_key, spread)];
+  };
+  std::set<shard_id> shards{shard_at(layout.keyed)};
+  for (std::size_t spread = 1; spread < current_spread(layout); ++spread)
+    if ((layout.spreads >> (spread - 1) & 1U) != 0) shards.insert(shard_at(spread));
+  shards.erase(shard_at(current_spread(layout)));
+  return shards;
+}
+
 queue::insert without_items(const queue::insert& whole) {
   // The binding does not compile once the command has another field, so none can be left out.
-  const auto& [items, atomic, key, hash, fallback, bounds, copies, skips_copies, waits, scheduled, audience] = whole;
-  return {{}, atomic, key, hash, fallback, bounds, copies, skips_copies, waits, scheduled, audience};
+  const auto& [items, atomic, key, hash, fallback, bounds, copies, skips_copies, waits, scheduled, audience, replays] =
+      whole;
+  return {{}, atomic, key, hash, fallback, bounds, copies, skips_copies, waits, scheduled, audience, replays};
 }
 
 operation insert_part(const operation& whole, const item_list& items, shard_id shard, const queue::layout& layout) {

@@ -3,6 +3,7 @@
 
 #include "cluster/routing/operation.hpp"
 
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -26,6 +27,9 @@ struct insert_share {
 /// of its own follows the first that has one.
 [[nodiscard]] std::vector<insert_share> split_insert(const queue::insert& whole, const item_list& items,
                                                      const queue::layout& layout);
+
+/// The other partitions to which earlier layouts sent this insert. Empty unless its only key is its idempotency key.
+[[nodiscard]] std::set<shard_id> former_shards(const queue::insert& whole, const queue::layout& layout);
 
 /// The insert of just these items and their bodies into `shard`.
 [[nodiscard]] operation insert_part(const operation& whole, const item_list& items, shard_id shard,

@@ -6,6 +6,7 @@
 #include "cluster/queue/commands/retries/deduplication.hpp"
 #include "cluster/queue/commands/retries/forgotten_producers.hpp"
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/queue/types/retention.hpp"
 
 #include <algorithm>
@@ -36,7 +37,8 @@ bool may_raise_keyed(work& w, queue_state& q, const configure& what, const layou
 void set_layout(work& w, queue_state& q, layout next, std::size_t index) {
   if (!q.record.partition.has_layout() && !is_wide(w, q.ref.tenant) && w.ok())
     w.state().put(key::wide(q.ref.tenant), {}, std::nullopt);
-  q.record.partition = {std::move(next), static_cast<std::uint8_t>(index)};
+  const instant former_keys_expire = next.spreads != 0 ? q.record.partition.former_keys_expire : no_instant;
+  q.record.partition = {std::move(next), static_cast<std::uint8_t>(index), former_keys_expire};
   q.changed = true;
 }
 
@@ -67,9 +69,18 @@ layout_plan plan_layout(work& w, queue_state& q, const configure& what, const se
     if (!allows_partitions(q, next) || !grow_to(planned, next.rules.partitions.value_or(1), what.new_shards))
       return {errc::invalid_settings};
     if (may_raise_keyed(w, q, what, planned)) planned.keyed = static_cast<std::uint8_t>(planned.shards.size());
+    if (w.version() >= version_0_4 && (planned.keyed < planned.shards.size() || planned.spreads != 0))
+      planned.spreads |= std::uint64_t{1} << (planned.shards.size() - 1);
   }
   if (!pass_hold(w)) return {errc::busy};
   return {errc::ok, std::move(planned)};
+}
+
+void note_former_keys(work& txn, queue_state& queue, const layout& next) {
+  queue_partition& own = queue.record.partition;
+  if (next.spreads == own.layout.spreads || txn.memory(queue).keys == 0) return;
+  const std::chrono::seconds window(queue.record.rules.dedupe_window_s.value_or(limits::dedupe_window_default_s));
+  own.former_keys_expire = std::max(own.former_keys_expire, txn.now() + window);
 }
 
 void commit_layout(work& w, queue_state& q, const configure& what, layout next) {
@@ -99,6 +110,7 @@ errc apply_copy(work& w, queue_state& q, const settings& value, const layout& co
   if (const errc problem = check_groups(w, r, value.rules); problem != errc::ok) return problem;
   if (!pass_hold(w)) return errc::busy;
   const queue_rules before = r.rules;
+  note_former_keys(w, q, copied);
   store_settings(w, q, value);
   if (!w.ok()) return errc::not_here;
   r.settings_revision = copied.revision;

@@ -14,6 +14,9 @@ struct layout_plan {
 };
 /// Call it last: unless it finds a problem, the change has to be made. Check w.ok().
 [[nodiscard]] layout_plan plan_layout(work& w, queue_state& q, const configure& what, const settings& next);
+/// If `next` sends idempotency keys elsewhere, records how long those in this partition last. Call it before the
+/// settings change, because they were stored with the old dedupe_window.
+void note_former_keys(work& txn, queue_state& queue, const layout& next);
 /// Stores the planned layout under a new revision, once the settings are changed.
 void commit_layout(work& w, queue_state& q, const configure& what, layout next);
 
