@@ -44,7 +44,7 @@ void restored_queues::plan_subscription(const queue::stored_subscription& origin
     command.options->topic.dead_letter_shard = shard_of(record.options.dead_letter);
   command.fallback.ttl = std::chrono::seconds(original.fallback_ttl_s);
   subscriptions_[original.delivery_queue().queue] = {source.queue, std::move(command),
-                                                     keeps_expiry && ttl <= duration{0}};
+                                                     original.is_closed || (keeps_expiry && ttl <= duration{0})};
 }
 
 result<void> restored_queues::add_schedule(queue::schedule original) {

@@ -99,7 +99,7 @@ void ttl_restart::renew_subscriptions(work& txn) {
   for (const auto& [stored_key, bytes] : page.items) {
     const auto stored = decode_subscription(stored_key, bytes);
     BURROW_ASSERT(stored);
-    if (stored->record.expires != no_instant && stored->record.expires > txn.now())
+    if (!stored->is_closed && stored->record.expires != no_instant && stored->record.expires > txn.now())
       renew_subscription(txn, *stored, start_);
   }
 }

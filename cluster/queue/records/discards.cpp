@@ -48,7 +48,8 @@ void note_discard(work& w, queue_state& q, discard_reason reason, const message&
 }
 
 void note_discards(work& w, queue_state& q, discard_reason reason, std::uint64_t count) {
-  if (count > 0) add_discards(w, q, reason, count, is_set_to_drop(q.record));
+  const bool expected = is_set_to_drop(q.record) || reason == discard_reason::subscription_deleted;
+  if (count > 0) add_discards(w, q, reason, count, expected);
 }
 
 void note_consumer(work& w, queue_state& q) {

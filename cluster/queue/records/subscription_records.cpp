@@ -247,6 +247,7 @@ std::string encode(const stored_subscription& x) {
   if (!r.recent_attempts.empty()) write_recent_attempts(out, r.recent_attempts);
   if (has_own_topic_options) write_topic_options(out, r.options.topic);
   if (backoff_retries) out.varint(*backoff_retries);
+  if (x.is_closed) out.u8(1);
   return bytes;
 }
 
@@ -272,6 +273,7 @@ std::optional<stored_subscription> decode_subscription(std::string_view key, std
   if ((flags & has_topic_options) != 0) read_topic_options(in, r.options.topic);
   if ((flags & has_backoff_retries) != 0 && r.options.retry)
     read_number(in, r.options.retry->backoff_retries.emplace());
+  x.is_closed = in.ok() && in.left() > 0 && in.u8() == 1;
   if (!in.done() || !is_valid(r.options) || x.fallback_ttl_s > limits::ttl_s_max || encode(x) != bytes)
     return std::nullopt;
   return x;

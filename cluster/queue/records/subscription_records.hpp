@@ -16,6 +16,9 @@ struct stored_subscription {
   subscription record{};
   std::uint64_t number = 0;         ///< makes the key of its deadline unique
   std::uint32_t fallback_ttl_s = 0; ///< for a target or dead-letter queue without a default_ttl; 0 = never
+  /// From version 7: it has ended for clients and gets no more copies, but its backlog still moves to the target queue.
+  /// `record.expires` is then the time of the next check.
+  bool is_closed = false;
   bool operator==(const stored_subscription&) const = default;
   [[nodiscard]] queue_ref delivery_queue() const {
     return {source.tenant, delivery_queue_name(source.queue, record.id)};

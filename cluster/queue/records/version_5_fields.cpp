@@ -10,6 +10,8 @@ namespace {
 /// marker.
 constexpr std::uint8_t layout_marker = 0x80, discards_marker = 0x81, rate_marker = 0x82, schedules_marker = 0x83,
                        retrying_marker = 0x84, topic_marker = 0x85;
+/// Replaces discards_marker if the section has the count of `subscription_deleted`, from machine version 7.
+constexpr std::uint8_t discards_7_marker = 0x8e;
 constexpr std::uint8_t layout_ends = 1, layout_has_spreads = 2;
 
 void write_partition(byte_writer& out, const queue_partition& x) {
@@ -58,21 +60,28 @@ void read_tally(byte_reader& in, discard_tally& tally) {
   if (tally.count > 0) tally.last = read_instant(in);
 }
 
+std::uint8_t marker_of(const discard_counts& counts) {
+  return counts.of(discard_reason::subscription_deleted).count > 0 ? discards_7_marker : discards_marker;
+}
+
+std::size_t stored_reasons(std::uint8_t marker) { return marker == discards_marker ? 4 : 5; }
+
 void write_discards(byte_writer& out, const queue_discards& x) {
-  out.u8(discards_marker);
-  for (const auto& tally : x.counts.by_reason) write_tally(out, tally);
+  const std::uint8_t marker = marker_of(x.counts);
+  out.u8(marker);
+  for (std::size_t i = 0; i < stored_reasons(marker); ++i) write_tally(out, x.counts.by_reason.at(i));
   write_tally(out, x.counts.unexpected);
   for (const std::uint64_t n : {ms(x.last_consumed), ms(x.due), x.due_number}) out.varint(n);
 }
 
 bool read_discards(byte_reader& in, queue_discards& x) {
-  static_cast<void>(in.u8());
-  for (auto& tally : x.counts.by_reason) read_tally(in, tally);
+  const std::uint8_t marker = in.u8();
+  for (std::size_t i = 0; i < stored_reasons(marker); ++i) read_tally(in, x.counts.by_reason.at(i));
   read_tally(in, x.counts.unexpected);
   x.last_consumed = read_instant(in);
   x.due = read_instant(in);
   x.due_number = in.varint();
-  return x != queue_discards{};
+  return x != queue_discards{} && marker == marker_of(x.counts);
 }
 
 void write_rate(byte_writer& out, const queue_rate& x) {
@@ -183,7 +192,7 @@ bool read_version_5_fields(byte_reader& in, queue_record& x) {
   if (x.retention.is_running() && !read_retention_change(in, x.retention)) return false;
   if (!read_accounting_fields(in, x)) return false;
   if (is_next(in, layout_marker) && !read_partition(in, x.partition)) return false;
-  if (is_next(in, discards_marker) && !read_discards(in, x.discards)) return false;
+  if ((is_next(in, discards_marker) || is_next(in, discards_7_marker)) && !read_discards(in, x.discards)) return false;
   if (is_next(in, rate_marker) && !read_rate(in, x.rate)) return false;
   if (is_next(in, schedules_marker) && !read_schedule_counts(in, x.schedules)) return false;
   if (is_next(in, retrying_marker) && !read_retrying(in, x.retrying)) return false;

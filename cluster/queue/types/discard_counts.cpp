@@ -6,7 +6,8 @@ namespace burrow::queue {
 
 std::string describe_discards(const discard_counts& counts) {
   constexpr std::array<std::string_view, discard_reason_names.size()> phrases{
-      " expired", " dropped by drop_oldest", " given up by the subscription", " left in a subscription that expired"};
+      " expired", " dropped by drop_oldest", " given up by the subscription", " left in a subscription that expired",
+      " left in a subscription that was deleted"};
   const std::uint64_t total = counts.total().count;
   std::string text = std::to_string(total) + (total == 1 ? " message (" : " messages (");
   for (std::size_t i = 0; i < phrases.size(); ++i) {

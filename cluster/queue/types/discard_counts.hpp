@@ -13,11 +13,17 @@
 
 namespace burrow::queue {
 
-/// Why a message left without an acknowledgement, a move or a requested deletion. Stored: never renumber.
-enum class discard_reason : std::uint8_t { expired = 0, dropped = 1, given_up = 2, subscription_expired = 3 };
+/// Why a message left without an acknowledgement, a move or a request to delete it. Stored: never renumber.
+enum class discard_reason : std::uint8_t {
+  expired = 0,
+  dropped = 1,
+  given_up = 2,
+  subscription_expired = 3,
+  subscription_deleted = 4
+};
 /// As in JSON, metrics and the log.
-inline constexpr std::array<std::string_view, 4> discard_reason_names{"expired", "dropped", "given_up",
-                                                                      "subscription_expired"};
+inline constexpr std::array<std::string_view, 5> discard_reason_names{"expired", "dropped", "given_up",
+                                                                      "subscription_expired", "subscription_deleted"};
 
 struct discard_tally {
   std::uint64_t count = 0;
@@ -44,7 +50,8 @@ struct discard_counts {
     return sum;
   }
   [[nodiscard]] bool empty() const {
-    return (by_reason[0].count | by_reason[1].count | by_reason[2].count | by_reason[3].count) == 0;
+    return (by_reason[0].count | by_reason[1].count | by_reason[2].count | by_reason[3].count | by_reason[4].count) ==
+           0;
   }
   discard_counts& operator+=(const discard_counts& more) {
     for (std::size_t i = 0; i < by_reason.size(); ++i) by_reason[i] += more.by_reason[i];

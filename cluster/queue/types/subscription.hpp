@@ -154,7 +154,7 @@ struct subscription_view {
 enum class subscribe_action : std::uint8_t { create = 0, change = 1, erase = 2, erase_all = 3 };
 
 /// Creates, changes or deletes subscriptions of the command's queue. A change leaves unset members as they are.
-/// Deleting a subscription deletes its backlog.
+/// Deleting a subscription discards its backlog, except for copies on their way to a healthy queue.
 struct subscribe {
   subscribe_action action = subscribe_action::create;
   /// To create one, leave it empty: the dispatcher chooses an id that puts the delivery queue on the source's shard.

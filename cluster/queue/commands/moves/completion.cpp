@@ -6,6 +6,7 @@
 #include "cluster/queue/commands/moves/tasks.hpp"
 #include "cluster/queue/commands/subscriptions/copies.hpp"
 #include "cluster/queue/commands/topics/missing_targets.hpp"
+#include "cluster/queue/records/discards.hpp"
 #include "cluster/queue/types/retention.hpp"
 
 #include <algorithm>
@@ -13,6 +14,14 @@
 
 namespace burrow::queue {
 namespace {
+
+/// Counts a refused copy that cannot return because its subscription has ended meanwhile.
+void note_copy_without_subscription(work& txn, const queue_state& delivery) {
+  if (txn.version() < version_0_4 || delivery.record.fanout.is_delivery ||
+      !looks_like_delivery_queue(delivery.ref.queue))
+    return;
+  note_discards(txn, txn.open(source_of(delivery.ref)), discard_reason::subscription_deleted, 1);
+}
 
 /// Returns a refused message to its queue. Only a copy keeps its delay. One that has expired is dropped, unless a task
 /// moved it.
@@ -23,7 +32,10 @@ void take_back(work& txn, queue_state& source, const leaving_message& refused) {
   // a task moved before version_topics.
   if (refused.original.place == place{} && (refused.task != 0 || (item.id.shard() != txn.shard() && is_copy)))
     item.place = {txn.number()};
-  if (item.place < source.record.incarnation.purged) return txn.body_gone(item.body);
+  if (item.place < source.record.incarnation.purged) {
+    if (is_copy) note_copy_without_subscription(txn, source);
+    return txn.body_gone(item.body);
+  }
   const instant due = is_copy && !item.claimed ? item.hidden_until : no_instant;
   item.hidden_until = item.rerun_at = no_instant;
   item.claimed = item.rejected = false;

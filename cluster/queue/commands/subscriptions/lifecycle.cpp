@@ -19,6 +19,8 @@ namespace {
 
 /// A subscription that expires moves its backlog to its dead-letter queue.
 constexpr std::uint16_t version_keeps_backlog = 6;
+/// A subscription that ends still delivers its backlog to a healthy queue, and a deletion counts what it drops.
+constexpr std::uint16_t version_closing = version_0_4;
 
 message_id parsed_id(const stored_subscription& x) { return message_id::parse26(x.record.id).value(); }
 
@@ -27,12 +29,13 @@ void store_subscription(work& w, const stored_subscription& x, const stored_subs
   const std::string key = key::subscription(x.source, x.record.id);
   w.state().put(key, encode(x), before != nullptr ? std::optional(encode(*before)) : std::nullopt);
   const instant expires = x.record.expires;
-  if (before == nullptr || before->record.options != x.record.options || before->record.expires != expires ||
-      before->record.confirmed != x.record.confirmed)
+  const bool was_closed = before != nullptr && before->is_closed, closes = x.is_closed && !was_closed;
+  if (before == nullptr || before->record.options != x.record.options || closes ||
+      (before->record.expires != expires && !was_closed) || before->record.confirmed != x.record.confirmed)
     raise_topic_revision(w, w.open(x.source));
   const bool copies_arrivals = x.record.options.controls.copies_arrivals;
   const bool keeps_expiry = before != nullptr && before->record.expires == expires;
-  if (keeps_expiry && before->record.options.controls.copies_arrivals == copies_arrivals) return;
+  if (keeps_expiry && !closes && before->record.options.controls.copies_arrivals == copies_arrivals) return;
   if (!keeps_expiry && before != nullptr && before->record.expires != no_instant)
     w.state().erase(key::due(before->record.expires, {x.number}), deadline_value(x));
   if (!keeps_expiry && expires != no_instant) {
@@ -42,10 +45,12 @@ void store_subscription(work& w, const stored_subscription& x, const stored_subs
   queue_state& source = w.open(x.source);
   auto& list = source.record.fanout.subscribers;
   const auto at = std::ranges::lower_bound(list, parsed_id(x), {}, &subscriber::id);
+  const subscriber entry = x.is_closed ? subscriber{parsed_id(x), instant{1}} // expired long ago
+                                       : subscriber{parsed_id(x), expires, copies_arrivals};
   if (before != nullptr)
-    *at = {parsed_id(x), expires, copies_arrivals};
+    *at = entry;
   else
-    list.insert(at, {parsed_id(x), expires, copies_arrivals});
+    list.insert(at, entry);
   source.changed = true;
 }
 
@@ -100,8 +105,11 @@ void erase_subscription(work& w, const stored_subscription& x) {
   const std::uint64_t backlog = q.record.messages();
   if (w.ok()) delete_queue(w, q);
   if (!w.ok()) return;
-  if (has_expired(x, w.now())) note_discards(w, source, discard_reason::subscription_expired, backlog);
-  if (!has_expired(x, w.now()) && w.version() >= version_arrivals && !is_reserved_for_delivery(q.ref.queue))
+  const bool is_deleted = x.is_closed ? x.record.ttl.count() == 0 : !has_expired(x, w.now());
+  if (!is_deleted) note_discards(w, source, discard_reason::subscription_expired, backlog);
+  if (is_deleted && w.version() >= version_closing)
+    note_discards(w, source, discard_reason::subscription_deleted, backlog);
+  if (is_deleted && w.version() >= version_arrivals && !is_reserved_for_delivery(q.ref.queue))
     remember_deletion(w.state(), q.ref);
   q.record.fanout = {};
   q.record.surcharge.subscription = 0;
@@ -110,6 +118,27 @@ void erase_subscription(work& w, const stored_subscription& x) {
   raise_topic_revision(w, source);
   w.state().erase(key::subscription(x.source, x.record.id), encode(x));
   if (x.record.expires != no_instant) w.state().erase(key::due(x.record.expires, {x.number}), deadline_value(x));
+}
+
+/// Whether its backlog waits only for room to move.
+bool has_copies_under_way(work& txn, const stored_subscription& stored) {
+  if (txn.version() < version_closing) return false;
+  const queue_record& delivery = txn.open(stored.delivery_queue()).record;
+  const auto& target = delivery.fanout.target;
+  return delivery.messages() > 0 && target && target->missing_since == no_instant &&
+         !delivery.rules.pause_take.value_or(false) && !delivery.rules.has_rate();
+}
+
+/// Erases the subscription, or closes it and checks again a second later.
+void end_subscription(work& txn, const stored_subscription& stored) {
+  if (!has_copies_under_way(txn, stored)) return erase_subscription(txn, stored);
+  static_cast<void>(txn.open(stored.source));
+  if (!txn.ok()) return;
+  stored_subscription closed = stored;
+  closed.is_closed = true;
+  if (!has_expired(stored, txn.now())) closed.record.ttl = duration{0}; // tells a deletion from an expiry
+  closed.record.expires = txn.now() + std::chrono::seconds(1);
+  store_subscription(txn, closed, &stored);
 }
 
 bool has_backlog_to_keep(work& txn, const stored_subscription& stored) {
@@ -130,7 +159,7 @@ std::optional<stored_subscription> find_same_target(work& w, const queue_state& 
   for (auto& one : read_subscriptions(w, source)) {
     const bool is_other = what.action == subscribe_action::create || one.record.id != what.id;
     if (has_expired(one, w.now())) {
-      if (!has_backlog_to_keep(w, one)) erase_subscription(w, one);
+      if (!has_backlog_to_keep(w, one) && !has_copies_under_way(w, one)) erase_subscription(w, one);
     } else if (is_other && one.record.options.url == options.url && one.record.options.queue == options.queue) {
       found = std::move(one);
     }
@@ -266,7 +295,7 @@ subscription_reply change_subscription(work& w, queue_state& source, const subsc
   if (!w.ok()) return {};
   if (what.if_revision != 0 && what.if_revision != q.record.settings_revision) return {errc::etag_mismatch};
   if (what.action == subscribe_action::erase) {
-    erase_subscription(w, *before);
+    end_subscription(w, *before);
     return {};
   }
   if (what.options) {
@@ -313,7 +342,7 @@ void delete_subscriptions(work& w, queue_state& q) {
     if (const auto own = read_subscription(w, key::subscription_of(q.ref))) erase_subscription(w, *own);
     return;
   }
-  for (const auto& one : read_subscriptions(w, q)) erase_subscription(w, one);
+  for (const auto& one : read_subscriptions(w, q)) end_subscription(w, one);
 }
 
 void expire_subscription(work& w, std::string_view deadline_value, std::size_t floor) {
@@ -323,7 +352,7 @@ void expire_subscription(work& w, std::string_view deadline_value, std::size_t f
   const auto backlog = has_backlog_to_keep(w, *expired) ? dead_letter_all(w, w.open(expired->delivery_queue()), floor)
                                                         : drain_result::empty;
   if (!w.ok() || backlog == drain_result::out_of_budget) return;
-  if (backlog == drain_result::empty) return erase_subscription(w, *expired);
+  if (backlog == drain_result::empty) return end_subscription(w, *expired);
   // A deadline that stayed due while the other shard is down would hold up all later ones.
   stored_subscription postponed = *expired;
   postponed.record.expires = w.now() + std::chrono::seconds(1);
@@ -332,7 +361,8 @@ void expire_subscription(work& w, std::string_view deadline_value, std::size_t f
 
 void restore_subscription(work& w, const stored_subscription& x) {
   // If the source's record was lost, it must become a topic again, or the filter would be ignored.
-  if (queue_record& source = w.open(x.source).record; x.record.options.needs_topic() && !source.has_settings()) {
+  if (queue_record& source = w.open(x.source).record;
+      x.record.options.needs_topic() && !source.has_settings() && !x.is_closed) {
     source.rules.topic = true;
     source.settings_revision = source.incarnation.created = w.number();
   }

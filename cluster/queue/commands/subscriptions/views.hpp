@@ -7,7 +7,7 @@
 namespace burrow::queue {
 
 [[nodiscard]] inline bool has_expired(const stored_subscription& x, instant now) {
-  return x.record.expires != no_instant && x.record.expires <= now;
+  return x.is_closed || (x.record.expires != no_instant && x.record.expires <= now);
 }
 
 /// These two include subscriptions that have expired and are not deleted yet.

@@ -91,7 +91,9 @@ errc check_topic_change(work& txn, const queue_state& queue, const configure& co
     return has_skipping_schedule(txn, queue) ? errc::is_topic : errc::ok;
   }
   if (!record.rules.is_topic() || command.deletes_queue) return errc::ok;
-  const auto needs_topic = [](const stored_subscription& one) { return one.record.options.needs_topic(); };
+  const auto needs_topic = [](const stored_subscription& one) {
+    return !one.is_closed && one.record.options.needs_topic();
+  };
   return std::ranges::any_of(read_subscriptions(txn, queue), needs_topic) ? errc::not_a_topic : errc::ok;
 }
 
