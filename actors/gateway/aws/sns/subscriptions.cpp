@@ -72,6 +72,28 @@ checked<queue::subscription_options> endpoint_options(const request& r, std::str
   return options;
 }
 
+/// A native queue without settings exists only while it has messages, so it would lose copies whenever its workers have
+/// caught up. Such a queue gets empty settings.
+step keep_queue(const request& r, const std::string& name, const step& then) {
+  if (name.empty()) return then;
+  const queue_ref target{r.by.names.tenant, name};
+  const auto store_settings = [&r, target, then](const queue::stats_answer& stats) -> step {
+    const queue::queue_summary& found = stats.summary;
+    if (found.has_settings || found.visible + found.delayed + found.claimed == 0) return then;
+    queue::configure command;
+    command.action = queue::configure_action::merge;
+    command.fallback = r.with.defaults;
+    return perform<queue::settings_reply>(target, std::move(command), [then](const queue::settings_reply& reply) {
+      return reply.problem == errc::ok ? then : step(error{reply.problem});
+    });
+  };
+  return perform<queue::stats_answer>(target, queue::queue_stats{}, store_settings);
+}
+
+step keep_targets(const request& r, const queue::subscription_options& options, const step& then) {
+  return options.queue.empty() ? then : keep_queue(r, options.queue, keep_queue(r, options.dead_letter, then));
+}
+
 /// Frameworks repeat Subscribe at every start. The shard finds the subscription with the same endpoint, so requests
 /// that race get the same one.
 struct subscription_creation {
@@ -113,7 +135,8 @@ struct subscription_creation {
     for (const auto& [name, value] : given)
       if (is_repeat && !is_same_value(value, subscription_value(r, stored.options, name)))
         return invalid_parameter("Attributes", "Subscription already exists with different attributes");
-    if (!is_pending(stored)) return r.text_result("SubscriptionArn", subscription_arn(r, topic, stored));
+    if (!is_pending(stored))
+      return keep_targets(r, stored.options, r.text_result("SubscriptionArn", subscription_arn(r, topic, stored)));
     return is_repeat ? renew(*reply.item) : ask_for_confirmation(stored);
   }
 
@@ -168,7 +191,8 @@ struct subscription_change {
     }
     return perform<queue::subscription_reply>(
         source, std::move(command), [*this](const queue::subscription_reply& reply) -> step {
-          if (reply.problem == errc::ok) return r.no_result();
+          if (reply.problem == errc::ok && reply.item)
+            return keep_targets(r, reply.item->record.options, r.no_result());
           if (reply.problem != errc::etag_mismatch || attempt == subscription_change_attempts_max)
             return refusal_of_subscribe(r, reply);
           return subscription_change{r, name, attempt + 1}.read();

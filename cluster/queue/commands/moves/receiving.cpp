@@ -7,6 +7,7 @@
 #include "cluster/queue/commands/moves/departure.hpp"
 #include "cluster/queue/commands/moves/hold.hpp"
 #include "cluster/queue/commands/subscriptions/backlog_limit.hpp"
+#include "cluster/queue/commands/topics/missing_targets.hpp"
 
 namespace burrow::queue {
 namespace {
@@ -28,6 +29,7 @@ bool refuse_if_missing(work& txn, const queue_state& target, const moved_message
   if (item.route.revision > target.record.partition.layout.revision) return false;
   if (kind == arrival_kind::redrive && (target.record.rules.is_topic() || exceeds_backlog_limit(target.record, 1)))
     return true;
+  if (item.needs_queue && kind == arrival_kind::copy) return !exists_for_copies(txn, target);
   return (item.needs_queue && !target.record.is_existing_queue()) || refuse_copy(txn, target, kind);
 }
 

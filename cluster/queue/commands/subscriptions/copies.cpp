@@ -63,7 +63,7 @@ void check_local_target(work& txn, queue_state& delivery) {
   const queue_state& queue = txn.open({delivery.ref.tenant, target->queue});
   if (!txn.ok()) return;
   const bool is_missing =
-      target->skips_missing ? !queue.record.is_existing_queue() : refuse_copy(txn, queue, arrival_kind::copy);
+      target->skips_missing ? !exists_for_copies(txn, queue) : refuse_copy(txn, queue, arrival_kind::copy);
   note_delivery(txn, delivery, is_missing);
 }
 

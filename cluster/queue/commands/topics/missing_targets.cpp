@@ -49,9 +49,13 @@ void carry_out_diversion(work& txn, queue_state& delivery, const message& copy, 
 
 } // namespace
 
+bool exists_for_copies(work& txn, const queue_state& target) {
+  return target.record.is_existing_queue() || (target.exists() && txn.version() >= version_0_4);
+}
+
 bool is_target_missing_here(work& txn, const queue_state& delivery) {
   const forward_target& target = delivery.record.fanout.target.value();
-  return target.skips_missing && !txn.open({delivery.ref.tenant, target.queue}).record.is_existing_queue();
+  return target.skips_missing && !exists_for_copies(txn, txn.open({delivery.ref.tenant, target.queue}));
 }
 
 void drop_undeliverable(work& txn, queue_state& delivery, const message& copy) {

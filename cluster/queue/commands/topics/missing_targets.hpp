@@ -7,6 +7,8 @@
 
 namespace burrow::queue {
 
+/// Whether the queue has settings or, from version 7, messages.
+[[nodiscard]] bool exists_for_copies(work& txn, const queue_state& target);
 /// Whether the target is such a queue. Only meaningful for a copy whose route ends on this shard.
 [[nodiscard]] bool is_target_missing_here(work& txn, const queue_state& delivery);
 
