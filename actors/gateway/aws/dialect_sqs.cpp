@@ -2,11 +2,13 @@
 
 #include "actors/common/http_limits.hpp"
 #include "actors/gateway/api/step.hpp"
+#include "actors/gateway/aws/common/arn_spelling.hpp"
 #include "actors/gateway/aws/common/body_hasher.hpp"
 #include "actors/gateway/aws/common/sigv4_canonical.hpp"
 #include "actors/gateway/aws/sns/confirmation.hpp"
 #include "actors/gateway/aws/sns/services.hpp"
 #include "actors/gateway/aws/sqs/actions/actions.hpp"
+#include "actors/text/percent.hpp"
 
 #include <algorithm>
 
@@ -55,6 +57,16 @@ std::string signer_of(const http_request& request) {
   const auto id = text.substr(at + name.size(), text.find('/', at) - at - name.size());
   const bool plain = std::ranges::all_of(id, [](char c) { return c > 0x20 && c < 0x7F; });
   return plain && id.size() <= sender_bytes_max ? std::string{id} : std::string{};
+}
+
+/// The third part of `Credential=KEY/DAY/REGION/...`. The signature need not be valid.
+std::string signed_region_of(const http_request& request) {
+  const auto header = request.field("authorization");
+  const std::string text = header.empty() ? percent_decoded_leniently(request.query) : std::string{header};
+  auto start = text.find("Credential=");
+  for (int part = 0; part < 2 && start != std::string::npos; ++part) start = text.find('/', start + 1);
+  const auto region = start == std::string::npos ? "" : text.substr(start + 1, text.find('/', start + 1) - start - 1);
+  return aws::is_region_name(region) ? region : std::string{aws::default_region};
 }
 
 class sigv4_signature final : public request_signature {
@@ -167,6 +179,7 @@ body_rule dialect_sqs::body_limit(const http_request& head) const {
 caller dialect_sqs::caller_of(const http_request& request) const {
   caller out;
   out.names = {request.tenant, request.account, options_.region, tools_.defaults.body_bytes_max};
+  if (options_.region == aws::client_region) out.names.region = signed_region_of(request);
   if (tools_.has_alias) out.names.has_alias = &tools_.has_alias;
   if (request.tenant.empty()) { // nobody was asked
     out.names.tenant = options_.account;

@@ -1,6 +1,7 @@
 #include "actors/gateway/aws/sns/subscription_attributes.hpp"
 
 #include "actors/filters/policy_text.hpp"
+#include "actors/gateway/aws/common/arn_spelling.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
 #include "actors/gateway/aws/sns/delivery_policy.hpp"
 #include "actors/text/json_document.hpp"
@@ -15,6 +16,17 @@ constexpr std::size_t delivery_policy_bytes_max = 8192, quoted_value_bytes_max =
 
 std::string invalid_choice(std::string_view value, std::string_view advice) {
   return std::string{"Invalid value ["}.append(value.substr(0, quoted_value_bytes_max)).append("]. ").append(advice);
+}
+
+std::string spelling_option(const std::string& attribute) { return attribute + "Prefix"; }
+
+std::string shown_arn(const request& r, const queue::subscription_options& options, const std::string& attribute,
+                      std::string own) {
+  return r.by.names.as_written(std::move(own), aws::dialect_option(options, spelling_option(attribute)));
+}
+
+std::string redrive_policy_to(const std::string& arn) {
+  return nlohmann::ordered_json{{"deadLetterTargetArn", arn}}.dump();
 }
 
 // Each of these returns why the value is refused, or an empty text.
@@ -58,6 +70,7 @@ std::string set_redrive_policy(const request& r, std::string_view value, queue::
     return sqs::is_fifo(*name) ? "must use a standard queue as DLQ for a standard Subscription."
                                : "must use a FIFO queue as DLQ for a FIFO Subscription to a FIFO Topic.";
   options.dead_letter = std::move(*name);
+  note_spelling(options, "RedriveArn", arn, r.by.names.arn_of(options.dead_letter));
   return {};
 }
 
@@ -81,13 +94,19 @@ std::string subscription_arn(const request& r, std::string_view topic, const que
   return r.scope().subscription_arn(topic, message_id::parse26(record.id).value_or(message_id{}));
 }
 
+void note_spelling(queue::subscription_options& options, const std::string& attribute, std::string_view written,
+                   std::string_view own) {
+  aws::set_dialect_option(options, spelling_option(attribute), aws::arn_spelling(written, own));
+}
+
 sqs::pairs subscription_summary(const request& r, std::string_view topic, const queue::subscription& record) {
   const auto& url = record.options.url;
   return {{"SubscriptionArn", is_pending(record) ? "PendingConfirmation" : subscription_arn(r, topic, record)},
           {"Owner", r.by.names.account},
           {"Protocol", url.empty() ? "sqs" : url.substr(0, url.find(':'))},
-          {"Endpoint", url.empty() ? r.by.names.arn_of(record.options.queue) : url},
-          {"TopicArn", r.scope().topic_arn(topic)}};
+          {"Endpoint",
+           url.empty() ? shown_arn(r, record.options, "Endpoint", r.by.names.arn_of(record.options.queue)) : url},
+          {"TopicArn", shown_arn(r, record.options, "TopicArn", r.scope().topic_arn(topic))}};
 }
 
 sqs::pairs subscription_attributes(const request& r, std::string_view topic, const queue::subscription_view& view) {
@@ -104,6 +123,9 @@ sqs::pairs subscription_attributes(const request& r, std::string_view topic, con
   for (const auto& option : settable_options) {
     if (option.name == "FilterPolicyScope" && record.options.topic.filter.empty()) continue;
     auto value = subscription_value(r, record.options, option.name);
+    if (option.name == "RedrivePolicy" && !value.empty())
+      value =
+          redrive_policy_to(shown_arn(r, record.options, "RedriveArn", r.by.names.arn_of(record.options.dead_letter)));
     if (!value.empty()) out.emplace_back(option.name, std::move(value));
   }
   return out;
@@ -117,7 +139,7 @@ std::string subscription_value(const request& r, const queue::subscription_optio
     return options.topic.scope == queue::filter_scope::body ? "MessageBody" : "MessageAttributes";
   if (attribute != "RedrivePolicy") return aws::dialect_option(options, attribute);
   if (options.dead_letter.empty()) return {};
-  return nlohmann::ordered_json{{"deadLetterTargetArn", r.by.names.arn_of(options.dead_letter)}}.dump();
+  return redrive_policy_to(r.by.names.arn_of(options.dead_letter));
 }
 
 std::optional<refusal> apply_subscription_attributes(const request& r, const sqs::pairs& attributes,

@@ -15,6 +15,9 @@ namespace burrow::sns {
 [[nodiscard]] bool is_pending(const queue::subscription& record);
 
 [[nodiscard]] std::string subscription_arn(const request& r, std::string_view topic, const queue::subscription& record);
+/// Stores how the client wrote the ARN in an attribute (common/arn_spelling.hpp).
+void note_spelling(queue::subscription_options& options, const std::string& attribute, std::string_view written,
+                   std::string_view own);
 /// What a list shows of a subscription, in the order of its elements.
 [[nodiscard]] sqs::pairs subscription_summary(const request& r, std::string_view topic,
                                               const queue::subscription& record);

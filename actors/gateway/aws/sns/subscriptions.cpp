@@ -1,5 +1,6 @@
 // Subscribing, and reading, changing and deleting a subscription (proto/api/sns.md section 3). The rules are those of
 // all dialects: api/subscription_rules.hpp.
+#include "actors/gateway/aws/common/arn_spelling.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
 #include "actors/gateway/aws/sns/confirmation.hpp"
 #include "actors/gateway/aws/sns/delivery_policy.hpp"
@@ -28,6 +29,8 @@ queue::subscription_options options_of_sns() {
 void set_base_url(const request& r, queue::subscription_options& options) {
   aws::set_dialect_option(options, aws::base_url_option, r.by.base_url);
   aws::set_dialect_option(options, aws::account_option, r.by.names.account);
+  aws::set_dialect_option(options, aws::region_option,
+                          r.by.names.region == aws::default_region ? "" : r.by.names.region);
 }
 
 checked<queue::subscription_options> url_options(const request& r, std::string_view protocol) {
@@ -69,6 +72,7 @@ checked<queue::subscription_options> endpoint_options(const request& r, std::str
                              "FIFO SQS Queues can not be subscribed to standard SNS topics");
   auto options = options_of_sns();
   options.queue = std::move(*target);
+  note_spelling(options, "Endpoint", endpoint, r.by.names.arn_of(options.queue));
   return options;
 }
 
@@ -109,6 +113,7 @@ struct subscription_creation {
     given = r.form.attributes();
     if (auto why = apply_subscription_attributes(r, given, "Attributes Reason: ", wanted)) return std::move(*why);
     aws::set_dialect_option(wanted, "SubscriptionPrincipal", r.user_arn());
+    note_spelling(wanted, "TopicArn", r.form.text("TopicArn"), r.scope().topic_arn(topic));
     const auto source = r.queue_of(topic);
     const auto& rules = r.with.subscriptions;
     if (const auto why = rules.check(source.queue, wanted, nullptr))

@@ -8,8 +8,8 @@
 
 namespace burrow::aws {
 
-// Names in `dialect_options`. The first two are as they were for the request that subscribed.
-inline constexpr std::string_view base_url_option = "BaseUrl", account_option = "Account",
+// Names in `dialect_options`. The first three are as they were for the request that subscribed.
+inline constexpr std::string_view base_url_option = "BaseUrl", account_option = "Account", region_option = "Region",
                                   content_type_option = "ContentType";
 inline constexpr std::string_view content_type_default = "text/plain; charset=UTF-8";
 /// The name in `meta` under which a confirmation has its encrypted token.

@@ -1,5 +1,6 @@
 #include "actors/gateway/aws/sns/webhook_format.hpp"
 
+#include "actors/gateway/aws/common/arn_spelling.hpp"
 #include "actors/gateway/aws/common/envelope.hpp"
 #include "actors/gateway/aws/sns/url_subscription.hpp"
 #include "actors/text/json_scan.hpp"
@@ -49,6 +50,8 @@ sns_target sns_target_of(const queue::subscription_view& view, const policy& rul
   const auto& options = view.record.options;
   const sns_site& site = rules.sns();
   sns_target out{.rules = &rules, .signer = std::move(signer), .region = site.region, .base_url = site.base_url};
+  if (out.region == aws::client_region) out.region = aws::dialect_option(options, aws::region_option);
+  if (!aws::is_region_name(out.region)) out.region = aws::default_region;
   // The stored number is out of date after a restore under another name, or once authentication is turned on.
   if (site.account_of) out.account = site.account_of(view.source.tenant);
   if (out.account.empty()) out.account = aws::dialect_option(options, aws::account_option);

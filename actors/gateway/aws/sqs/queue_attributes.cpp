@@ -1,5 +1,6 @@
 #include "actors/gateway/aws/sqs/queue_attributes.hpp"
 
+#include "actors/gateway/aws/common/arn_spelling.hpp"
 #include "actors/text/json_members.hpp"
 #include "actors/text/json_syntax.hpp"
 #include "actors/text/json_write.hpp"
@@ -15,7 +16,7 @@ namespace {
 
 using queue::setting;
 
-constexpr std::string_view times_attribute = "times";
+constexpr std::string_view times_attribute = "times", redrive_spelling_attribute = "RedriveArnPrefix";
 constexpr std::string_view visibility = "VisibilityTimeout", wait_time = "ReceiveMessageWaitTimeSeconds";
 constexpr std::size_t policy_bytes_max = 8192, key_id_bytes_max = 2048;
 constexpr std::size_t source_arns_max = 10;
@@ -73,10 +74,12 @@ std::optional<refusal> set_number(const number_row& row, std::string_view text, 
   return std::nullopt;
 }
 
-std::optional<refusal> set_redrive(std::string_view text, const naming& names, queue::settings_change& out) {
+std::optional<refusal> set_redrive(std::string_view text, const queue::settings& now, const naming& names,
+                                   queue::settings_change& out) {
   constexpr std::string_view name = "RedrivePolicy";
   out.named |= bit_of(setting::dead_letter);
   out.values.rules.dead_letter.reset();
+  if (!stored_value(now, redrive_spelling_attribute).empty()) store_value(redrive_spelling_attribute, {}, now, out);
   if (text.empty()) return std::nullopt;
   std::string target;
   std::optional<std::int64_t> claims = default_receive_count;
@@ -99,6 +102,8 @@ std::optional<refusal> set_redrive(std::string_view text, const naming& names, q
     return bad_policy(text, name, "Invalid value for maxReceiveCount: must be an integer between 1 and 1000.");
   auto queue = names.queue_in(target);
   if (!queue) return bad_policy(text, name, "deadLetterTargetArn must be the ARN of a queue in this account.");
+  if (const auto spelling = aws::arn_spelling(target, names.arn_of(*queue)); !spelling.empty())
+    store_value(redrive_spelling_attribute, spelling, now, out);
   queue::dead_letter_rule rule;
   rule.queue = std::move(*queue);
   rule.max_claims = static_cast<std::uint16_t>(*claims);
@@ -164,7 +169,7 @@ std::optional<refusal> set_attribute(std::string_view name, std::string_view val
                                      const queue::settings& now, const naming& names, queue::settings_change& out) {
   if (is_fifo_attribute(name)) return set_fifo_attribute(name, value, queue, out);
   if (const auto* number = number_named(name)) return set_number(*number, value, out);
-  if (name == "RedrivePolicy") return set_redrive(value, names, out);
+  if (name == "RedrivePolicy") return set_redrive(value, now, names, out);
   if (name == "Policy" || name == "RedriveAllowPolicy" || name == "KmsMasterKeyId")
     return set_text(name, value, now, out);
   if (name == "SqsManagedSseEnabled") {
@@ -176,9 +181,9 @@ std::optional<refusal> set_attribute(std::string_view name, std::string_view val
   return refusal{fault::invalid_attribute_name, "Unknown Attribute " + std::string{name.substr(0, 200)} + "."};
 }
 
-std::string redrive_text(const queue::dead_letter_rule& rule, const naming& names) {
+std::string redrive_text(const queue::dead_letter_rule& rule, const naming& names, std::string_view spelling = {}) {
   std::string out = "{\"deadLetterTargetArn\":";
-  json_string(out, names.arn_of(rule.queue));
+  json_string(out, names.as_written(names.arn_of(rule.queue), spelling));
   out += ",\"maxReceiveCount\":";
   append_number(out, rule.max_claims);
   return out + "}";
@@ -196,6 +201,11 @@ std::pair<std::string, std::string> times_of(const queue::settings& of) {
 
 std::string naming::arn_of(std::string_view queue) const {
   return "arn:aws:sqs:" + region + ":" + account + ":" + std::string{queue};
+}
+
+std::string naming::as_written(std::string arn, std::string_view spelling) const {
+  if (!spelling.empty() && is_own(aws::account_in_spelling(spelling))) arn.replace(0, arn.rfind(':') + 1, spelling);
+  return arn;
 }
 
 bool is_queue_name(std::string_view name) {
@@ -280,6 +290,11 @@ std::optional<std::string> value_of(std::string_view attribute, const queue::set
     return redrive_text(*of.rules.dead_letter, names);
   }
   return label();
+}
+
+std::optional<std::string> shown_value_of(std::string_view attribute, const queue::settings& of, const naming& names) {
+  if (attribute != "RedrivePolicy" || !of.rules.dead_letter) return value_of(attribute, of, names);
+  return redrive_text(*of.rules.dead_letter, names, stored_value(of, redrive_spelling_attribute));
 }
 
 std::optional<refusal> change_attributes(const pairs& given, std::string_view queue, const queue::settings& now,

@@ -24,6 +24,8 @@ struct naming {
   const alias_test* has_alias = nullptr; ///< as in dialect_environment
 
   [[nodiscard]] std::string arn_of(std::string_view queue) const;
+  /// The ARN as a client wrote it (common/arn_spelling.hpp), unless that no longer names this account.
+  [[nodiscard]] std::string as_written(std::string arn, std::string_view spelling) const;
   /// Whether the account part of a URL or ARN refers to this account.
   [[nodiscard]] bool is_own(std::string_view owner) const;
   /// The queue of an ARN with any partition and region. Nothing if the ARN is malformed or names another account.
@@ -43,6 +45,9 @@ struct naming {
 /// An attribute that somebody has set or that has a default; nothing: else, and for counters.
 [[nodiscard]] std::optional<std::string> value_of(std::string_view attribute, const queue::settings& of,
                                                   const naming& names);
+/// The same with ARNs as they were written, for responses. Compare only the results of value_of().
+[[nodiscard]] std::optional<std::string> shown_value_of(std::string_view attribute, const queue::settings& of,
+                                                        const naming& names);
 /// Names of all attributes that value_of() and counters know.
 [[nodiscard]] const std::vector<std::string_view>& attribute_names();
 [[nodiscard]] bool is_counter(std::string_view attribute);

@@ -122,7 +122,7 @@ http_response attributes_response(const request& r, const std::vector<std::strin
   for (const auto name : wanted) {
     auto value = is_counter(name)     ? std::optional{counter_value(name, counts)}
                  : name == "QueueArn" ? std::optional{r.by.names.arn_of(r.name)}
-                                      : value_of(name, stored, r.by.names);
+                                      : shown_value_of(name, stored, r.by.names);
     if (value) attributes.emplace_back(name, std::move(*value));
   }
   reply out{r.in};
