@@ -5,6 +5,7 @@
 #include "actors/gateway/aws/sns/handlers.hpp"
 #include "actors/gateway/aws/sns/message.hpp"
 #include "actors/gateway/aws/sns/topic_attributes.hpp"
+#include "actors/gateway/aws/sqs/message_attributes.hpp"
 
 #include <algorithm>
 #include <set>
@@ -13,13 +14,6 @@ namespace burrow::sns {
 namespace {
 
 constexpr std::size_t publish_entries_max = 10, entry_id_bytes_max = 80, quoted_id_bytes_max = 1024;
-
-/// Nothing if the header is absent or cannot be stored. Tracing must not fail a publish.
-std::optional<aws::typed_value> trace_header_of(const http_request& http) {
-  const auto value = http.field("x-amzn-trace-id");
-  if (value.empty() || value.size() > aws::trace_header_bytes_max || !aws::is_text(value)) return std::nullopt;
-  return aws::typed_value{"AWSTraceHeader", "String", std::string{value}, true};
-}
 
 class publication final : public guarded_request {
  public:
@@ -102,7 +96,7 @@ class publication final : public guarded_request {
       const bool is_by_group = topic.value_of("FifoThroughputScope") == "MessageGroup";
       item.once = is_by_group ? queue::once_in::group : queue::once_in::queue;
     }
-    const auto trace = trace_header_of(r_.http);
+    const auto trace = sqs::trace_header_of(r_.http);
     std::string stored{message.text};
     stored += aws::store_attributes(message.attributes, trace ? &*trace : nullptr, item.attributes);
     item.body = static_cast<std::uint32_t>(bodies.size());

@@ -80,8 +80,8 @@ std::string check_system(const std::vector<typed_value>& attributes) {
   return too_long ? "AWSTraceHeader must have at most 32768 bytes." : "";
 }
 
-std::string keep(const entry& from, queue::message_attributes& to) {
-  return aws::store_attributes(from.attributes, from.system.empty() ? nullptr : &from.system.front(), to);
+std::string keep(const entry& from, queue::message_attributes& to, const typed_value* trace) {
+  return aws::store_attributes(from.attributes, from.system.empty() ? trace : &from.system.front(), to);
 }
 
 void keep_wanted(std::vector<typed_value>& attributes, const std::vector<std::string>& wanted) {
@@ -93,6 +93,12 @@ void keep_wanted(std::vector<typed_value>& attributes, const std::vector<std::st
     });
   };
   std::erase_if(attributes, [&](const typed_value& x) { return !asked(x); });
+}
+
+std::optional<aws::typed_value> trace_header_of(const http_request& http) {
+  const auto value = http.field("x-amzn-trace-id");
+  if (value.empty() || value.size() > aws::trace_header_bytes_max || !aws::is_text(value)) return std::nullopt;
+  return aws::typed_value{"AWSTraceHeader", "String", std::string{value}, true};
 }
 
 } // namespace burrow::sqs

@@ -1,6 +1,7 @@
 // What SQS adds to the attributes of typed_attributes.hpp: its own limits, digests, and the choice of a receive.
 #pragma once
 
+#include "actors/gateway/api/http.hpp"
 #include "actors/gateway/aws/common/input.hpp"
 #include "cluster/queue/types/message.hpp"
 
@@ -35,11 +36,13 @@ using aws::size_of;
 
 /// What is wrong with the attributes of a message; empty: nothing. They are put in the order of their names.
 [[nodiscard]] std::string put_in_order(std::vector<typed_value>& attributes);
+/// X-Amzn-Trace-Id as a system attribute. Nothing if it is absent or cannot be stored: tracing must not fail a send.
+[[nodiscard]] std::optional<typed_value> trace_header_of(const http_request& http);
 /// The one system attribute that may be sent: AWSTraceHeader.
 [[nodiscard]] std::string check_system(const std::vector<typed_value>& attributes);
 
-/// aws::store_attributes() for an entry.
-[[nodiscard]] std::string keep(const entry& from, queue::message_attributes& to);
+/// aws::store_attributes() for an entry. Its own AWSTraceHeader takes precedence over `trace`.
+[[nodiscard]] std::string keep(const entry& from, queue::message_attributes& to, const typed_value* trace = nullptr);
 
 /// Those that a receive asks for: names, `All`, `*`, `.*`, `NAME.*`.
 void keep_wanted(std::vector<typed_value>& attributes, const std::vector<std::string>& wanted);

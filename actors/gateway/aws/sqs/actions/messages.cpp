@@ -110,6 +110,7 @@ std::optional<refusal> check_send(request& r, const queue::settings& settings) {
 /// Moves the valid entries into the insert of `op`.
 send_entries fill_insert(request& r, const queue::settings& settings, operation& op) {
   send_entries entries;
+  const auto trace = trace_header_of(r.http);
   for (auto& one : r.in.entries) {
     auto checked = item_of(r, settings, one);
     if (auto* why = std::get_if<refusal>(&checked)) {
@@ -120,7 +121,7 @@ send_entries fill_insert(request& r, const queue::settings& settings, operation&
     item.body = static_cast<std::uint32_t>(op.bodies.size());
     auto digest = r.with.digests.of(one.body);
     const auto body_size = one.body.size();
-    one.body += keep(one, item.attributes);
+    one.body += keep(one, item.attributes, trace ? &*trace : nullptr);
     item.body_size = static_cast<std::uint32_t>(one.body.size());
     item.body_hash = hash_of(one.body);
     entries.sent.push_back({&one, std::move(digest), op.bodies.emplace_back(std::move(one.body)), body_size});
