@@ -18,19 +18,6 @@ constexpr unsigned router_rounds_max = 16;
 /// Values of dispatching::requester::kind.
 constexpr std::uint8_t call_handle = 0, job_handle = 1;
 
-/// Waits for the operation of a step.
-struct pending_step final : dispatcher_job {
-  pending_step(call_ptr waiting, dispatch_steps::step::continuation rest)
-      : owner(std::move(waiting))
-      , then(std::move(rest)) {}
-  void completed(dispatcher_state& dispatcher, std::shared_ptr<operation_result> outcome) override {
-    dispatcher.run_step(owner, then(*outcome));
-  }
-
-  call_ptr owner;
-  dispatch_steps::step::continuation then;
-};
-
 std::vector<filter_attribute> decode_for_filters(const queue::message_attributes& stored, std::string_view body) {
   return aws::for_filters(aws::attributes_of(stored, body).sent);
 }
@@ -110,20 +97,27 @@ void dispatcher_state::on_work(dispatcher_work& work) {
 void dispatcher_state::begin(const call_ptr& what) {
   if (what->hops > 0) return run_step(what, what->made.what); // the sender's dispatcher has run the other steps
   const auto& body = what->made.what->what;
-  if (std::holds_alternative<read_limits>(body)) return start_read_limits(*this, what);
-  if (queue::kind_of(body).scope == queue::operation_scope::on_account) return start_scatter_gather(*this, what);
+  if (std::holds_alternative<read_limits>(body) || queue::kind_of(body).scope == queue::operation_scope::on_account) {
+    const auto respond = [this, what](operation_result outcome) { run_step(what, std::move(outcome)); };
+    return gathering::scatter_gather(*this, *what->made.what, what->made.options.after_is_marker, respond);
+  }
   run_step(what, dispatch_steps::first_step(what->made, options_.routing));
 }
 
 void dispatcher_state::run_step(const call_ptr& owner, dispatch_steps::step next) {
   if (next.outcome) return finish(owner, std::move(next.outcome));
-  if (next.then) return send(std::move(next.what), std::make_shared<pending_step>(owner, std::move(next.then)));
+  if (next.then) {
+    auto resume = [this, owner, then = std::move(next.then)](operation_result outcome) {
+      run_step(owner, then(outcome));
+    };
+    return run_on_queue(std::move(next.what), std::move(resume));
+  }
   owner->number =
       core_.start(std::move(next.what), {owner, call_handle}, {owner->hops, owner->asked_by, owner->patience});
 }
 
-void dispatcher_state::send(std::shared_ptr<operation> what, job_ptr job) {
-  core_.start(std::move(what), {std::move(job), job_handle});
+void dispatcher_state::run_on_queue(std::shared_ptr<operation> request, gathering::result_handler then) {
+  core_.start(std::move(request), {std::make_shared<gathering::result_handler>(std::move(then)), job_handle});
 }
 
 void dispatcher_state::finish(const call_ptr& what, std::shared_ptr<operation_result> outcome) {
@@ -139,7 +133,7 @@ void dispatcher_state::carry_out(const dispatching::finish_request& effect) {
   }
   if (!effect.to.handle) return;
   if (effect.to.kind == call_handle) return finish(std::static_pointer_cast<call>(effect.to.handle), effect.outcome);
-  static_cast<dispatcher_job*>(effect.to.handle.get())->completed(*this, effect.outcome);
+  (*static_cast<gathering::result_handler*>(effect.to.handle.get()))(*effect.outcome);
 }
 
 // ---- after each message ---------------------------------------------------------------------------------------------

@@ -8,9 +8,9 @@ namespace burrow {
 
 using dispatching::call_kind;
 
-void dispatcher_state::ask(shard_id shard, decltype(queue::query::what) what, job_ptr job) {
+void dispatcher_state::read_shard(shard_id shard, queue::query query, gathering::answer_handler then) {
   shard_calls_.emplace(core_.start_call(shard, call_kind::read),
-                       shard_call{shard, question{{}, {{}, std::move(what)}, false}, std::move(job), nullptr});
+                       shard_call{shard, question{{}, std::move(query), false}, std::move(then), nullptr});
 }
 
 void dispatcher_state::on_routed(routed_work& routed) {
@@ -70,7 +70,7 @@ void dispatcher_state::carry_out(const dispatching::finish_call& effect) {
     return call_results_[done.sender].replies.push_back(std::move(done.reply));
   }
   if (effect.failure != errc::ok) done.answer.outcome = effect.failure;
-  if (done.job) return done.job->answered(*this, done.shard, std::move(done.answer.outcome));
+  if (done.then) return done.then(std::move(done.answer.outcome));
   done.answer.to = std::get<question>(done.content).from;
   call_results_[done.sender].answers.push_back(std::move(done.answer));
 }

@@ -3,7 +3,7 @@
 // node, dispatcher_forward.cpp the other nodes, dispatcher_calls.cpp the calls to replicas, and dispatcher_waiters.cpp
 // the accounts' limits on held requests.
 //
-// steps/ has the requests that need several operations in a row, and scatter_gather.cpp those that need many shards.
+// steps/ has the requests that need several operations in a row.
 #pragma once
 
 #include "actors/dispatch/steps/steps.hpp"
@@ -13,6 +13,7 @@
 #include "actors/dispatch/leader_view.hpp"
 #include "actors/dispatch/long_poll.hpp"
 #include "actors/dispatch/partition_name.hpp"
+#include "cluster/routing/accounts/scatter_gather.hpp"
 #include "cluster/routing/dispatch/dispatcher.hpp"
 
 #include <caf/actor_addr.hpp>
@@ -26,30 +27,10 @@
 
 namespace burrow {
 
-class dispatcher_state;
-
-/// A request in several steps. Kept alive by the steps that are under way.
-class dispatcher_job : public std::enable_shared_from_this<dispatcher_job> {
- public:
-  virtual ~dispatcher_job() = default;
-  /// An operation that it sent to a queue came back.
-  virtual void completed(dispatcher_state&, std::shared_ptr<operation_result>) {}
-  /// A question that it asked a shard was answered.
-  virtual void answered(dispatcher_state&, shard_id, result<queue::answer>) {}
-};
-using job_ptr = std::shared_ptr<dispatcher_job>;
-
-class dispatcher_state final : private dispatching::environment {
+class dispatcher_state final : private dispatching::environment, private gathering::shard_access {
  public:
   dispatcher_state(caf::event_based_actor* self, dispatcher_options options);
   caf::behavior make_behavior();
-
-  // For jobs.
-  void send(std::shared_ptr<operation> what, job_ptr job);
-  void ask(shard_id shard, decltype(queue::query::what) what, job_ptr job);
-  void finish(const call_ptr& what, std::shared_ptr<operation_result> outcome);
-  void run_step(const call_ptr& owner, dispatch_steps::step next);
-  [[nodiscard]] const placement::routing& routing() const { return options_.routing; }
 
  private:
   using request_number = dispatching::request_number;
@@ -61,7 +42,7 @@ class dispatcher_state final : private dispatching::environment {
   struct shard_call {
     shard_id shard;
     std::variant<proposal, question> content;
-    job_ptr job; ///< receives the result; null if `sender` does
+    gathering::answer_handler then; ///< receives the result; null if `sender` does
     caf::actor sender;
     reply_effect reply{{}, errc::not_leader, {}};
     answer_effect answer{{}, errc::not_leader, {}};
@@ -72,6 +53,10 @@ class dispatcher_state final : private dispatching::environment {
   void read_clock();
   void on_work(dispatcher_work& work);
   void begin(const call_ptr& what);
+  void run_step(const call_ptr& owner, dispatch_steps::step next);
+  void run_on_queue(std::shared_ptr<operation> request, gathering::result_handler then) override;
+  void finish(const call_ptr& what, std::shared_ptr<operation_result> outcome);
+  [[nodiscard]] const placement::routing& routing() const override { return options_.routing; }
   void on_timer();
   void run_effects();
   /// Ends the handling of a message.
@@ -112,6 +97,7 @@ class dispatcher_state final : private dispatching::environment {
   void carry_out(const dispatching::fetch_bodies& effect);
 
   // dispatcher_calls.cpp
+  void read_shard(shard_id shard, queue::query query, gathering::answer_handler then) override;
   void on_routed(routed_work& routed);
   /// Both results are null if the other node could not decode the call.
   void on_call_result(request_number number, node_id from, reply_effect* reply, answer_effect* answer);
@@ -151,11 +137,6 @@ class dispatcher_state final : private dispatching::environment {
   partitioning::router_counters reported_of_router_;
   bool replicas_asked_ = false, delivering_ = false;
 };
-
-/// For list_queues, list_tenants and their deletions (scatter_gather.cpp).
-void start_scatter_gather(dispatcher_state& dispatcher, call_ptr what);
-/// For read_limits.
-void start_read_limits(dispatcher_state& dispatcher, call_ptr what);
 
 [[nodiscard]] std::shared_ptr<operation_result> failed_result(error why);
 
