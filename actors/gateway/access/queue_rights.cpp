@@ -1,6 +1,7 @@
 #include "actors/gateway/access/queue_rights.hpp"
 
 #include "cluster/queue/types/queue_limits.hpp"
+#include "cluster/routing/accounts/paging.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -128,9 +129,10 @@ bool ranged_list::take(operation_result& outcome) {
 class ranged_usage final : public ranged_read {
  public:
   ranged_usage(pattern_list patterns, const tenant_id& tenant)
-      : patterns_(std::move(patterns)) {
+      : patterns_(std::move(patterns))
+      , query_{tenant, {}, {}, limits::list_items_max, true} {
     sum_.name = tenant;
-    begin_page({});
+    begin_page();
   }
 
   std::shared_ptr<operation> next() override {
@@ -144,8 +146,8 @@ class ranged_usage final : public ranged_read {
         sum_.subscriptions += one.subscriptions;
         sum_.schedules += one.schedules;
       }
-      if (!found.more || found.items.empty()) break;
-      begin_page(found.items.back().name);
+      if (!advance_list(query_, found)) break;
+      begin_page();
     }
     out_.what = queue::tenants_answer{{sum_}, false};
     return nullptr;
@@ -158,13 +160,14 @@ class ranged_usage final : public ranged_read {
   }
 
  private:
-  void begin_page(const std::string& after) {
+  void begin_page() {
     operation list;
-    list.what = queue::list_queues{sum_.name, after, {}, limits::list_items_max, true};
+    list.what = query_;
     page_ = std::make_unique<ranged_list>(patterns_, list, false);
   }
 
   pattern_list patterns_;
+  queue::list_queues query_;
   std::unique_ptr<ranged_list> page_;
   queue::tenant_summary sum_;
 };

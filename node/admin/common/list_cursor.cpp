@@ -1,14 +1,14 @@
 #include "node/admin/common/list_cursor.hpp"
 
+#include "cluster/routing/accounts/paging.hpp"
+
 #include <utility>
 
 namespace burrow {
 
 template <class List, class Page>
 void list_cursor::continue_after(shard_id shard, List list, const Page& page) {
-  if (!page.more || page.items.empty()) return;
-  list.after = page.items.back().name;
-  add(shard, list);
+  if (advance_list(list, page)) add(shard, list);
 }
 
 void list_cursor::advance(const visitor& visit) {

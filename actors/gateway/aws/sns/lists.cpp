@@ -1,10 +1,10 @@
 // Lists of topics and subscriptions (proto/api/sns.md section 3). A token is the sealed name of the last item's queue:
 // that of the topic, or the delivery queue of the subscription.
+#include "actors/gateway/api/queue_cursor.hpp"
 #include "actors/gateway/aws/sns/handlers.hpp"
 #include "actors/gateway/aws/sns/subscription_attributes.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 
-#include <deque>
 
 namespace burrow::sns {
 namespace {
@@ -47,64 +47,46 @@ class account_listing : public std::enable_shared_from_this<account_listing> {
  public:
   account_listing(const request& r, bool lists_subscriptions)
       : r_(r)
-      , lists_subscriptions_(lists_subscriptions) {}
+      , lists_subscriptions_(lists_subscriptions)
+      , queues_(r.by.names.tenant, {}) {}
 
   step start() {
     const auto token = r_.form.text("NextToken");
     if (token.empty()) return next();
     last_item_ = r_.with.seals.open_name(r_.by.names.tenant, token).value_or("");
-    last_queue_ = last_item_.substr(0, lists_subscriptions_ ? last_item_.find('@') : std::string::npos);
-    if (aws::topic_of_queue(last_queue_).empty()) return invalid_parameter("NextToken");
-    if (lists_subscriptions_) unread_topics_.push_back(last_queue_);
-    return next();
+    const auto last_topic = last_item_.substr(0, lists_subscriptions_ ? last_item_.find('@') : std::string::npos);
+    if (aws::topic_of_queue(last_topic).empty()) return invalid_parameter("NextToken");
+    queues_ = queue_cursor(r_.by.names.tenant, last_topic);
+    return lists_subscriptions_ ? read_subscriptions(last_topic) : next();
   }
 
  private:
   step next() {
-    if (items_.size() > list_page_items_max || (unread_topics_.empty() && !has_more_queues_))
-      return list_response(r_, lists_subscriptions_ ? "Subscriptions" : "Topics", items_);
-    return unread_topics_.empty() ? read_queues() : read_subscriptions();
-  }
-
-  step read_queues() {
-    queue::list_queues page{r_.by.names.tenant, last_queue_, {}, limits::list_items_max, true};
-    page.skips_delivery_queues = true;
-    return perform<queue::queues_answer>({r_.by.names.tenant, {}}, std::move(page),
-                                         [self = shared_from_this()](const queue::queues_answer& found) {
-                                           self->add_topics(found);
-                                           return self->next();
-                                         });
-  }
-
-  void add_topics(const queue::queues_answer& found) {
-    for (const auto& one : found.items) {
-      const auto topic = aws::topic_of_queue(one.name);
-      if (!one.topic || topic.empty()) continue;
+    while (items_.size() <= list_page_items_max && !queues_.is_done()) {
+      const auto one = queues_.next();
+      if (!one) return queues_.read_page([self = shared_from_this()] { return self->next(); });
+      const auto topic = aws::topic_of_queue(one->name);
+      if (!one->topic || topic.empty()) continue;
       if (!lists_subscriptions_)
-        items_.push_back({one.name, {{"TopicArn", r_.scope().topic_arn(topic)}}});
-      else if (one.subscriptions > 0)
-        unread_topics_.push_back(one.name);
+        items_.push_back({one->name, {{"TopicArn", r_.scope().topic_arn(topic)}}});
+      else if (one->subscriptions > 0)
+        return read_subscriptions(one->name);
     }
-    has_more_queues_ = found.more && !found.items.empty();
-    if (has_more_queues_) last_queue_ = found.items.back().name;
+    return list_response(r_, lists_subscriptions_ ? "Subscriptions" : "Topics", items_);
   }
 
-  step read_subscriptions() {
-    return perform<queue::subscriptions_answer>(
-        {r_.by.names.tenant, unread_topics_.front()}, queue::list_subscriptions{},
-        [self = shared_from_this()](const queue::subscriptions_answer& found) {
-          append_subscriptions(self->r_, self->unread_topics_.front(), found, self->last_item_, self->items_);
-          self->unread_topics_.pop_front();
-          return self->next();
-        });
+  step read_subscriptions(const std::string& source) {
+    const auto append = [self = shared_from_this(), source](const queue::subscriptions_answer& found) {
+      append_subscriptions(self->r_, source, found, self->last_item_, self->items_);
+      return self->next();
+    };
+    return perform<queue::subscriptions_answer>({r_.by.names.tenant, source}, queue::list_subscriptions{}, append);
   }
 
   const request& r_;
   const bool lists_subscriptions_;
-  std::string last_item_;  ///< of the previous page
-  std::string last_queue_; ///< where the list of queues continues
-  bool has_more_queues_ = true;
-  std::deque<std::string> unread_topics_;
+  queue_cursor queues_;
+  std::string last_item_; ///< of the previous page
   std::vector<listed_item> items_;
 };
 

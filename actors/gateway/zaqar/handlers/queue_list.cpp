@@ -1,4 +1,5 @@
 // GET /v2/queues (proto/api/zaqar.md section 3). Names come in pages from all shards; metadata take one read per queue.
+#include "actors/gateway/api/queue_cursor.hpp"
 #include "actors/gateway/zaqar/document.hpp"
 #include "actors/gateway/zaqar/handlers/handlers.hpp"
 #include "actors/gateway/zaqar/headers.hpp"
@@ -7,14 +8,12 @@
 #include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
-#include <deque>
 
 namespace burrow::zaqar {
 namespace {
 
 /// A request that filters by metadata returns a short page after this many queues.
 constexpr std::size_t metadata_reads_max = 1000;
-constexpr auto names_per_read = static_cast<std::uint32_t>(limits::list_items_max);
 
 /// python-zaqarclient fails on a whole list if one name has a dot.
 bool is_listed(std::string_view name) { return is_queue_name(name) && name.find('.') == name.npos; }
@@ -34,7 +33,7 @@ class queue_listing : public std::enable_shared_from_this<queue_listing> {
       , detailed_(r.query.flag("detailed"))
       , with_count_(r.query.flag("with_count"))
       , part_of_name_(r.query.text("name"))
-      , after_(r.query.text("marker").substr(0, limits::name_bytes_max)) {
+      , queues_(r.account, std::string{r.query.text("marker").substr(0, limits::name_bytes_max)}, {}, limit_) {
     for (const auto& one : r.query.all()) {
       const auto& name = one.first;
       if (name != "limit" && name != "detailed" && name != "with_count" && name != "name" && name != "marker")
@@ -43,37 +42,23 @@ class queue_listing : public std::enable_shared_from_this<queue_listing> {
   }
 
   step fill_page() {
-    while (shown_ < limit_ && !candidates_.empty()) {
-      if (metadata_reads_ == metadata_reads_max) return finish_page();
-      auto name = std::move(candidates_.front());
-      candidates_.pop_front();
-      if (detailed_ || !filters_.empty()) return read_metadata_of(name);
-      show(name, {});
+    while (shown_ < limit_ && !queues_.is_done()) {
+      const auto one = queues_.next();
+      if (!one) return queues_.read_page([self = shared_from_this()] { return self->fill_page(); });
+      if (!is_listed(one->name) || one->name.find(part_of_name_) == std::string::npos) continue;
+      if (metadata_reads_ == metadata_reads_max) {
+        marker_ = last_read_;
+        break;
+      }
+      if (detailed_ || !filters_.empty()) return read_metadata_of(one->name);
+      show(one->name, {});
     }
-    return shown_ < limit_ && has_more_names_ ? read_names() : finish_page();
+    if (!with_count_) return respond(0);
+    queues_ = queue_cursor(r_.account, {});
+    return count_queues(0);
   }
 
  private:
-  template <class Then>
-  [[nodiscard]] step list_after(const std::string& name, std::uint32_t count, Then then) const {
-    queue::list_queues names{r_.account, name, {}, count, true};
-    names.skips_delivery_queues = true;
-    return perform<queue::queues_answer>({r_.account, {}}, std::move(names), std::move(then));
-  }
-
-  step read_names() {
-    // One short read usually fills the page.
-    const auto count = std::exchange(is_first_read_, false) ? limit_ : names_per_read;
-    return list_after(after_, count, [self = shared_from_this()](const queue::queues_answer& page) {
-      for (const auto& one : page.items)
-        if (is_listed(one.name) && one.name.find(self->part_of_name_) != std::string::npos)
-          self->candidates_.push_back(one.name);
-      self->has_more_names_ = page.more && !page.items.empty();
-      if (self->has_more_names_) self->after_ = page.items.back().name;
-      return self->fill_page();
-    });
-  }
-
   step read_metadata_of(const std::string& name) {
     ++metadata_reads_;
     last_read_ = name;
@@ -96,17 +81,10 @@ class queue_listing : public std::enable_shared_from_this<queue_listing> {
     marker_ = name;
   }
 
-  step finish_page() {
-    if (shown_ < limit_ && !candidates_.empty()) marker_ = last_read_;
-    return with_count_ ? count_after({}, 0) : respond(0);
-  }
-
-  step count_after(const std::string& name, std::uint64_t before) {
-    return list_after(name, names_per_read, [self = shared_from_this(), before](const queue::queues_answer& page) {
-      auto count = before;
-      for (const auto& one : page.items) count += is_listed(one.name) ? 1U : 0U;
-      return page.more && !page.items.empty() ? self->count_after(page.items.back().name, count) : self->respond(count);
-    });
+  step count_queues(std::uint64_t count) {
+    while (const auto one = queues_.next()) count += is_listed(one->name) ? 1U : 0U;
+    if (queues_.is_done()) return respond(count);
+    return queues_.read_page([self = shared_from_this(), count] { return self->count_queues(count); });
   }
 
   [[nodiscard]] step respond(std::uint64_t count) const {
@@ -120,9 +98,7 @@ class queue_listing : public std::enable_shared_from_this<queue_listing> {
   const std::string part_of_name_;
   query_string::pairs filters_;
 
-  std::string after_; ///< where the next read of names begins
-  bool has_more_names_ = true, is_first_read_ = true;
-  std::deque<std::string> candidates_;
+  queue_cursor queues_;
   std::size_t metadata_reads_ = 0;
   std::string last_read_;
 

@@ -1,9 +1,9 @@
 // Lists of queues: all of the account, or those whose dead letters go to one (proto/api/sqs.md section 4).
+#include "actors/gateway/api/queue_cursor.hpp"
 #include "actors/gateway/aws/sqs/actions/actions.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
-#include <deque>
 
 namespace burrow::sqs {
 namespace {
@@ -11,35 +11,26 @@ namespace {
 constexpr std::int64_t results_max = 1000;
 
 struct running_search : queue_search {
+  queue_cursor queues;
   std::vector<std::string> found{};
-  std::deque<std::string> candidates{}; ///< whose settings have yet to be read
-  bool has_more = true;
 };
 
 step continue_search(const request& r, const std::shared_ptr<running_search>& search) {
-  if (search->found.size() >= search->wanted || (search->candidates.empty() && !search->has_more))
-    return search->then(std::move(search->found));
-  if (!search->candidates.empty()) {
-    const auto check_rule = [&r, search](const queue::settings_answer& stored) {
-      const auto& rule = stored.value.rules.dead_letter;
-      if (rule && rule->queue == search->dead_letters_to) search->found.push_back(search->candidates.front());
-      search->candidates.pop_front();
-      return continue_search(r, search);
-    };
-    return perform<queue::settings_answer>(r.ref_of(search->candidates.front()), queue::get_settings{}, check_rule);
-  }
-  queue::list_queues list{r.by.names.tenant, search->after, search->prefix, limits::list_items_max, true};
-  if (!search->dead_letters_to) list.limit = std::min(list.limit, static_cast<std::uint32_t>(search->wanted));
-  list.skips_delivery_queues = true;
-  return perform<queue::queues_answer>(r.ref_of({}), std::move(list), [&r, search](const queue::queues_answer& page) {
-    for (const auto& one : page.items) {
-      if (!one.has_settings || !is_queue_name(one.name)) continue;
-      search->dead_letters_to ? search->candidates.push_back(one.name) : search->found.push_back(one.name);
+  while (search->found.size() < search->wanted && !search->queues.is_done()) {
+    const auto one = search->queues.next();
+    if (!one) return search->queues.read_page([&r, search] { return continue_search(r, search); });
+    if (!one->has_settings || !is_queue_name(one->name)) continue;
+    if (search->dead_letters_to) {
+      const auto check_rule = [&r, search, name = one->name](const queue::settings_answer& stored) {
+        const auto& rule = stored.value.rules.dead_letter;
+        if (rule && rule->queue == search->dead_letters_to) search->found.push_back(name);
+        return continue_search(r, search);
+      };
+      return perform<queue::settings_answer>(r.ref_of(one->name), queue::get_settings{}, check_rule);
     }
-    search->has_more = page.more && !page.items.empty();
-    if (search->has_more) search->after = page.items.back().name;
-    return continue_search(r, search);
-  });
+    search->found.push_back(one->name);
+  }
+  return search->then(std::move(search->found));
 }
 
 http_response page_of_urls(const request& r, std::vector<std::string> names, std::size_t limit) {
@@ -75,7 +66,8 @@ std::optional<refusal> prepare_page(const request& r, queue_search& search) {
 } // namespace
 
 step search_queues(const request& r, queue_search search) {
-  return continue_search(r, std::make_shared<running_search>(running_search{std::move(search)}));
+  queue_cursor queues(r.by.names.tenant, search.after, search.prefix, search.dead_letters_to ? 0 : search.wanted);
+  return continue_search(r, std::make_shared<running_search>(running_search{std::move(search), std::move(queues)}));
 }
 
 step list_queues(request& r) {
