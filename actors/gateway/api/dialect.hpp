@@ -10,6 +10,7 @@
 #include "actors/gateway/api/problem.hpp"
 #include "actors/gateway/api/partial_redrive.hpp"
 #include "actors/gateway/api/signed_parts.hpp"
+#include "actors/gateway/api/warning.hpp"
 #include "cluster/identity/access.hpp"
 
 #include <functional>
@@ -24,6 +25,7 @@ namespace burrow {
 /// What the answer needs to know of the request besides the operation; the dialect's own.
 struct dialect_context {
   virtual ~dialect_context() = default;
+  std::vector<warning> warnings; ///< about the request, for its response
 };
 
 /// What a request means: an answer, or an operation to carry out.
@@ -41,6 +43,8 @@ struct plan {
   std::optional<identity::demand> needs{};
   std::string_view route = "none"; ///< for metrics: one of dialect_description::routes
   bool streams = false;            ///< the answer goes on: after finish(), events() of one outcome after the other
+  bool has_steps = false;          ///< `context` is a step_sequence
+  bool is_repeated = false;        ///< `what` was submitted again because it may have overtaken `preceding`
   /// If set, the node sends a sample to this webhook instead of running `what`.
   std::shared_ptr<const queue::subscription_view> tested{};
   /// If set, the node calls this instead of running `what`. It calls its argument exactly once, on any thread.

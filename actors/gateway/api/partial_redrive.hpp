@@ -32,22 +32,4 @@ struct partial_redrive {
 /// Whether the task runs in the memory of a node (node/admin/legacy_tasks/README.md).
 [[nodiscard]] constexpr bool is_partial(queue::task_id id) { return id.value >> 63 != 0; }
 
-/// Passes a request about tasks from the queue to the node, or back. Returns true if `what` is to be submitted again:
-/// to the node if `part` is set, and otherwise to the queue.
-[[nodiscard]] inline bool continue_task_request(std::shared_ptr<operation>& what,
-                                                std::shared_ptr<partial_redrive>& part, operation_result& outcome) {
-  if (part) {
-    if (!part->planned) return false;
-    what = std::move(part->planned);
-    part.reset();
-    return true;
-  }
-  const auto* const reply = std::get_if<queue::task_reply>(&outcome.what);
-  auto* const listed = std::get_if<queue::tasks_answer>(&outcome.what);
-  if (listed == nullptr && (reply == nullptr || reply->problem != errc::partitioned)) return false;
-  part = std::make_shared<partial_redrive>();
-  if (listed != nullptr) part->tasks = std::move(listed->items);
-  return true;
-}
-
 } // namespace burrow

@@ -10,7 +10,8 @@ step on_failure(step first, std::function<step(const error&)> recover) {
 }
 
 void step_sequence::start(std::unique_ptr<step_sequence> sequence, step first, const http_request& request, plan& out) {
-  if (sequence->advance(std::move(first), request, out))
+  out.has_steps = sequence->advance(std::move(first), request, out);
+  if (out.has_steps)
     out.context = std::move(sequence);
   else
     out.answer = std::move(sequence->response_);
@@ -18,6 +19,7 @@ void step_sequence::start(std::unique_ptr<step_sequence> sequence, step first, c
 
 bool step_sequence::resume(const http_request& request, plan& current, const operation_result& outcome) {
   auto& sequence = static_cast<step_sequence&>(*current.context);
+  current.options.unless.clear(); // a condition applies to the first operation
   return sequence.advance(sequence.then_(outcome), request, current);
 }
 

@@ -227,8 +227,6 @@ plan dialect_sqs::begin_action(const http_request& request, std::variant<input, 
 }
 
 bool dialect_sqs::goes_on(const http_request& request, plan& made, operation_result& outcome) const {
-  if (options_.partial_redrives && !outcome.failed() && continue_task_request(made.what, made.part, outcome))
-    return true;
   return step_sequence::resume(request, made, outcome);
 }
 

@@ -70,7 +70,19 @@ std::optional<problem> ignored_timing(const http_request& request, std::uint32_t
   return std::nullopt;
 }
 
+struct native_steps final : step_sequence {
+  [[nodiscard]] http_response failure_response(const error& why, const http_request& request) const override {
+    return problem_response(request, problem_from(why));
+  }
+};
+
 } // namespace
+
+plan plan_of_steps(const http_request& request, step first) {
+  plan out;
+  step_sequence::start(std::make_unique<native_steps>(), std::move(first), request, out);
+  return out;
+}
 
 native_dialect::target_path native_dialect::target_path::of(std::string_view path) {
   target_path out;

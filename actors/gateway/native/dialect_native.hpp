@@ -58,7 +58,6 @@ struct native_context : dialect_context {
   bool is_batch = false;     ///< ~messages as JSON, ~ack, ~extend, ~settle
   bool settles = false;      ///< its results have `state` and `hide`
   bool acknowledges = false; ///< a claim of ~ack?take=true; the fields of a batch describe the acknowledgement
-  bool claims_again = false; ///< that claim found nothing in a partitioned queue, and is repeated
   bool is_claim = false;     ///< receipts are shown
   bool is_change = false;    ///< Burrow-Durability, Burrow-Count
   bool empty_is_ok = false;
@@ -66,11 +65,9 @@ struct native_context : dialect_context {
   bool atomic = false;
   std::optional<std::string> cursor; ///< as given
   bool with_sources = false;         ///< settings: where each value comes from
-  bool deletes_queue = false;        ///< DELETE ~settings?purge=true
   std::size_t entries = 0;           ///< of a batch, refused ones included
   std::optional<std::uint64_t> events_left; ///< of a stream with a limit
   std::vector<refused_entry> refused;
-  std::vector<warning> warnings;
   std::vector<std::string> ids; ///< of ~ack and ~extend: as the entries give them; empty = by receipt alone
 };
 

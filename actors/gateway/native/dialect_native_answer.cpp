@@ -4,9 +4,7 @@
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/etags.hpp"
 #include "actors/gateway/native/redrive_json.hpp"
-#include "actors/gateway/native/schedule_requests.hpp"
 #include "actors/gateway/native/settings_json.hpp"
-#include "actors/gateway/native/subscription_requests.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 
 #include <optional>
@@ -198,8 +196,9 @@ void change_fields(http_response& out) {
 http_response native_dialect::finish(const http_request& request, const plan& made, operation_result& outcome) const {
   http_response out;
   const auto& zone = outcome.zone.empty() ? options_.zone : outcome.zone; // of the leader
-  if (is_schedule_plan(made) || is_subscription_plan(made)) {
+  if (made.has_steps) {
     out = step_sequence::finish(made);
+    for (const auto& [code, text] : made.context->warnings) add_warning(out, code, text);
     out.fields.emplace_back("Burrow-Zone", zone);
     return out;
   }
@@ -224,9 +223,6 @@ http_response native_dialect::finish(const http_request& request, const plan& ma
   } else if (std::holds_alternative<queue::settings_answer>(outcome.what) ||
              std::holds_alternative<queue::settings_reply>(outcome.what)) {
     out = settings_shown(request, made, outcome);
-  } else if (context.deletes_queue) {
-    out.status = 204;
-    change_fields(out);
   } else if (const auto* purged = std::get_if<queue::purge_reply>(&outcome.what)) {
     out.status = 204;
     if (purged->count > 0 || context.empty_is_ok) change_fields(out);

@@ -372,19 +372,6 @@ http_response acknowledged(const plan& made, const queue::targets_reply& reply) 
   return out;
 }
 
-bool claim_after_acknowledgement(plan& made, const operation_result& outcome) {
-  // The claim was submitted together with the acknowledgement. In a partitioned queue it may have looked for messages
-  // before the acknowledgement unblocked their group or made room under max_claimed.
-  const auto* const taken = std::get_if<queue::take_reply>(&outcome.what);
-  if (taken == nullptr || !outcome.cursor || !made.preceding_outcome) return false;
-  if (taken->problem != errc::ok || taken->replayed || !taken->items.empty() || made.what->wait.count() > 0)
-    return false;
-  if (std::exchange(context_of(made).claims_again, true)) return false;
-  made.what = std::make_shared<operation>(*made.what);
-  made.what->retry_id = {};
-  return true;
-}
-
 http_response acknowledged_and_taken(const plan& made, const operation_result& outcome, http_response claim) {
   const queue::targets_reply none;
   const auto* const removed =

@@ -1,6 +1,7 @@
 // What a path of the native API addresses (native.md section 2.1). Private to dialect_native*.cpp.
 #pragma once
 
+#include "actors/gateway/api/step.hpp"
 #include "actors/text/json_scan.hpp"
 #include "actors/text/json_syntax.hpp"
 #include "actors/gateway/native/dialect_native.hpp"
@@ -40,11 +41,8 @@ struct native_dialect::target_path {
 [[nodiscard]] http_response stats_response(const operation_result& outcome, const std::string& home_zone,
                                            const std::string& own_zone);
 
-// Each puts a further operation into the plan and returns true, if the outcome calls for one.
-/// For DELETE ~settings?purge=true (dialect_native_settings.cpp).
-[[nodiscard]] bool continue_queue_deletion(plan& made, const operation_result& outcome);
-/// For ~ack?take=true (dialect_native_batch.cpp).
-[[nodiscard]] bool claim_after_acknowledgement(plan& made, const operation_result& outcome);
+/// The plan of a request that is written as steps.
+[[nodiscard]] plan plan_of_steps(const http_request& request, step first);
 
 // The responses to batches (dialect_native_batch.cpp).
 [[nodiscard]] http_response inserted(const http_request& request, const plan& made, const queue::insert_reply& reply);

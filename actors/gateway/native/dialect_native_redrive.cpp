@@ -3,8 +3,6 @@
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/idempotency.hpp"
 #include "actors/gateway/native/redrive_json.hpp"
-#include "actors/gateway/native/schedule_requests.hpp"
-#include "actors/gateway/native/subscription_requests.hpp"
 
 namespace burrow {
 namespace {
@@ -80,9 +78,7 @@ plan native_dialect::task(const http_request& request, const queue_ref& queue, s
 }
 
 bool native_dialect::goes_on(const http_request& request, plan& made, operation_result& outcome) const {
-  if (is_schedule_plan(made) || is_subscription_plan(made)) return step_sequence::resume(request, made, outcome);
-  if (continue_queue_deletion(made, outcome) || claim_after_acknowledgement(made, outcome)) return true;
-  return options_.partial_redrives && continue_task_request(made.what, made.part, outcome);
+  return made.has_steps && step_sequence::resume(request, made, outcome);
 }
 
 http_response native_dialect::redriven(const http_request& request, const plan& made,

@@ -146,6 +146,23 @@ void warn_of_idle_settings(http_response& response, const queue::configure& chan
              std::to_string(delay_max) + " s; raise it too.");
 }
 
+/// DELETE ~settings?purge=true.
+step delete_whole_queue(const http_request& request, const std::shared_ptr<operation>& deletion) {
+  const auto respond = [](const queue::purge_reply&) {
+    http_response out;
+    out.status = 204;
+    change_fields(out);
+    return out;
+  };
+  const auto purge = [&request, respond, name = deletion->queue](const queue::settings_reply& reply) -> step {
+    if (reply.problem != errc::ok)
+      return problem_response(request, {problem_of(reply.problem), why(reply.problem), {}});
+    // For a queue without settings, and for machine versions that do not delete the messages with them.
+    return perform<queue::purge_reply>(name, queue::purge{.forget_ids = true, .unless_configured = true}, respond);
+  };
+  return perform<queue::settings_reply>(deletion, purge);
+}
+
 } // namespace
 
 queue::condition native_dialect::settings_guard(const http_request& request) const {
@@ -171,7 +188,6 @@ plan native_dialect::settings(const http_request& request, const queue_ref& queu
   auto context = std::make_unique<native_context>();
   context->with_sources = given.detail == detail_level::full;
   context->is_change = !reads;
-  context->deletes_queue = given.purge;
   plan out;
   out.what = std::make_shared<operation>();
   out.what->queue = queue;
@@ -205,19 +221,10 @@ plan native_dialect::settings(const http_request& request, const queue_ref& queu
       hold_pauses(change.to.values);
   }
   out.what->what = std::move(change);
-  return out;
-}
-
-bool continue_queue_deletion(plan& made, const operation_result& outcome) {
-  const auto* const reply = std::get_if<queue::settings_reply>(&outcome.what);
-  if (reply == nullptr || reply->problem != errc::ok || !context_of(made).deletes_queue) return false;
-  // For a queue without settings, and for machine versions that do not delete the messages with them.
-  auto next = std::make_shared<operation>();
-  next->queue = made.what->queue;
-  next->what = queue::purge{.forget_ids = true, .unless_configured = true};
-  made.what = std::move(next);
-  made.options = {};
-  return true;
+  if (!given.purge) return out;
+  plan deletion = plan_of_steps(request, delete_whole_queue(request, out.what));
+  deletion.options = std::move(out.options);
+  return deletion;
 }
 
 http_response native_dialect::settings_shown(const http_request& request, const plan& made,

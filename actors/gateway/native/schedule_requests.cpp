@@ -7,18 +7,6 @@
 namespace burrow {
 namespace {
 
-struct schedule_steps final : step_sequence {
-  [[nodiscard]] http_response failure_response(const error& why, const http_request& request) const override {
-    return problem_response(request, problem_from(why));
-  }
-};
-
-plan schedule_plan(const http_request& request, step first) {
-  plan out;
-  step_sequence::start(std::make_unique<schedule_steps>(), std::move(first), request, out);
-  return out;
-}
-
 /// A question mark suggests an expression from Quartz.
 bool may_count_sunday_as_one(std::string_view cron) {
   cron = cron.substr(0, cron.find_last_not_of(" \t\r\n") + 1);
@@ -136,13 +124,13 @@ plan begin_schedule_request(const native_options& options, const http_request& r
       return at_once(request, {problem_type::invalid_parameter, "`marker` must be the name of a schedule.", {}});
     const queue::list_schedules query{name, given.marker.value_or(""), static_cast<std::uint32_t>(limit),
                                       detail != detail_level::attributes};
-    return schedule_plan(request, show_schedules(request, queue, query, detail == detail_level::full));
+    return plan_of_steps(request, show_schedules(request, queue, query, detail == detail_level::full));
   }
   if (!request.field("if-match").empty() || !request.field("if-none-match").empty())
     return at_once(request,
                    {problem_type::invalid_parameter, "A schedule has no ETag, so a change cannot be conditional.", {}});
   if (request.method == http_method::delete_)
-    return schedule_plan(
+    return plan_of_steps(
         request, store_schedule(request, queue, {.action = queue::schedule_action::erase, .run = {.name = name}}));
   const bool is_patch = request.method == http_method::patch;
   if (!is_json_or_none(request) && !(is_patch && is_merge_patch(request.field("content-type"))))
@@ -153,7 +141,7 @@ plan begin_schedule_request(const native_options& options, const http_request& r
   command.sets_hold = can_hold_pauses(options) && (command.paused ? asks_to_hold_pause(request) : command.sets_hold);
   command.fallback = options.defaults;
   command.schedules_max = options.schedules_max;
-  return schedule_plan(request, store_schedule(request, queue, command));
+  return plan_of_steps(request, store_schedule(request, queue, command));
 }
 
 } // namespace burrow

@@ -13,10 +13,5 @@ namespace burrow {
 /// `id` is empty for place_kind::subscriptions.
 [[nodiscard]] plan begin_subscription_request(const subscription_rules& rules, const http_request& request,
                                               place_kind kind, const queue_ref& source, std::string id);
-/// Whether begin_subscription_request() returned this plan. Its context is then a step_sequence.
-[[nodiscard]] inline bool is_subscription_plan(const plan& made) {
-  return made.what && (std::holds_alternative<queue::subscribe>(made.what->what) ||
-                       std::holds_alternative<queue::list_subscriptions>(made.what->what));
-}
 
 } // namespace burrow

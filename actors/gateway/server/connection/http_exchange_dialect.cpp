@@ -3,6 +3,7 @@
 #include "actors/gateway/server/connection/connection.hpp"
 
 #include "actors/gateway/server/connection/merged_operation.hpp"
+#include "actors/gateway/server/connection/resubmission.hpp"
 
 #include <utility>
 
@@ -118,7 +119,9 @@ io_task<bool> http_exchange::run_plan() {
 }
 
 io_task<bool> http_exchange::go_on() {
-  while (dialect_->goes_on(request_, call_->planned, *call_->outcome)) {
+  const bool node_runs_tasks = home_.shared().options.redrive_part != nullptr;
+  while (prepare_resubmission(call_->planned, *call_->outcome, node_runs_tasks) ||
+         dialect_->goes_on(request_, call_->planned, *call_->outcome)) {
     auto following = std::make_shared<client_call>();
     following->planned = std::move(call_->planned);
     call_ = std::move(following);

@@ -1,4 +1,5 @@
 // What the dialects carry for a partitioned queue: shards in receipts, claim ids and cursors.
+#include "actors/gateway/server/connection/resubmission.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 #include "test/support/gateway/gateway_dialect.hpp"
 
@@ -132,11 +133,11 @@ TEST_CASE("partitions: a claim that may have overtaken its acknowledgement is re
   both.preceding_outcome->what = queue::targets_reply{};
   operation_result nothing;
   nothing.what = queue::take_reply{};
-  CHECK_FALSE(api.made.goes_on(request, both, nothing));
+  CHECK_FALSE(prepare_resubmission(both, nothing, true));
   nothing.cursor.emplace();
-  CHECK(api.made.goes_on(request, both, nothing));
+  CHECK(prepare_resubmission(both, nothing, true));
   CHECK(std::holds_alternative<queue::take>(both.what->what));
-  CHECK_FALSE(api.made.goes_on(request, both, nothing));
+  CHECK_FALSE(prepare_resubmission(both, nothing, true));
 }
 
 TEST_CASE("partitions: statistics name the zone of each leader") {

@@ -1,0 +1,46 @@
+#include "actors/gateway/server/connection/resubmission.hpp"
+
+#include <utility>
+
+namespace burrow {
+namespace {
+
+/// Passes a request about tasks from the queue to the node, or back. Returns true if `what` is to be submitted again:
+/// to the node if `part` is set, and otherwise to the queue.
+bool continue_task_request(std::shared_ptr<operation>& what, std::shared_ptr<partial_redrive>& part,
+                           operation_result& outcome) {
+  if (part) {
+    if (!part->planned) return false;
+    what = std::move(part->planned);
+    part.reset();
+    return true;
+  }
+  const auto* const reply = std::get_if<queue::task_reply>(&outcome.what);
+  auto* const listed = std::get_if<queue::tasks_answer>(&outcome.what);
+  if (listed == nullptr && (reply == nullptr || reply->problem != errc::partitioned)) return false;
+  part = std::make_shared<partial_redrive>();
+  if (listed != nullptr) part->tasks = std::move(listed->items);
+  return true;
+}
+
+/// A claim is submitted together with the acknowledgement that precedes it. In a partitioned queue it may have looked
+/// for messages before that unblocked their group or made room under max_claimed.
+bool repeat_early_claim(plan& current, const operation_result& outcome) {
+  const auto* const taken = std::get_if<queue::take_reply>(&outcome.what);
+  if (taken == nullptr || !outcome.cursor || !current.preceding_outcome) return false;
+  if (taken->problem != errc::ok || taken->replayed || !taken->items.empty() || current.what->wait.count() > 0)
+    return false;
+  if (std::exchange(current.is_repeated, true)) return false;
+  current.what = std::make_shared<operation>(*current.what);
+  current.what->retry_id = {};
+  return true;
+}
+
+} // namespace
+
+bool prepare_resubmission(plan& current, operation_result& outcome, bool node_runs_tasks) {
+  return repeat_early_claim(current, outcome) ||
+         (node_runs_tasks && continue_task_request(current.what, current.part, outcome));
+}
+
+} // namespace burrow
