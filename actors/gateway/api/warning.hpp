@@ -25,6 +25,7 @@ enum class warning_code : std::uint8_t {
   policy_not_enforced,
   still_paused,
   weekday_number,
+  ignored_parameter,
 };
 /// In the order of warning_code. Clients may depend on them.
 inline constexpr auto warning_code_names = std::to_array<std::string_view>({
@@ -37,6 +38,7 @@ inline constexpr auto warning_code_names = std::to_array<std::string_view>({
     "policy-not-enforced",
     "still-paused",
     "weekday-number",
+    "ignored-parameter",
 });
 
 struct warning {

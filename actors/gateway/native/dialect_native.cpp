@@ -70,6 +70,14 @@ std::optional<problem> ignored_timing(const http_request& request, std::uint32_t
   return std::nullopt;
 }
 
+void warn_of_ignored_parameter(plan& out, std::string_view name) {
+  auto text = "Parameter " + percent_encoded(name.substr(0, 64)) + " does not apply to this request, and was ignored.";
+  if (out.answer)
+    add_warning(*out.answer, warning_code::ignored_parameter, text);
+  else if (out.context)
+    out.context->warnings.push_back({warning_code::ignored_parameter, std::move(text)});
+}
+
 struct native_steps final : step_sequence {
   [[nodiscard]] http_response failure_response(const error& why, const http_request& request) const override {
     return problem_response(request, problem_from(why));
@@ -215,7 +223,9 @@ result<std::size_t> native_dialect::body_limit_by(const operation_result& answer
 }
 
 plan native_dialect::begin(http_request& request) const {
+  ignored_parameter_.clear();
   plan out = begin_anywhere(request);
+  if (!ignored_parameter_.empty()) warn_of_ignored_parameter(out, ignored_parameter_);
   // Strangers are not told where they are: with identity on, what is open to them says nothing of the node.
   const bool of_anybody = options_.identity && demand_of(request).need == identity::right::open;
   if (out.answer && !of_anybody) out.answer->fields.emplace_back("Burrow-Zone", options_.zone);
@@ -328,6 +338,7 @@ std::optional<problem> native_dialect::read_query(const http_request& request, p
   if (rule.strict && !is_safe(request.method))
     if (auto ignored = ignored_timing(request, rule.known)) return ignored;
   if (auto invalid = read_parameters(request.query, rule, out)) return invalid;
+  if (!out.ignored.empty()) ignored_parameter_ = out.ignored;
   if (out.at && queue::is_too_far_ahead(*out.at, request.received)) return bad_parameter("at", due_time_rule);
   return std::nullopt;
 }

@@ -137,6 +137,7 @@ private:
   native_options options_;
   std::string settings_tag_; ///< part of every ETag of settings: what the server's own defaults are
   sealer sealer_;
+  mutable std::string ignored_parameter_; ///< from read_query() to the end of begin()
   struct document {
     std::string text, etag;
   };

@@ -199,6 +199,7 @@ std::optional<std::int64_t> whole_number(std::string_view text, std::int64_t low
 
 std::optional<problem> read_parameters(std::string_view query, const parameter_rule& rule, parameters& out) {
   std::array<std::optional<std::string_view>, known_names.size()> last; // not decoded
+  out.ignored.clear();
   while (!query.empty()) {
     const auto end = query.find('&');
     const std::string_view pair = query.substr(0, end);
@@ -212,6 +213,7 @@ std::optional<problem> read_parameters(std::string_view query, const parameter_r
     const auto bit = at < known_names.size() ? known_names[at].bit : 0;
     if ((bit & rule.known) == 0) {
       if (rule.strict && bit == 0) return unknown(*name, rule.known);
+      if (out.ignored.empty()) out.ignored = *name;
       continue;
     }
     last[at] = value;

@@ -67,6 +67,7 @@ struct parameters {
   bool keep_origin = false;
   bool waits_if_claimed = false;
   std::vector<std::pair<std::string, std::string>> match_meta;
+  std::string ignored; ///< the first name in the query that was not read
 };
 
 /// What a request may bring.

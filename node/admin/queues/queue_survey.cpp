@@ -246,12 +246,11 @@ std::optional<bool> queue_survey::list_queues(const std::set<shard_id>& of, cons
   for (const auto shard : of) {
     queue::list_tenants tenants;
     tenants.limit = tenants_a_question;
-    tenants.include_discards = true;
+    tenants.include_empty = tenants.include_discards = true;
     cursor.add(shard, tenants);
   }
   follow(cursor, all, most);
-  // A shard names whoever has messages there. Queues that are empty and have settings count, too: their dead letters
-  // may lie elsewhere.
+  // A leader of an earlier release may name only the tenants that have messages there.
   std::set<tenant_id> known;
   for (const auto& [tenant, shard] : all.asked) known.insert(known.end(), tenant);
   for (const auto& q : before) known.insert(q.account);

@@ -119,26 +119,14 @@ std::optional<std::int64_t> read_max_ttl(cli_client& client, const std::string& 
   return reply->status == 200 ? static_cast<std::int64_t>(count_in(parse_json(reply->body), "max_ttl")) : 0;
 }
 
-/// A ttl runs during a delay, but starts only after a due time.
-bool expires_while_hidden(const import_entry& entry) {
-  const auto ttl = json_natural(entry.text("ttl")).value_or(0);
-  return ttl > 0 && ttl <= json_natural(entry.text("hide")).value_or(0);
-}
-
 int send_messages(const cli_context& context, import_input& input, message_importer& importer, std::int64_t max_ttl) {
   const auto size = input.size().value_or(0);
   progress_bar bar("importing", !context.quiet && size > 0);
-  std::uint64_t never_visible = 0;
-  std::int64_t first_line = 0;
   const int code = input.for_each([&](const import_entry& entry, const message_record& record, std::uint64_t offset) {
     bar.show(offset, size);
-    if (expires_while_hidden(entry) && never_visible++ == 0) first_line = record.line;
     const auto changed = fit_to_max_ttl(entry, max_ttl);
     return importer.add(changed ? *changed : entry, record.line);
   });
-  if (never_visible > 0)
-    fmt::print(stderr, "warning: {} will expire before the delay ends, because the ttl includes the delay (line {})\n",
-               human_count(never_visible, "message"), first_line);
   return code != exit_done ? code : importer.flush();
 }
 
