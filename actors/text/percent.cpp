@@ -54,6 +54,17 @@ std::string percent_encoded(std::string_view text) {
   return out;
 }
 
+std::string percent_encoded_for_header(std::string_view text) {
+  std::string out;
+  for (const char c : text) {
+    if (c > ' ' && c <= '~' && c != '%')
+      out += c;
+    else
+      percent_append(out, {&c, 1});
+  }
+  return out;
+}
+
 std::string percent_decoded_leniently(std::string_view text) {
   std::string out;
   while (!text.empty()) {

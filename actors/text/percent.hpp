@@ -12,6 +12,8 @@ namespace burrow {
 /// Everything but the unreserved characters of RFC 3986 is escaped.
 void percent_append(std::string& out, std::string_view text);
 [[nodiscard]] std::string percent_encoded(std::string_view text);
+/// Escapes only `%` and what is not visible ASCII, which a header cannot carry unchanged.
+[[nodiscard]] std::string percent_encoded_for_header(std::string_view text);
 /// A broken escape stands for itself.
 [[nodiscard]] std::string percent_decoded_leniently(std::string_view text);
 

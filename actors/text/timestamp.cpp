@@ -2,8 +2,11 @@
 
 #include "actors/text/json_scan.hpp"
 
+#include <curl/curl.h>
+
 #include <algorithm>
 #include <chrono>
+#include <limits>
 
 namespace burrow {
 namespace {
@@ -131,6 +134,12 @@ std::optional<instant> parse_basic_timestamp(std::string_view text) {
   in.expect('Z');
   if (!day || in.failed() || !in.at_end()) return std::nullopt;
   return instant{*day + std::int64_t{seconds} * 1000};
+}
+
+std::optional<instant> parse_http_date(std::string_view text) {
+  const std::int64_t seconds = text.ends_with(" GMT") ? curl_getdate(std::string{text}.c_str(), nullptr) : -1;
+  if (seconds < 0 || seconds > std::numeric_limits<std::int64_t>::max() / 1000) return std::nullopt;
+  return instant{seconds * 1000};
 }
 
 } // namespace burrow

@@ -1,4 +1,4 @@
-// Reads dates and times in the format of ISO 8601.
+// Reads dates and times.
 #pragma once
 
 #include "cluster/base/time.hpp"
@@ -14,5 +14,7 @@ namespace burrow {
 [[nodiscard]] std::optional<instant> parse_rfc3339(std::string_view text);
 /// Exactly YYYYMMDDThhmmssZ.
 [[nodiscard]] std::optional<instant> parse_basic_timestamp(std::string_view text);
+/// A date in a header, in GMT (RFC 9110 section 5.6.7).
+[[nodiscard]] std::optional<instant> parse_http_date(std::string_view text);
 
 } // namespace burrow

@@ -1,9 +1,8 @@
 #include "actors/webhooks/rules/retry.hpp"
 
 #include "actors/text/json_scan.hpp"
+#include "actors/text/timestamp.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
-
-#include <curl/curl.h>
 
 #include <algorithm>
 #include <cmath>
@@ -66,9 +65,9 @@ std::optional<duration> parse_retry_after(std::string_view value, instant now) {
   auto seconds = json_natural(value);
   if (!seconds) {
     if (!value.empty() && value.find_first_not_of("0123456789") == std::string_view::npos) return longest_delay;
-    const auto date = value.ends_with(" GMT") ? curl_getdate(std::string{value}.c_str(), nullptr) : -1;
-    if (date < 0) return std::nullopt;
-    seconds = date - now.ms / 1000;
+    const auto date = parse_http_date(value);
+    if (!date) return std::nullopt;
+    seconds = date->ms / 1000 - now.ms / 1000;
   }
   return std::chrono::seconds{
       std::clamp<std::int64_t>(*seconds, retry_after_min.count() / 1000, longest_delay.count() / 1000)};

@@ -1,5 +1,6 @@
 // `burrow queue export`: a queue's messages as JSON Lines, one page in memory at a time. The queue is not changed.
 #include "actors/text/json_document.hpp"
+#include "actors/text/timestamp.hpp"
 #include "node/base/files/durable_file.hpp"
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
@@ -50,12 +51,6 @@ result<export_position> resume_position(std::FILE* file) {
   return out;
 }
 
-/// A time that cannot be read counts as `otherwise`.
-std::int64_t parse_export_time(const std::string& text, const char* format, std::int64_t otherwise) {
-  std::tm parts{};
-  return ::strptime(text.c_str(), format, &parts) != nullptr ? ::timegm(&parts) : otherwise;
-}
-
 /// The line for a message of a list with detail=full. It is an entry of POST ~messages.
 std::string message_line(cli_json message) {
   cli_json out{{"id", message.at("id")}};
@@ -85,7 +80,7 @@ bool write_page(cli_json& page, std::FILE* out, export_position& at, export_limi
     if (std::fwrite(line.data(), 1, line.size(), out) != line.size()) return false;
     ++at.written;
   }
-  limit.add_page(page.size(), parse_export_time(oldest, "%Y-%m-%dT%H:%M:%S", 0));
+  limit.add_page(page.size(), parse_timestamp(oldest).value_or(no_instant).ms / 1000);
   return std::fflush(out) == 0;
 }
 
@@ -98,8 +93,8 @@ int write_messages(const cli_context& context, cli_client& client, const std::st
   std::uint64_t total = 0;
   // A moving message returns to its old position if its destination refuses it.
   for (const auto* const state : {"visible", "delayed", "claimed", "moving"}) total += count_in(*stats, state);
-  export_limit limit(total, parse_export_time(std::string(reply->field("date")), "%a, %d %b %Y %H:%M:%S",
-                                              std::numeric_limits<std::int64_t>::max()));
+  const auto started = parse_http_date(reply->field("date"));
+  export_limit limit(total, started ? started->ms / 1000 : std::numeric_limits<std::int64_t>::max());
   progress_bar bar("exporting", !context.quiet, "messages");
   // The first page is requested even from an empty queue, so that the node checks the cursor of a resumed export.
   for (bool is_partitioned = count_in(*stats, "partitions") > 1; !limit.is_reached(is_partitioned);) {

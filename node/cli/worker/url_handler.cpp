@@ -1,4 +1,5 @@
 // Posts each job to a URL. The request has no time limit, and only the start of the response is read.
+#include "actors/text/percent.hpp"
 #include "actors/webhooks/request.hpp"
 #include "actors/webhooks/rules/retry.hpp"
 #include "actors/transport/outbound/curl_request.hpp"
@@ -22,25 +23,13 @@ bool is_web_url(const std::string& url) {
          curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) == CURLUE_OK;
 }
 
-/// Percent-encodes `%` and all that is not visible ASCII, which a header cannot carry unchanged.
-std::string header_text(std::string_view text) {
-  std::string out;
-  for (const char byte : text) {
-    if (byte > ' ' && byte < '\x7f' && byte != '%')
-      out += byte;
-    else
-      out += fmt::format("%{:02X}", static_cast<unsigned char>(byte));
-  }
-  return out;
-}
-
 outbound_headers job_headers(const claimed_message& message, const std::string& queue) {
   outbound_request post{.url = {},
-                        .headers = {{"Burrow-Message-Id", header_text(message.id)},
-                                    {"Burrow-Queue", header_text(queue)},
+                        .headers = {{"Burrow-Message-Id", percent_encoded_for_header(message.id)},
+                                    {"Burrow-Queue", percent_encoded_for_header(queue)},
                                     {"Burrow-Attempt", std::to_string(message.attempt)},
                                     {"Burrow-Meta", message.meta}}};
-  if (!message.group.empty()) post.headers.emplace_back("Burrow-Group", header_text(message.group));
+  if (!message.group.empty()) post.headers.emplace_back("Burrow-Group", percent_encoded_for_header(message.group));
   const bool has_type = !message.content_type.empty() && webhooks::is_header_value(message.content_type);
   post.headers.emplace_back("Content-Type", has_type ? message.content_type : "application/octet-stream");
   if (webhooks::are_content_codings(message.content_encoding))

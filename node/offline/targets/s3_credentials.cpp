@@ -2,6 +2,7 @@
 
 #include "actors/common/text_file.hpp"
 #include "actors/text/hmac.hpp"
+#include "actors/text/timestamp.hpp"
 #include "node/base/text.hpp"
 
 #include <boost/algorithm/string/trim.hpp>
@@ -20,11 +21,10 @@ std::string sha256_hex(std::string_view bytes) {
   return fmt::format("{:02x}", fmt::join(digest, ""));
 }
 
-/// Zero if the text is not a time in UTC, so that such credentials are renewed soon.
+/// Zero if the text is not a time, so that such credentials are renewed soon.
 std::chrono::seconds time_until(const std::string& expiration) {
-  std::tm parts{};
-  if (::strptime(expiration.c_str(), "%Y-%m-%dT%H:%M:%S", &parts) == nullptr) return {};
-  return std::chrono::seconds(::timegm(&parts) - std::time(nullptr));
+  const auto expires = parse_timestamp(expiration);
+  return std::chrono::seconds(expires ? expires->ms / 1000 - std::time(nullptr) : 0);
 }
 
 } // namespace
