@@ -1,5 +1,5 @@
-// The numbers and switches of a subscription. A row drives the native JSON, its validation, the flags of the CLI, and
-// `burrow apply` and `export`. A new one also needs a stored field, and its schema in openapi_schemas.cpp.
+// The numbers and switches of a subscription. A row drives the native JSON, its validation, its OpenAPI schemas and
+// with them the dashboard's types, the flags of the CLI, and `burrow apply` and `export`.
 #pragma once
 
 #include "cluster/queue/types/settings_table.hpp"
@@ -35,6 +35,7 @@ struct subscription_row {
   queue::setting_type type; ///< count, seconds or boolean
   std::uint64_t min, max;
   control_access access;
+  const char* description; ///< in OpenAPI
   const char* create_help;
   const char* set_help;            ///< for a switch: of its flag with `no-`
   const char* needs_url = nullptr; ///< if set, the error for a subscription to a queue
@@ -46,33 +47,33 @@ struct subscription_row {
 // clang-format off
 inline constexpr auto subscription_rows = std::to_array<subscription_row>({
     {"concurrency", "concurrency", queue::setting_type::count, 1, queue::webhook_concurrency_max,
-     in_controls<&queue::delivery_controls::concurrency>(),
+     in_controls<&queue::delivery_controls::concurrency>(), "Requests in flight",
      "Requests in flight, 1 to 256. Default: 8.",
      "Requests in flight, 1 to 256. Default: unchanged.",
      "Only a subscription to a URL can have a concurrency."},
     {"timeout", "request-timeout", queue::setting_type::seconds, 1, queue::webhook_timeout_s_max,
-     in_controls<&queue::delivery_controls::timeout_s>(),
+     in_controls<&queue::delivery_controls::timeout_s>(), "Seconds",
      "Time for each request, at most 5m. Default: 15s.",
      "Time for each request, at most 5m. Default: unchanged.",
      "Only a subscription to a URL can have a timeout."},
     {"rate", "rate", queue::setting_type::count, 0, queue::webhook_rate_max,
-     in_delivery_queue<&queue::subscription_view::rate>(),
+     in_delivery_queue<&queue::subscription_view::rate>(), "Requests or copies per rate_period; 0 means no limit",
      "Send at most N requests or copies per --rate-period. Default: no limit.",
      "Requests or copies per --rate-period; 0 means no limit. Default: unchanged."},
     {"rate_period", "rate-period", queue::setting_type::seconds, 1, queue::webhook_rate_period_s_max,
-     in_delivery_queue<&queue::subscription_view::rate_period_s>(),
+     in_delivery_queue<&queue::subscription_view::rate_period_s>(), "Seconds",
      "Period of --rate, at most 1d. Default: 1s.",
      "Period of --rate, at most 1d. Default: unchanged."},
     {"max_backlog", "max-backlog", queue::setting_type::count, 0, queue::subscription_backlog_max,
-     in_controls<&queue::delivery_controls::max_backlog>(),
+     in_controls<&queue::delivery_controls::max_backlog>(), "0 means no limit",
      "Beyond N waiting copies, dead-letter or discard the oldest. Default: no limit.",
      "Limit of waiting copies; 0 means no limit. Default: unchanged."},
     {"copy_arrivals", "copy-arrivals", queue::setting_type::boolean, 0, 1,
-     in_controls<&queue::delivery_controls::copies_arrivals>(),
+     in_controls<&queue::delivery_controls::copies_arrivals>(), "Also copy dead letters, redrives and copies",
      "Also copy dead letters, redriven messages and copies that enter the queue.",
      "Copy only messages that clients send."},
     {"send_attributes", "send-attributes", queue::setting_type::boolean, 0, 1,
-     in_controls<&queue::delivery_controls::sends_attributes>(),
+     in_controls<&queue::delivery_controls::sends_attributes>(), "Send the group and metadata as headers",
      "Send the group, metadata and SQS attributes of each message as headers.",
      "Stop sending them.",
      "A target queue always gets the attributes. This option is for a URL."},

@@ -1,6 +1,7 @@
 #include "actors/gateway/native/schedule_json.hpp"
 
 #include "actors/common/time_zones.hpp"
+#include "actors/gateway/api/schedule_table.hpp"
 #include "actors/gateway/native/batch_json.hpp"
 #include "actors/text/base64.hpp"
 #include "actors/text/json_members.hpp"
@@ -134,6 +135,22 @@ std::optional<problem> read_schedule_timing(const schedule_fields& fields, insta
   return std::nullopt;
 }
 
+std::optional<problem> read_schedule_options(const schedule_fields& fields, queue::change_schedule& command) {
+  for (const auto& row : schedule_option_rows) {
+    const auto json = schedule_field(fields, row.name);
+    const auto means = [&](bool value) {
+      return !row.is_switch() && json.starts_with('"') ? json_unquoted(json) == row.word(value)
+                                                       : json == row.json(value);
+    };
+    if (!json.empty() && !means(false) && !means(true)) {
+      const auto choices = row.is_switch() ? "true or false" : row.json(false) + " or " + row.json(true);
+      return invalid_schedule(row.name, '`' + std::string(row.name) + "` must be " + choices + '.');
+    }
+    command.*row.requested = means(true);
+  }
+  return std::nullopt;
+}
+
 std::string& schedule_member(std::string& out, std::string_view name) {
   return out.append(out.ends_with('{') ? "\"" : ", \"").append(name).append("\": ");
 }
@@ -196,26 +213,19 @@ void append_next_times(std::string& out, const queue::schedule& item) {
 
 std::variant<queue::change_schedule, problem> read_schedule_change(std::string_view json, const std::string& name,
                                                                    bool is_patch, instant now) {
-  static const std::vector<std::string> of_put = {"cron", "every", "time_zone", "message", "overlap", "paused"},
-                                        of_patch = {"paused"};
+  static const std::vector<std::string> of_put = schedule_field_names(), of_patch = {"paused"};
   schedule_fields fields;
   if (auto invalid = is_patch ? read_schedule_fields(json, of_patch, "A PATCH of a schedule", fields)
                               : read_schedule_fields(json, of_put, "A schedule", fields))
     return *std::move(invalid);
   queue::change_schedule command{.run = {.name = name}};
-  const auto paused = schedule_field(fields, "paused", is_patch ? "" : "false");
-  if (paused != "true" && paused != "false") return invalid_schedule("paused", "`paused` must be true or false.");
-  command.paused = paused == "true";
+  if (auto invalid = read_schedule_options(fields, command)) return *std::move(invalid);
   if (is_patch) {
+    if (fields.empty()) return invalid_schedule("paused", "`paused` must be true or false.");
     command.action = queue::schedule_action::set_paused;
     return command;
   }
   command.sets_hold = fields.contains("paused") && !command.paused;
-  const auto overlap_json = schedule_field(fields, "overlap", "\"allow\"");
-  const auto overlap = overlap_json.starts_with('"') ? json_unquoted(overlap_json) : std::string();
-  if (overlap != "allow" && overlap != "skip")
-    return invalid_schedule("overlap", R"(`overlap` must be "allow" or "skip".)");
-  command.skips_overlap = overlap == "skip";
   if (auto invalid = read_schedule_timing(fields, now, command)) return *std::move(invalid);
   if (auto invalid = read_scheduled_message(schedule_field(fields, "message"), command)) return *std::move(invalid);
   return command;
@@ -224,12 +234,15 @@ std::variant<queue::change_schedule, problem> read_schedule_change(std::string_v
 void append_schedule(std::string& out, const queue::schedule& item, bool body_as_text) {
   out += '{';
   json_string(schedule_member(out, "name"), item.name);
-  json_string_or_null(schedule_member(out, "cron"), item.timing.cron);
-  schedule_member(out, "every") += item.timing.every_s > 0 ? std::to_string(item.timing.every_s) : "null";
-  json_string_or_null(schedule_member(out, "time_zone"), item.timing.time_zone);
+  for (const auto& row : schedule_timing_rows) {
+    schedule_member(out, row.name);
+    if (row.text != nullptr)
+      json_string_or_null(out, item.timing.*row.text);
+    else
+      out += item.timing.*row.seconds > 0 ? std::to_string(item.timing.*row.seconds) : "null";
+  }
   if (item.message) append_scheduled_message(schedule_member(out, "message"), *item.message, body_as_text);
-  json_string(schedule_member(out, "overlap"), item.skips_overlap ? "skip" : "allow");
-  schedule_member(out, "paused") += item.paused ? "true" : "false";
+  for (const auto& row : schedule_option_rows) schedule_member(out, row.name) += row.json(item.*row.stored);
   json_time(schedule_member(out, "created"), item.created);
   append_next_times(schedule_member(out, "next"), item);
   schedule_member(out, "last") += item.last ? "{" : "null";

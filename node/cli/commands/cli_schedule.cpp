@@ -1,4 +1,5 @@
 // `burrow schedule`: messages that the cluster sends at recurring times.
+#include "actors/gateway/api/schedule_table.hpp"
 #include "actors/text/base64.hpp"
 #include "actors/text/json_scan.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
@@ -190,12 +191,15 @@ int set_schedule(const cli_context& context) {
     return cli_error(exit_usage, "specify either --cron EXPRESSION or --every DURATION");
   if (context.has("every") && context.has("time-zone")) return cli_error(exit_usage, "--time-zone needs --cron");
   auto body = cli_json::object();
-  if (context.has("cron")) body["cron"] = context.option("cron");
-  if (context.has("every"))
-    body["every"] = context.seconds("every", 0, queue::schedule_every_s_min, queue::schedule_every_s_max);
-  if (context.has("time-zone")) body["time_zone"] = context.option("time-zone");
-  if (context.has("overlap")) body["overlap"] = context.option("overlap");
-  if (context.has("paused")) body["paused"] = true;
+  for (const auto& row : schedule_timing_rows) {
+    if (!context.has(row.flag)) continue;
+    if (row.text != nullptr)
+      body[row.name] = context.option(row.flag);
+    else
+      body[row.name] = context.seconds(row.flag, 0, row.min, row.max);
+  }
+  for (const auto& row : schedule_option_rows)
+    if (context.has(row.name)) body[row.name] = row.is_switch() ? cli_json(true) : cli_json(context.option(row.name));
   auto message = scheduled_message(context);
   if (!message) return exit_usage;
   body["message"] = *std::move(message);
@@ -239,12 +243,7 @@ int delete_schedule(const cli_context& context) {
   return cli_confirm(context, question) ? request_schedule(context, "DELETE", nullptr) : exit_refused;
 }
 
-constexpr cli_flag schedule_set_flags[] = {
-    {"cron", "EXPRESSION", "Five fields as in a crontab, or a name such as @daily. Required without --every."},
-    {"every", "DURATION", "Interval of at least 10 seconds, such as 90, 15m or 2h. Required without --cron."},
-    {"time-zone", "ZONE", "IANA time zone of --cron, such as Europe/Berlin. Default: UTC."},
-    {"overlap", "MODE", "With skip, nothing is sent while the previous message is in the queue. Default: allow."},
-    {"paused", "", "Send nothing until burrow schedule resume."},
+constexpr cli_flag scheduled_message_flags[] = {
     {"file", "FILE", "Read the body from a file; - is standard input. Default: BODY."},
     {"type", "TYPE", "Media type of the body. Default: JSON, text or binary, according to the body."},
     {"ttl", "DURATION", "Time to live of each message; 0 never expires. Default: the queue's setting."},
@@ -255,14 +254,31 @@ constexpr cli_flag schedule_set_flags[] = {
 constexpr cli_flag schedule_pause_flags[] = {
     {"all", "", "Apply to all schedules of the queue, of the account, or of the cluster."}};
 
+std::vector<cli_flag> schedule_definition_flags() {
+  std::vector<cli_flag> flags;
+  for (const auto& row : schedule_timing_rows) flags.push_back({row.flag, row.placeholder, row.help});
+  for (const auto& row : schedule_option_rows) flags.push_back({row.name, row.is_switch() ? "" : "MODE", row.help});
+  flags.insert(flags.end(), std::begin(scheduled_message_flags), std::end(scheduled_message_flags));
+  return flags;
+}
+
+std::string schedule_options_usage() {
+  std::string usage;
+  for (const auto& row : schedule_option_rows)
+    usage += fmt::format("[--{}{}] ", row.name, row.is_switch() ? "" : " MODE");
+  return usage;
+}
+
 } // namespace
 
 std::vector<cli_command> schedule_commands() {
+  static const auto schedule_set_flags = schedule_definition_flags();
   return {
       {"schedule set",
-       "burrow schedule set ACCOUNT/QUEUE NAME (--cron EXPRESSION [--time-zone ZONE] | --every DURATION) "
-       "[--overlap MODE] [--paused] [--type TYPE] [--ttl DURATION] [--group NAME] [--priority N] "
-       "[--meta NAME=VALUE]... (BODY | --file FILE)",
+       "burrow schedule set ACCOUNT/QUEUE NAME (--cron EXPRESSION [--time-zone ZONE] | --every DURATION) " +
+           schedule_options_usage() +
+           "[--type TYPE] [--ttl DURATION] [--group NAME] [--priority N] "
+           "[--meta NAME=VALUE]... (BODY | --file FILE)",
        "Create or replace a schedule. If its timing is unchanged, it keeps its next due time.",
        "  burrow schedule set shop/reports nightly --cron '30 2 * * *' --time-zone Europe/Berlin sales\n"
        "  burrow schedule set shop/sync stock --every 5m --overlap skip refresh\n",

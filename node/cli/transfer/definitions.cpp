@@ -2,6 +2,7 @@
 
 #include "actors/gateway/api/names.hpp"
 #include "actors/filters/policy_text.hpp"
+#include "actors/gateway/api/schedule_table.hpp"
 #include "actors/gateway/api/subscription_table.hpp"
 #include "actors/text/json_document.hpp"
 #include "actors/text/timestamp.hpp"
@@ -56,8 +57,12 @@ definition subscription_defaults_and(const char* field) {
   return all;
 }
 definition schedule_defaults() {
-  return {{"queue", ""},          {"name", ""},         {"cron", nullptr}, {"every", 0U},
-          {"time_zone", nullptr}, {"overlap", "allow"}, {"paused", false}, {"message", definition::object()}};
+  definition out{{"queue", ""}, {"name", ""}};
+  for (const auto& row : schedule_timing_rows) out[row.name] = row.text != nullptr ? definition() : definition(0U);
+  for (const auto& row : schedule_option_rows)
+    out[row.name] = row.is_switch() ? definition(false) : definition(row.word(false));
+  out["message"] = definition::object();
+  return out;
 }
 /// The fields of a subscription that apply only to a URL.
 std::vector<const char*> webhook_only_fields() {
@@ -72,7 +77,9 @@ queue::setting_type number_type_of(const std::string& name) {
   for (const auto& row : subscription_rows)
     if (name == row.name) return row.type;
   if (name == "stored_bytes" || name == "bytes") return queue::setting_type::bytes; // of a tenant
-  return name == "every" ? queue::setting_type::seconds : queue::setting_type::count;
+  for (const auto& row : schedule_timing_rows)
+    if (name == row.name) return queue::setting_type::seconds;
+  return queue::setting_type::count;
 }
 
 definition with_defaults(const definition& item, definition out) {

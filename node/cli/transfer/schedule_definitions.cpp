@@ -1,5 +1,6 @@
 #include "node/cli/transfer/schedule_definitions.hpp"
 
+#include "actors/gateway/api/schedule_table.hpp"
 #include "node/base/text.hpp"
 #include "node/server/dialects.hpp"
 
@@ -30,8 +31,10 @@ std::string schedule_differences(const definitions::json& current, const definit
   };
   add(before->timing != after->timing,
       schedule_timing_text(before->timing) + " -> " + schedule_timing_text(after->timing));
-  add(before->skips_overlap != after->skips_overlap, after->skips_overlap ? "overlap: skip" : "overlap: allow");
-  add(before->paused != after->paused, "paused");
+  for (const auto& row : schedule_option_rows) {
+    const bool value = (*after).*row.requested;
+    add((*before).*row.requested != value, row.name + (row.is_switch() ? "" : ": " + row.word(value)));
+  }
   add(before->message != after->message, "message");
   return out;
 }
@@ -41,8 +44,9 @@ std::string schedule_differences(const definitions::json& current, const definit
 definitions::json schedule_definition(const definitions::json& schedule) {
   definitions::json out{
       {"queue", schedule.at("account").get<std::string>() + '/' + schedule.at("queue").get<std::string>()}};
-  for (const auto* const field : {"name", "cron", "every", "time_zone", "overlap", "paused", "message"})
-    if (!schedule.at(field).is_null()) out[field] = schedule.at(field);
+  out["name"] = schedule.at("name");
+  for (const auto& field : schedule_field_names())
+    if (schedule.contains(field) && !schedule.at(field).is_null()) out[field] = schedule.at(field);
   return out;
 }
 

@@ -280,7 +280,7 @@ void header(json_out& out, std::string_view name, std::string_view schema, std::
 
 void components(json_out& out, bool with_identity) {
   out.key("components").open('{').key("schemas").open('{');
-  for (const auto& schema : openapi_schemas()) out.key(schema.name).raw(schema.text);
+  for (const auto& schema : openapi_schemas()) out.key(schema.name).raw(with_table_fields(schema));
   out.key("SettingsValues").raw(settings_schema());
   out.key("SettingsChange").raw(settings_change_schema());
   out.close('}').key("headers").open('{');

@@ -23,6 +23,8 @@ struct openapi_schema {
   std::string_view name, text;
 };
 [[nodiscard]] std::span<const openapi_schema> openapi_schemas();
+/// Its text, with the rows of subscription_table.hpp or schedule_table.hpp if it describes such an object.
+[[nodiscard]] std::string with_table_fields(const openapi_schema& schema);
 /// The schema SettingsValues.
 [[nodiscard]] std::string settings_schema();
 /// The schema SettingsChange.
