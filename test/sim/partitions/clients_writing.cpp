@@ -9,6 +9,10 @@ namespace {
 
 constexpr std::size_t repeatable_max = 6;
 
+/// In half of the runs the queues have their own dedupe_window, so that routers stop searching for former keys.
+bool has_own_window(const plan& setup) { return setup.seed % 2 == 0; }
+constexpr std::uint32_t own_window_s = 2;
+
 /// Gives each item a new body. A repeat gets new ones too, so that the checkers can tell which attempt was stored.
 void attach_bodies(context& world, operation& insert) {
   insert.bodies.clear();
@@ -60,6 +64,7 @@ operation clients::draw_insert() {
   }
   const bool is_repeatable = is_deduplicated || is_sequenced || !insert.idempotency_key.empty();
   if (is_repeatable) insert.bounds.window = world_.draw(500ms, 4s);
+  if (is_repeatable && has_own_window(world_.setup)) insert.bounds.window = std::chrono::seconds(own_window_s);
   insert.fallback.body_bytes_max = 1'000;
   auto out = operation_on(name_, std::move(insert));
   attach_bodies(world_, out);
@@ -90,9 +95,10 @@ queue::configure clients::ordinary_settings() {
   queue::configure out;
   out.action = queue::configure_action::merge;
   out.to.named = bit_of(setting::pause_insert) | bit_of(setting::max_messages) | bit_of(setting::groups) |
-                 bit_of(setting::dead_letter);
+                 bit_of(setting::dead_letter) | bit_of(setting::dedupe_window);
   out.to.values.labels["change"] = std::to_string(++last_number_);
   auto& rules = out.to.values.rules;
+  if (has_own_window(world_.setup)) rules.dedupe_window_s = own_window_s;
   if (world_.setup.max_messages > 0) rules.max_messages = world_.setup.max_messages;
   if (role_ == role::groups) rules.groups = queue::group_mode::fifo;
   if (role_ == role::jobs && world_.setup.has_dead_letters)

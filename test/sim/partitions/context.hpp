@@ -16,17 +16,38 @@ namespace burrow::partition_sim {
 using namespace std::chrono_literals;
 
 /// The cases without which a range of seeds proves little. Counting a name that is not listed here is an error.
-inline constexpr auto case_names =
-    std::to_array<std::string_view>({"messages_acknowledged", "messages_claimed", "leader_changes",
-                                     "dispatcher_crashes",    "late_parts",       "polls_resent",
-                                     "unknown_inserts",       "kept_replies",     "replies_moved",
-                                     "replies_behind",        "partitions_added", "keyed_raised",
-                                     "keyed_raised_again",    "keyed_held_back",  "queues_ended",
-                                     "late_copies",           "split_batches",    "inserts_repeated",
-                                     "claims_replayed",       "claims_undone",    "split_receipts",
-                                     "dead_letters",          "redriven",         "redirected",
-                                     "empty_polls",           "watches_answered", "watches_lost",
-                                     "cursor_pages",          "purges",           "statistics_compared"});
+inline constexpr auto case_names = std::to_array<std::string_view>({"messages_acknowledged",
+                                                                    "messages_claimed",
+                                                                    "leader_changes",
+                                                                    "dispatcher_crashes",
+                                                                    "late_parts",
+                                                                    "polls_resent",
+                                                                    "unknown_inserts",
+                                                                    "kept_replies",
+                                                                    "replies_moved",
+                                                                    "replies_behind",
+                                                                    "partitions_added",
+                                                                    "keyed_raised",
+                                                                    "keyed_raised_again",
+                                                                    "keyed_held_back",
+                                                                    "queues_ended",
+                                                                    "late_copies",
+                                                                    "split_batches",
+                                                                    "inserts_repeated",
+                                                                    "claims_replayed",
+                                                                    "claims_undone",
+                                                                    "split_receipts",
+                                                                    "dead_letters",
+                                                                    "redriven",
+                                                                    "redirected",
+                                                                    "empty_polls",
+                                                                    "watches_answered",
+                                                                    "watches_lost",
+                                                                    "cursor_pages",
+                                                                    "purges",
+                                                                    "statistics_compared",
+                                                                    "inserts_spread",
+                                                                    "replays_across_growth"});
 
 using case_counts = std::map<std::string_view, std::uint64_t>;
 

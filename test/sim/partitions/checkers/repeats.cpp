@@ -36,6 +36,10 @@ void repeats::applied(const applied_entry& entry) {
   const auto* const insert = entry.ran<queue::insert>();
   if (insert == nullptr) return;
   const auto& name = entry.command.queue;
+  const queue::layout layout = stored_.layout_of(name);
+  if (insert->only_replays) world_.count("replays_across_growth");
+  if (!insert->idempotency_key.empty() && layout.index_of(entry.shard).value_or(0) >= layout.keyed)
+    world_.count("inserts_spread");
   const auto& messages = stored_.of(name, entry.shard).messages;
   for (const auto& item : insert->items) {
     const auto message = messages.find(item.body_hash);
