@@ -1,6 +1,7 @@
 #include "actors/identity/identity_changes.hpp"
 
 #include "actors/common/messages.hpp"
+#include "actors/common/timed_receive.hpp"
 #include "actors/identity/identity_actor.hpp"
 
 #include <caf/all.hpp>
@@ -54,21 +55,17 @@ result<void> read_each(caf::actor_system& system, const metadata_reach& shard, c
       work.questions.push_back({correlation_id{asked}, {{}, queue::registry_get{prefixes[asked]}}, false});
       send_work(self, shard, std::move(work));
     }
-    self->receive(
-        [&](shard_results& results) {
-          for (auto& one : results.answers) {
-            --open;
-            auto* const found = one.outcome ? std::get_if<queue::registry_answer>(&*one.outcome) : nullptr;
-            if (found == nullptr)
-              done = one.outcome ? error{errc::corrupt} : one.outcome.error();
-            else if (done)
-              done = take(std::move(found->items));
-          }
-        },
-        caf::after(shard.patience) >>
-            [&] {
-              done = error{errc::timed_out, "shard 0 did not respond"};
-            });
+    const bool has_reply = receive_within(self, shard.patience, [&](shard_results& results) {
+      for (auto& one : results.answers) {
+        --open;
+        auto* const found = one.outcome ? std::get_if<queue::registry_answer>(&*one.outcome) : nullptr;
+        if (found == nullptr)
+          done = one.outcome ? error{errc::corrupt} : one.outcome.error();
+        else if (done)
+          done = take(std::move(found->items));
+      }
+    });
+    if (!has_reply) done = error{errc::timed_out, "shard 0 did not respond"};
   }
   return done;
 }
@@ -95,14 +92,12 @@ result<void> replace_in_registry(caf::actor_system& system, const metadata_reach
   work.proposals.push_back({correlation_id{1}, std::move(command), {}, false});
   send_work(self, shard, std::move(work));
   errc problem = errc::unknown_outcome;
-  self->receive(
-      [&](const shard_results& results) {
-        for (const auto& one : results.replies) {
-          const auto* const done = one.outcome ? std::get_if<queue::done_reply>(&*one.outcome) : nullptr;
-          problem = !one.outcome ? one.outcome.code() : done != nullptr ? done->problem : errc::corrupt;
-        }
-      },
-      caf::after(shard.patience) >> [] {});
+  receive_within(self, shard.patience, [&](const shard_results& results) {
+    for (const auto& one : results.replies) {
+      const auto* const done = one.outcome ? std::get_if<queue::done_reply>(&*one.outcome) : nullptr;
+      problem = !one.outcome ? one.outcome.code() : done != nullptr ? done->problem : errc::corrupt;
+    }
+  });
   if (problem == errc::ok) return {};
   return problem;
 }
@@ -161,7 +156,7 @@ std::vector<std::uint32_t> identity_changes::uses_of(std::vector<std::string> id
   if (!spreader_ || ids.empty()) return out;
   caf::scoped_actor self(system_);
   self->send(spreader_, ask_key_uses{std::move(ids), caf::actor_cast<caf::actor>(self)});
-  self->receive([&](key_uses& m) { out = std::move(m.at_s); }, caf::after(spread_answer_time) >> [] {});
+  receive_within(self, spread_answer_time, [&](key_uses& m) { out = std::move(m.at_s); });
   return out;
 }
 
@@ -206,7 +201,7 @@ std::vector<std::string> identity_changes::spread(std::uint16_t page, std::strin
   caf::scoped_actor self(system_);
   std::vector<std::string> missing{"the other nodes"}; // without an answer, no node has confirmed
   self->send(spreader_, spread_identity{page, std::move(value), caf::actor_cast<caf::actor>(self)});
-  self->receive([&](identity_spread& m) { missing = std::move(m.missing); }, caf::after(spread_answer_time) >> [] {});
+  receive_within(self, spread_answer_time, [&](identity_spread& m) { missing = std::move(m.missing); });
   return missing;
 }
 

@@ -3,6 +3,7 @@
 #include <caf/all.hpp>
 
 #include "actors/common/actor_metrics.hpp"
+#include "actors/common/timed_receive.hpp"
 #include "actors/gateway/server/gateway_actor.hpp"
 #include "actors/replica/shared_flight_limit.hpp"
 #include "actors/supervision/node_supervisor.hpp"
@@ -151,7 +152,7 @@ void running_node::restart_replica(shard_id shard) {
   caf::scoped_actor self(*system_);
   self->send(supervisor_, get_replicas{caf::actor_cast<caf::actor>(self)});
   caf::actor replica;
-  self->receive([&](replicas& all) { replica = all.by_shard.at(shard.value); }, caf::after(10s) >> [] {});
+  receive_within(self, 10s, [&](replicas& all) { replica = all.by_shard.at(shard.value); });
   if (replica) self->send_exit(replica, caf::exit_reason::kill);
 }
 
@@ -208,7 +209,7 @@ result<std::vector<caf::actor>> running_node::find_shards() {
   caf::scoped_actor self(*system_);
   std::vector<caf::actor> out;
   self->send(supervisor_, get_replicas{caf::actor_cast<caf::actor>(self)});
-  self->receive([&](replicas& all) { out = std::move(all.by_shard); }, caf::after(10s) >> [] {});
+  receive_within(self, 10s, [&](replicas& all) { out = std::move(all.by_shard); });
   if (out.empty()) return error{errc::unavailable, "the node's shards did not start"};
   return out;
 }

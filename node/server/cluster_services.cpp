@@ -1,6 +1,7 @@
 #include "node/server/cluster_services.hpp"
 
 #include "actors/common/loop_scheduler.hpp"
+#include "actors/common/timed_receive.hpp"
 #include "actors/common/traffic_table.hpp"
 #include "actors/dispatch/dispatcher.hpp"
 #include "actors/identity/rates_actor.hpp"
@@ -412,9 +413,9 @@ void cluster_services::hand_over(caf::actor_system& system, membership::disk_con
   caf::scoped_actor self(system);
   caf::anon_send(membership_, set_member_facts{own_facts(true, disk)});
   self->send(placement_, hand_over_leaders{caf::actor_cast<caf::actor>(self)});
-  self->receive([](const leaders_handed_over&) {}, caf::after(std::chrono::seconds(6)) >> [] {});
+  receive_within(self, std::chrono::seconds(6), [](const leaders_handed_over&) {});
   self->send(membership_, leave_cluster{caf::actor_cast<caf::actor>(self)});
-  self->receive([](const left_cluster&) {}, caf::after(std::chrono::seconds(2)) >> [] {});
+  receive_within(self, std::chrono::seconds(2), [](const left_cluster&) {});
 }
 
 void cluster_services::stop() {

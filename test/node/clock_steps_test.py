@@ -1,6 +1,7 @@
 #!/usr/bin/env test/python
 """A node whose clock is stepped, or whose machine sleeps. --full uses a cluster of three, and restores a backup."""
 import datetime
+import signal
 import struct
 import sys
 import tempfile
@@ -10,7 +11,7 @@ from collections.abc import Callable
 from chaos.net import compiled
 from support.burrow_cluster import Cluster, Member
 from support.burrow_node import ROOT, Checks, Client, Node
-from support.cli_run import burrow, cli
+from support.cli_run import burrow, cli, start_cli
 from support.scheduled import define, due_times, schedule_path
 from support.waiting import eventually, wait
 
@@ -130,7 +131,32 @@ def three_nodes() -> None:
             checks.equal('so has a restored cluster', (hours(node, 'before', 'ttl'), hours(node, 'later', 'hide')), (1, 7))
 
 
+def one_wrong_clock() -> None:
+    clock = Clock()
+    with Cluster(3, ['--shards', '2']) as c:
+        c[0].environment = clock.environment
+        c.form()
+        c.wait(c.settled, 60, 'the cluster')
+        put(c[1], 'fresh', f'ttl={HOUR}')
+        clock.step(2 * HOUR)
+        checks.equal('a node with a wrong clock does not warn of expiry',
+                     c[0].ask('/admin/v1/queues?account=shop')['queues'][0].get('notes', []), [])
+        c[2].send(signal.SIGSTOP)
+        status = start_cli(c[0], 'upgrade', 'status')
+
+        def step_back_and_poll() -> bool:
+            clock.step(-60)
+            return status.poll() is not None
+
+        checks.check('steps backwards do not extend its wait for a silent node',
+                     eventually(step_back_and_poll, 20) and 'n3' in status.communicate()[0])
+        status.kill()
+        c[2].send(signal.SIGCONT)
+        checks.equal('and it can stop', c[0].kill(signal.SIGTERM), 0)
+
+
 if '--full' in sys.argv:
+    one_wrong_clock()
     three_nodes()
 else:
     single_node()

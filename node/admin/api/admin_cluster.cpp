@@ -1,5 +1,6 @@
 // /admin/v1/members, shards, events and cluster: the cluster as this node, or the planner, sees it. Decided in
 // cluster/placement; here are questions, names and JSON.
+#include "actors/common/timed_receive.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_request.hpp"
@@ -142,7 +143,7 @@ http_response submit_change(const admin_context& admin, const admin_request& req
   std::optional<operator_answer> out;
   ask.from = caf::actor_cast<caf::actor>(self);
   self->send(admin.facts.placement, ask);
-  self->receive([&](operator_answer& m) { out = std::move(m); }, caf::after(answer_time) >> [] {});
+  receive_within(self, answer_time, [&](operator_answer& m) { out = std::move(m); });
   if (!out && (ask.dry_run || ask.what == operator_request::kind::rebalance)) return actors_timed_out(request);
   if (!out || out->problem == errc::unknown_outcome)
     return admin_error(request, problem_type::commit_unknown,

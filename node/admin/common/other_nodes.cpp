@@ -1,5 +1,7 @@
 #include "node/admin/common/other_nodes.hpp"
 
+#include "actors/common/timed_receive.hpp"
+
 #include <caf/all.hpp>
 
 #include <algorithm>
@@ -16,7 +18,7 @@ std::optional<cluster_groups> other_nodes::groups() const {
   caf::scoped_actor self(system_);
   std::optional<cluster_groups> out;
   self->send(placement_, get_cluster{caf::actor_cast<caf::actor>(self)});
-  self->receive([&](cluster_groups& m) { out = std::move(m); }, caf::after(groups_time) >> [] {});
+  receive_within(self, groups_time, [&](cluster_groups& m) { out = std::move(m); });
   return out;
 }
 
@@ -40,8 +42,7 @@ std::map<node_id, node_shown> other_nodes::ask(const std::vector<node_id>& nodes
   bool late = false;
   while (out.size() < nodes.size() && !late) {
     const auto left = std::max(until - std::chrono::steady_clock::now(), std::chrono::steady_clock::duration::zero());
-    self->receive([&](node_shown& m) { out.insert_or_assign(m.node, std::move(m)); },
-                  caf::after(std::chrono::duration_cast<std::chrono::milliseconds>(left)) >> [&] { late = true; });
+    late = !receive_within(self, left, [&](node_shown& m) { out.insert_or_assign(m.node, std::move(m)); });
   }
   return out;
 }

@@ -1,6 +1,7 @@
 #include "node/admin/common/shard_questions.hpp"
 
 #include "actors/common/messages.hpp"
+#include "actors/common/timed_receive.hpp"
 
 #include <caf/all.hpp>
 
@@ -43,7 +44,7 @@ std::optional<node_status> ask_status(caf::actor_system& system, const caf::acto
   caf::scoped_actor self(system);
   std::optional<node_status> out;
   self->send(supervisor, get_status{caf::actor_cast<caf::actor>(self)});
-  self->receive([&](node_status& status) { out = std::move(status); }, caf::after(reply_time) >> [] {});
+  receive_within(self, reply_time, [&](node_status& status) { out = std::move(status); });
   return out;
 }
 
@@ -60,17 +61,15 @@ bool ask_all(caf::actor_system& system, const shard_reach& shards, const std::ve
         work.questions.push_back({correlation_id{sent}, what[sent].what, what[sent].want_bodies});
       }
     for (auto& [shard, work] : next) send_to_shard(self, shards, shard, std::move(work));
-    self->receive(
-        [&](shard_results& results) {
-          for (auto& one : results.answers) {
-            ++answered;
-            if (one.outcome)
-              take(one.to.value, one);
-            else
-              good = false;
-          }
-        },
-        caf::after(reply_time) >> [&] { late = true; });
+    late = !receive_within(self, reply_time, [&](shard_results& results) {
+      for (auto& one : results.answers) {
+        ++answered;
+        if (one.outcome)
+          take(one.to.value, one);
+        else
+          good = false;
+      }
+    });
   }
   return good && !late;
 }
@@ -86,12 +85,10 @@ std::vector<result<queue::reply>> propose_all(caf::actor_system& system, const s
   std::vector<result<queue::reply>> replies(commands.size(), errc::timed_out);
   bool late = false;
   for (std::size_t received = 0; received < replies.size() && !late;) {
-    self->receive(
-        [&](shard_results& results) {
-          for (auto& one : results.replies) replies[one.to.value] = std::move(one.outcome);
-          received += results.replies.size();
-        },
-        caf::after(patience) >> [&] { late = true; });
+    late = !receive_within(self, patience, [&](shard_results& results) {
+      for (auto& one : results.replies) replies[one.to.value] = std::move(one.outcome);
+      received += results.replies.size();
+    });
   }
   return replies;
 }

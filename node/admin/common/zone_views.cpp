@@ -1,5 +1,7 @@
 #include "node/admin/common/zone_views.hpp"
 
+#include "actors/common/timed_receive.hpp"
+
 #include <caf/all.hpp>
 
 #include <algorithm>
@@ -38,8 +40,7 @@ std::vector<queue_zone> ask_queue_zones(caf::actor_system& system, const caf::ac
   if (!placement_actor) return out;
   caf::scoped_actor self(system);
   self->send(placement_actor, get_queue_zones{caf::actor_cast<caf::actor>(self)});
-  self->receive([&](queue_zones& reply) { out = std::move(reply.queues); },
-                caf::after(std::chrono::seconds(1)) >> [] {});
+  receive_within(self, std::chrono::seconds(1), [&](queue_zones& reply) { out = std::move(reply.queues); });
   return out;
 }
 

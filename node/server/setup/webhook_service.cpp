@@ -1,5 +1,6 @@
 #include "node/server/setup/webhook_service.hpp"
 
+#include "actors/common/timed_receive.hpp"
 #include "actors/webhooks/directory_actor.hpp"
 #include "actors/webhooks/sender_actor.hpp"
 #include "cluster/queue/types/version.hpp"
@@ -85,7 +86,7 @@ webhook_service::~webhook_service() {
   caf::scoped_actor self{system_};
   self->monitor(directory_);
   self->send(directory_, stop_atom_v);
-  self->receive([](const caf::down_msg&) {}, caf::after(std::chrono::seconds{5}) >> [] {});
+  receive_within(self, std::chrono::seconds{5}, [](const caf::down_msg&) {});
   caf::anon_send_exit(directory_, caf::exit_reason::kill);
   client_->stop();
 }
