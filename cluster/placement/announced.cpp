@@ -11,6 +11,7 @@ std::vector<node_entry> with_announced(std::vector<node_entry> entries,
     // A member with life 0 was introduced from a map, possibly an old one, and has announced nothing yet.
     if (found == members.end() || found->life == 0 || found->state != membership::member_state::alive) continue;
     auto updated = entry;
+    if (find_name(entries, found->facts.name) == nullptr) updated.name = found->facts.name;
     updated.cluster = found->facts.cluster;
     updated.http = found->facts.http;
     updated.admin = found->facts.admin;

@@ -83,8 +83,11 @@ TEST_CASE("an entry takes the addresses that its running node announces") {
   member.facts.cluster = "n1.example:7700";
   member.facts.http = "10.0.0.9:8080";
   member.facts.version = "0.2.0";
-  const node_entry moved{{1}, "n1", "a", "n1.example:7700", "10.0.0.9:8080", "", "0.2.0", node_state::draining};
+  const node_entry moved{{1}, "other", "a", "n1.example:7700", "10.0.0.9:8080", "", "0.2.0", node_state::draining};
   CHECK(with_announced(entries, {member}).front() == moved);
+  auto namesake = moved;
+  namesake.node = {2};
+  CHECK(with_announced({entries.front(), namesake}, {member}).front().name == "n1");
 
   SUBCASE("not if it was only introduced") { member.life = 0; }
   SUBCASE("not if it is dead") { member.state = membership::member_state::dead; }
