@@ -40,6 +40,15 @@ bool all_go_on(const view_index& seen, const std::function<bool(node_id)>& struc
   return true;
 }
 
+bool has_silent_replica(const view_index& seen) {
+  for (std::size_t shard = 0; shard < seen.view.map.shards.size(); ++shard) {
+    const auto* const report = seen.report(shard);
+    if (report != nullptr && std::ranges::any_of(report->members, [](const auto& one) { return !one.heard; }))
+      return true;
+  }
+  return false;
+}
+
 std::string hint_of(const view_index& seen, const loss& out) {
   if (!out.stopped.empty()) {
     return std::to_string(out.stopped.size()) + (out.stopped.size() == 1 ? " shard has" : " shards have") +
@@ -54,6 +63,7 @@ std::string hint_of(const view_index& seen, const loss& out) {
   }
   if (staying < 2) return "add two more nodes";
   if (staying < 3) return "add a third node";
+  if (!out.any_node && has_silent_replica(seen)) return "a replica does not respond to its leader";
   if (!out.any_node) return "replicas are being copied";
   return out.any_zone || seen.zones() >= 3 ? "" : "add nodes in a third zone";
 }

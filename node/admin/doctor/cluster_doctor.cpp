@@ -209,7 +209,7 @@ private:
     say(severity::warn, "safety", listed(needed),
         fmt::format("{}; shards stop without {}", seen, needed.size() == 1 ? "this node" : "any one of these nodes"),
         nodes_.size() < 3 ? "add a third node: burrow serve --node NAME --zone ZONE --join " + join_address()
-                          : "keep these nodes running, and bring the missing nodes back");
+                          : "keep these nodes running until every replica responds and is up to date");
   }
 
   void zones() {
