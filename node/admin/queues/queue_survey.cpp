@@ -1,5 +1,6 @@
 #include "node/admin/queues/queue_survey.hpp"
 
+#include "cluster/replica/time/clock_steps.hpp"
 #include "node/admin/common/list_cursor.hpp"
 #include "node/admin/common/shard_questions.hpp"
 
@@ -152,7 +153,7 @@ std::shared_ptr<const survey> queue_survey::latest() {
   looked_at_ = now.steady;
   job_->wake(); // its pauses are shorter from now on
   const auto before = latest_;
-  if (!before || before->at + old_after < now.wall) {
+  if (!before || ended_ - took_ + old_after < now.steady) {
     hurry_ = true;
     const auto deadline = job::clock::now() + (before ? old_wait : first_wait);
     for (bool progressed = true; progressed && latest_ == before;) {
@@ -186,10 +187,13 @@ void queue_survey::run(job& self) {
     const auto begin = o_.clock().steady;
     auto made = take(before ? *before : survey{}, watched ? ~std::size_t{0} : unwatched_queues_max);
     if (made) events_.observe(*made);
-    if (made)
-      history_.add(*made);
-    else
+    if (made) {
+      survey point = *made;
+      point.at = o_.clock().wall - (o_.clock().steady - begin); // the history is read by this node's clock
+      history_.add(point);
+    } else {
       seen_.clear();
+    }
     lock.lock();
     latest_ = std::move(made);
     ended_ = o_.clock().steady;
@@ -226,6 +230,7 @@ void queue_survey::follow(list_cursor& cursor, listing& into, std::size_t most) 
     cursor.add(shard, queues_of(tenant.name));
   };
   const auto on_queues = [&](shard_id shard, const tenant_id& tenant, const queue::queues_answer& page) {
+    into.date = page.now;
     for (const auto& listed : page.items) {
       auto& one = into.queues.emplace_back();
       one.account = tenant;
@@ -250,6 +255,7 @@ std::optional<bool> queue_survey::list_queues(const std::set<shard_id>& of, cons
     cursor.add(shard, tenants);
   }
   follow(cursor, all, most);
+  if (all.date != no_instant) shard_date_ = {o_.clock().steady, all.date};
   // A leader of an earlier release may name only the tenants that have messages there.
   std::set<tenant_id> known;
   for (const auto& [tenant, shard] : all.asked) known.insert(known.end(), tenant);
@@ -309,12 +315,21 @@ bool queue_survey::look_into(queue_list& queues, const std::vector<bool>& change
   });
 }
 
+instant queue_survey::date_at(const clock_reading& own) const {
+  const instant date = shard_date_ ? shard_date_->wall + (own.steady - shard_date_->steady) : own.wall;
+  return clocks_agree(date, own.wall) ? own.wall : date;
+}
+
 /// Null: there are more queues than `most`.
 std::shared_ptr<const survey> queue_survey::take(const survey& before, std::size_t most) {
   if (before.queues->size() > most) return nullptr;
   const auto now = o_.clock();
   auto out = std::make_shared<survey>();
   out->at = now.wall;
+  if (date_at(now) != now.wall) { // either of them may have been stepped, so ask the shards again
+    shard_date_.reset();
+    seen_.clear();
+  }
   const auto listed = changed_shards(now.steady);
   if (listed.empty() && before.calm) {
     out->calm = true;
@@ -326,6 +341,7 @@ std::shared_ptr<const survey> queue_survey::take(const survey& before, std::size
   queue_list all;
   const auto whole = list_queues(listed, *before.parts, all, most);
   if (!whole) return nullptr;
+  out->at = date_at(now);
   out->complete = *whole;
   std::ranges::sort(all, comes_first);
   // A change of settings does not show in the counts, so whoever has some counts as changed; of many it would be dear.

@@ -100,10 +100,13 @@ class queue_survey {
     queue_list queues;
     std::set<std::pair<tenant_id, shard_id>> asked;
     std::size_t count = 0; ///< of queues, as far as tenants were named
+    instant date;          ///< of the last shard that listed queues
   };
   static void follow(list_cursor& cursor, listing& into, std::size_t most);
   [[nodiscard]] std::optional<bool> list_queues(const std::set<shard_id>& of, const queue_list& before,
                                                 queue_list& into, std::size_t most);
+  /// The date by which the shards go. It differs from this node's clock if that is wrong.
+  [[nodiscard]] instant date_at(const clock_reading& own) const;
   [[nodiscard]] bool look_into(queue_list& queues, const std::vector<bool>& changed);
 
   caf::actor_system& system_;
@@ -111,6 +114,7 @@ class queue_survey {
   queue_history history_;
   delivery_events events_;
   std::map<shard_id, seen_shard> seen_; ///< used only by the job
+  std::optional<clock_reading> shard_date_; ///< the last listing::date and when it was read; used only by the job
 
   std::mutex mutex_;
   std::shared_ptr<const survey> latest_;
