@@ -54,7 +54,8 @@ result<void> restored_queues::add_schedule(queue::schedule original) {
                                  .message = std::move(original.message.value()),
                                  .skips_overlap = original.skips_overlap,
                                  .paused = true,
-                                 .sets_hold = original.is_held};
+                                 .sets_hold = original.is_held,
+                                 .is_bulk_hold = original.is_bulk_hold};
   return send_command(cluster_, {shard_of(name), {{options_.as, name}, {}, std::move(command)}});
 }
 

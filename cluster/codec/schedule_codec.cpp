@@ -48,6 +48,7 @@ void write_schedule(proto::schedule_view& out, const queue::schedule& in) {
   out.set_skips_overlap(in.skips_overlap);
   out.set_paused(in.paused);
   out.set_is_held(in.is_held);
+  out.set_is_bulk_hold(in.is_bulk_hold);
   out.set_created_ms(in.created.ms);
   out.set_since_ms(in.since.ms);
   out.set_due_ms(in.due.ms);
@@ -72,7 +73,8 @@ queue::schedule read_schedule(reader& r, const proto::schedule_view& in) {
                       .due = schedule_time(r, in.due_ms()),
                       .retry_at = schedule_time(r, in.retry_at_ms()),
                       .missed = in.missed(),
-                      .is_held = in.is_held()};
+                      .is_held = in.is_held(),
+                      .is_bulk_hold = in.is_bulk_hold()};
   if (const auto& last = in.last(); in.has_last())
     out.last = queue::schedule_attempt{schedule_time(r, last.due_ms()), schedule_time(r, last.at_ms()), last.result()};
   if (in.has_content()) out.message = read_scheduled_message(r, in.content());
@@ -107,6 +109,7 @@ void write(proto::change_schedule& out, const queue::change_schedule& in) {
   out.set_result(in.result);
   out.set_schedules_max(in.schedules_max);
   out.set_sets_hold(in.sets_hold);
+  out.set_is_bulk_hold(in.is_bulk_hold);
 }
 
 queue::change_schedule read(reader& r, const proto::change_schedule& in) {
@@ -118,7 +121,8 @@ queue::change_schedule read(reader& r, const proto::change_schedule& in) {
           .paused = in.paused(),
           .result = in.result(),
           .schedules_max = in.schedules_max(),
-          .sets_hold = in.sets_hold()};
+          .sets_hold = in.sets_hold(),
+          .is_bulk_hold = in.is_bulk_hold()};
 }
 
 void write(proto::query& out, const queue::list_schedules& in) {

@@ -243,6 +243,7 @@ void append_schedule(std::string& out, const queue::schedule& item, bool body_as
   }
   if (item.message) append_scheduled_message(schedule_member(out, "message"), *item.message, body_as_text);
   for (const auto& row : schedule_option_rows) schedule_member(out, row.name) += row.json(item.*row.stored);
+  if (item.is_held) json_string(schedule_member(out, "hold"), item.is_bulk_hold ? "bulk" : "single");
   json_time(schedule_member(out, "created"), item.created);
   append_next_times(schedule_member(out, "next"), item);
   schedule_member(out, "last") += item.last ? "{" : "null";

@@ -139,6 +139,7 @@ plan begin_schedule_request(const native_options& options, const http_request& r
   if (auto* const invalid = std::get_if<problem>(&read)) return at_once(request, std::move(*invalid));
   auto& command = std::get<queue::change_schedule>(read);
   command.sets_hold = can_hold_pauses(options) && (command.paused ? asks_to_hold_pause(request) : command.sets_hold);
+  command.is_bulk_hold = command.sets_hold && has_preference(request, "hold-pause=bulk");
   command.fallback = options.defaults;
   command.schedules_max = options.schedules_max;
   return plan_of_steps(request, store_schedule(request, queue, command));

@@ -11,7 +11,8 @@ enum schedule_flag : std::uint8_t {
   flag_skips = 2,
   flag_grouped = 4,
   flag_attempted = 8,
-  flag_held = 16
+  flag_held = 16,
+  flag_bulk_hold = 32
 };
 
 std::string schedule_key_in(char family, const queue_ref& queue, std::string_view name) {
@@ -54,7 +55,7 @@ std::string encode(const stored_schedule& stored) {
   byte_writer out(bytes);
   out.u8(static_cast<std::uint8_t>((item.paused ? flag_paused : 0) | (item.skips_overlap ? flag_skips : 0) |
                                    (stored.has_group ? flag_grouped : 0) | (item.last ? flag_attempted : 0) |
-                                   (item.is_held ? flag_held : 0)));
+                                   (item.is_held ? flag_held : 0) | (item.is_bulk_hold ? flag_bulk_hold : 0)));
   for (const std::uint64_t n : {item.revision, item.missed, stored.message_bytes, stored.last_message.high,
                                 stored.last_message.low, std::uint64_t{item.timing.every_s}})
     out.varint(n);
@@ -77,6 +78,7 @@ std::optional<stored_schedule> decode_schedule(std::string_view key, std::string
   const auto flags = in.u8();
   item.paused = (flags & flag_paused) != 0;
   item.is_held = item.paused && (flags & flag_held) != 0;
+  item.is_bulk_hold = item.is_held && (flags & flag_bulk_hold) != 0;
   item.skips_overlap = (flags & flag_skips) != 0;
   stored.has_group = (flags & flag_grouped) != 0;
   for (auto* n :

@@ -52,6 +52,7 @@ struct schedule {
   std::optional<schedule_attempt> last{};
   std::optional<schedule_message> message{}; ///< only if the query asked for it
   bool is_held = false;                      ///< an operator has paused it, so a put does not resume it by default
+  bool is_bulk_hold = false; ///< with `is_held`: it was paused with all others, and is resumed with them
   bool operator==(const schedule&) const = default;
 };
 
@@ -93,6 +94,7 @@ struct change_schedule {
   std::uint64_t schedules_max = 0;
   /// From version 7: with `paused` it sets schedule::is_held, and a put without `paused` ends such a pause.
   bool sets_hold = false;
+  bool is_bulk_hold = false; ///< for a schedule that `sets_hold` pauses
   bool operator==(const change_schedule&) const = default;
 };
 

@@ -88,14 +88,14 @@ int show_schedule(const cli_context& context) {
   return reply ? print_schedule(context, *reply) : client->code();
 }
 
-/// Sends one request, and prints the schedule that it returns. `body` is null if there is none.
 /// A PATCH pauses or resumes, on behalf of an operator.
-http_client::fields schedule_headers(std::string_view method) {
+http_client::fields schedule_headers(std::string_view method, bool is_bulk = false) {
   http_client::fields headers{{"Content-Type", "application/json"}};
-  if (method == "PATCH") headers.emplace_back("Prefer", "hold-pause");
+  if (method == "PATCH") headers.emplace_back("Prefer", is_bulk ? "hold-pause=bulk" : "hold-pause");
   return headers;
 }
 
+/// Sends one request, and prints the schedule that it returns. `body` is null if there is none.
 int request_schedule(const cli_context& context, std::string_view method, const cli_json& body) {
   const auto path = schedule_path(context.words[0], context.words[1]);
   if (!path) return exit_usage;
@@ -213,6 +213,18 @@ int list_schedules_command(const cli_context& context) {
   });
 }
 
+/// Leaves the schedules that `resume --all` is meant for, and names those that stay paused.
+void select_schedules_to_resume(std::vector<cli_json>& all) {
+  const auto is_held_alone = [](const cli_json& item) { return text_of(item, "hold") == "single"; };
+  for (const auto& item : all)
+    if (is_held_alone(item))
+      fmt::print(stderr,
+                 "warning: {0}/{1} {2} stays paused, because an operator paused it by name; to resume it, run "
+                 "burrow schedule resume {0}/{1} {2}\n",
+                 text_of(item, "account"), text_of(item, "queue"), text_of(item, "name"));
+  std::erase_if(all, [&](const cli_json& item) { return item.at("paused") == false || is_held_alone(item); });
+}
+
 int set_schedules_paused(const cli_context& context, bool paused) {
   if (context.has("all") == (context.words.size() == 2))
     return cli_error(exit_usage, "specify either ACCOUNT/QUEUE NAME or --all");
@@ -220,15 +232,16 @@ int set_schedules_paused(const cli_context& context, bool paused) {
   if (!context.has("all")) return request_schedule(context, "PATCH", patch);
   return with_schedules_in_scope(context, [&](cli_client& client, std::vector<cli_json>& all) -> int {
     // An operator's pause also replaces that of an application.
-    if (!paused) std::erase_if(all, [](const cli_json& item) { return item.at("paused") == false; });
+    if (!paused) select_schedules_to_resume(all);
     const auto question =
         fmt::format("This {} {}.", paused ? "pauses" : "resumes", human_count(all.size(), "schedule"));
     if (!all.empty() && !cli_confirm(context, question)) return exit_refused;
     for (auto& item : all) {
       const auto path = schedule_path(text_of(item, "account") + '/' + text_of(item, "queue"), text_of(item, "name"));
-      const auto reply = path ? client.send_json("PATCH", *path, patch, schedule_headers("PATCH")) : std::nullopt;
+      const auto reply = path ? client.send_json("PATCH", *path, patch, schedule_headers("PATCH", true)) : std::nullopt;
       const auto changed = reply ? parse_answer(*reply) : std::nullopt;
       if (!changed) return reply ? exit_failed : client.code();
+      item.erase("hold");
       item.update(*changed);
     }
     if (!all.empty() || context.output != output_format::table) print_schedule_list(context, all);
@@ -306,7 +319,7 @@ std::vector<cli_command> schedule_commands() {
        [](const cli_context& context) { return set_schedules_paused(context, true); }},
       {"schedule resume",
        "burrow schedule resume ACCOUNT/QUEUE NAME\nburrow schedule resume [ACCOUNT | ACCOUNT/QUEUE] --all",
-       "Continue with the next due time.",
+       "Continue with the next due time. --all leaves out the schedules that an operator has paused by name.",
        "  burrow schedule resume shop/reports nightly\n  burrow schedule resume --all     # after a restore\n",
        schedule_pause_flags, 0, 2, [](const cli_context& context) { return set_schedules_paused(context, false); }},
       {"schedule delete",

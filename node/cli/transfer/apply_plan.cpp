@@ -1,5 +1,5 @@
 // What `burrow apply` has to do. An old file must not undo a decision about security or delete messages, so it never
-// enables a key, resumes a tenant, a subscription or a schedule, or deletes a tenant.
+// enables a key, resumes a tenant or a subscription, or deletes a tenant.
 #include "actors/gateway/api/subscription_table.hpp"
 #include "actors/text/json_document.hpp"
 #include "actors/text/timestamp.hpp"

@@ -267,7 +267,9 @@ std::string add_subscription(definitions& to, definition item) {
 }
 
 std::string add_schedule(definitions& to, definition item) {
+  const bool names_pause = item.contains("paused");
   item = with_defaults(item, schedule_defaults());
+  if (!names_pause) item.erase("paused"); // only an explicit false resumes it
   using enum queue::setting_type;
   if (!is_full_queue_name(item.at("queue").get<std::string>())) return "queue must be a valid ACCOUNT/QUEUE";
   if (!is_definition_name(item.at("name").get<std::string>())) return "name must be a valid name";
@@ -425,7 +427,10 @@ std::string definitions_text(const definitions& all) {
   }
   if (all.schedules) {
     auto& list = out["schedules"] = definition::array();
-    for (const auto& entry : *all.schedules) list.push_back(entry.second);
+    for (const auto& entry : *all.schedules) {
+      list.push_back(entry.second);
+      if (!entry.second.value("paused", false)) list.back().erase("paused"); // it would end a later pause
+    }
   }
   return out.dump(2) + '\n';
 }

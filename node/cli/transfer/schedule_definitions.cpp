@@ -33,7 +33,8 @@ std::string schedule_differences(const definitions::json& current, const definit
       schedule_timing_text(before->timing) + " -> " + schedule_timing_text(after->timing));
   for (const auto& row : schedule_option_rows) {
     const bool value = (*after).*row.requested;
-    add((*before).*row.requested != value, row.name + (row.is_switch() ? "" : ": " + row.word(value)));
+    add((*before).*row.requested != value,
+        row.name + (row.is_switch() ? (value ? "" : ": false") : ": " + row.word(value)));
   }
   add(before->message != after->message, "message");
   return out;
@@ -78,15 +79,14 @@ void plan_schedules(const definitions& current, const definitions& wanted, apply
     const std::string queue = entry.at("queue");
     const auto found = current.schedules->find(name);
     const bool exists = found != current.schedules->end();
-    if (exists && found->second.at("paused") == true && entry.at("paused") == false) {
+    if (exists && found->second.at("paused") == true && !entry.contains("paused")) {
       entry["paused"] = true;
       plan.warnings.push_back(fmt::format("schedule {} is paused; to resume it, run burrow schedule resume {} {}", name,
                                           queue, entry.at("name").get<std::string>()));
     }
-    std::string detail = entry.at("paused") == true ? "paused" : "";
+    std::string detail = entry.value("paused", false) ? "paused" : "";
     if (exists) detail = schedule_differences(found->second, entry);
     if (exists && detail.empty()) continue;
-    if (entry.at("paused") == false) entry.erase("paused"); // an operator may pause it before this step runs
     plan.steps.push_back({exists ? "change" : "create", "schedule", name, std::move(detail), "PUT",
                           schedule_step_path(entry), schedule_request_body(entry), queue});
   }

@@ -271,6 +271,7 @@ constexpr openapi_schema schemas[] = {
     {"Schedule", R"({"type": "object",
     "required": ["name", "created", "next", "last", "missed"],
     "properties": {"name": {"type": "string"}, "message": {"$ref": "#/components/schemas/ScheduledMessage"},
+      "hold": {"enum": ["single", "bulk"]},
       "created": {"type": "string", "format": "date-time"},
       "next": {"type": "array", "maxItems": 3, "items": {"type": "string", "format": "date-time"}},
       "last": {"type": ["object", "null"], "required": ["due", "at", "result"],

@@ -141,12 +141,18 @@ errc check_schedule_room(work& txn, const queue_state& queue, const change_sched
   return admit(txn, queue, command.fallback, counted_bytes(command.message), before ? before->message_bytes : 0);
 }
 
+/// A bulk hold never replaces one that was meant for this schedule alone.
+void update_schedule_hold(schedule& item, const change_schedule& command) {
+  item.is_bulk_hold = command.paused && command.is_bulk_hold && (!item.is_held || item.is_bulk_hold);
+  item.is_held = command.paused;
+}
+
 errc put_schedule(work& txn, queue_state& queue, const change_schedule& command,
                   const std::optional<stored_schedule>& before) {
   stored_schedule stored = before.value_or(stored_schedule{
       .item = {.queue = queue.ref, .name = command.run.name, .created = txn.date()}, .message_hash = {}});
   schedule& item = stored.item;
-  if (command.sets_hold) item.is_held = command.paused;
+  if (command.sets_hold) update_schedule_hold(item, command);
   const bool paused = command.paused || item.is_held;
   const bool has_new_timing = item.timing != command.timing, toggles_pause = item.paused != paused;
   item.timing = command.timing;
@@ -169,7 +175,7 @@ errc put_schedule(work& txn, queue_state& queue, const change_schedule& command,
 void pause_schedule(work& txn, queue_state& queue, const stored_schedule& before, const change_schedule& command) {
   stored_schedule after = before;
   after.item.paused = command.paused;
-  after.item.is_held = command.paused && (before.item.is_held || command.sets_hold);
+  if (command.sets_hold || !command.paused) update_schedule_hold(after.item, command);
   if (after == before) return;
   after.item.revision = txn.number();
   restart_schedule(after.item, txn.date(), {});
