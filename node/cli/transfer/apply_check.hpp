@@ -22,6 +22,7 @@ struct apply_facts {
   std::string webhooks_allow = "public";
   std::set<std::string> queues;          ///< ACCOUNT/QUEUE of all that exist
   std::set<std::string> deleted_tenants; ///< whose data is still being removed
+  bool serves_zaqar = false;
 };
 
 struct refused_step {

@@ -291,6 +291,27 @@ std::set<std::string> topics_to_keep(const definitions& current, const definitio
   return topics;
 }
 
+bool has_ungrouped_schedule(const definitions& all, const std::string& name) {
+  return all.schedules && std::ranges::any_of(*all.schedules, [&](const auto& entry) {
+           return entry.second.at("queue") == name && !entry.second.at("message").contains("group");
+         });
+}
+
+/// As in SQS, the suffix .fifo orders a queue. That never changes an existing queue, or makes a valid file fail.
+void order_by_name(const std::string& name, const definitions& current, const definitions& wanted, apply_json& settings,
+                   apply_plan& plan) {
+  const auto& queues = current.queues.value();
+  const bool exists_unordered = queues.contains(name) && queues.at(name).value("groups", apply_json()) != "fifo";
+  const bool excludes_groups = settings.value("order", apply_json()) == "lifo" ||
+                               settings.value("priorities", apply_json()) > 1 || partitions_in(settings) > 1 ||
+                               defines_topic(settings) || has_ungrouped_schedule(current, name) ||
+                               has_ungrouped_schedule(wanted, name);
+  if (exists_unordered || excludes_groups)
+    plan.notes.push_back(fmt::format("queue {} is not ordered; to make it a FIFO queue of SQS, add sqs: {{}}", name));
+  else
+    settings["groups"] = "fifo";
+}
+
 void plan_queues(const definitions& current, const definitions& wanted, const apply_options& options,
                  apply_plan& plan) {
   if (!wanted.queues || !current.queues) return;
@@ -324,8 +345,8 @@ void plan_queues(const definitions& current, const definitions& wanted, const ap
     const bool exists = found != current.queues->end();
     auto body = exists ? keeping_partitions(name, found->second, settings, plan) : settings;
     if (exists) body = with_kept_settings(name, found->second, std::move(body), plan);
-    if (name.ends_with(".fifo") && !body.contains("groups"))
-      plan.notes.push_back(fmt::format("queue {} is not ordered; to make it a FIFO queue of SQS, add sqs: {{}}", name));
+    if (name.ends_with(".fifo") && !body.contains("groups")) order_by_name(name, current, wanted, body, plan);
+    if (exists && options.serves_zaqar) note_unmarked_zaqar_defaults(name, found->second, body, plan);
     auto detail = differences(exists ? without_holds(found->second) : apply_json::object(), body);
     if (exists && detail.empty()) continue;
     // Without this field a PUT would keep the old data.

@@ -67,6 +67,7 @@ class definitions_reader {
     for (const auto& setting : *settings) {
       const auto key = text_of(setting, "key"), value = text_of(setting, "value");
       if (key == "webhooks.allow") facts_.webhooks_allow = value;
+      if (key == "zaqar") facts_.serves_zaqar = !value.empty();
       if (key == "limits.queues") facts_.queues_max = parse_number(value).value_or(0);
       if (key == "limits.subscriptions") facts_.subscriptions_max = parse_number(value).value_or(0);
       if (key == "limits.schedules") facts_.schedules_max = parse_number(value).value_or(0);
@@ -306,9 +307,9 @@ int apply_definitions(const cli_context& context) {
   const auto facts = current ? reader.read_facts(code) : std::nullopt;
   if (!current || !facts) return code;
   const std::int64_t planned_unix = std::time(nullptr);
-  auto plan = plan_apply(
-      *current, *wanted,
-      {context.has("prune"), context.has("keys-to"), planned_unix, facts->version >= identity::version_aliases});
+  auto plan = plan_apply(*current, *wanted,
+                         {context.has("prune"), context.has("keys-to"), planned_unix,
+                          facts->version >= identity::version_aliases, facts->serves_zaqar});
   change_own_key_last(context, plan);
   print_apply_plan(context, plan);
   if (const auto refused = find_refused_step(*current, *facts, plan))

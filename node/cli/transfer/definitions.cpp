@@ -418,8 +418,10 @@ std::string definitions_text(const definitions& all) {
   if (all.keys) out["keys"] = *all.keys;
   if (all.queues) {
     auto& list = out["queues"] = definition::array();
-    for (const auto& [name, settings] : *all.queues)
+    for (const auto& [name, settings] : *all.queues) {
       list.push_back({{"queue", name}, {"settings", without_holds(settings)}});
+      if (name.ends_with(".fifo")) list.back().at("settings").emplace("groups", nullptr); // overrides the name
+    }
   }
   if (all.subscriptions) {
     auto& list = out["subscriptions"] = definition::array();

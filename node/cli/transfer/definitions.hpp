@@ -64,6 +64,7 @@ struct apply_options {
   bool creates_secrets = false; ///< whether there is a place for the secrets of new keys and webhooks
   std::int64_t now_unix = 0;
   bool has_aliases = true; ///< identity::version_aliases is in force
+  bool serves_zaqar = false;
 };
 
 /// `current` must have all sections.

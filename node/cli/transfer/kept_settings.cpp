@@ -122,6 +122,15 @@ definitions::json with_kept_fields(const kept_json& current, kept_json wanted) {
   return wanted;
 }
 
+void note_unmarked_zaqar_defaults(const std::string& name, const kept_json& current, const kept_json& wanted,
+                                  apply_plan& plan) {
+  for (const char* const setting : {"default_ttl", "default_hide"})
+    if (current.contains(setting) && !wanted.contains(setting))
+      plan.notes.push_back(
+          fmt::format("queue {0} loses its {1}; if a Zaqar client set it before 0.4.0, add {1}: {2} to the file", name,
+                      setting, current.at(setting).dump()));
+}
+
 bool has_held_pause(const kept_json& settings) { return without_holds(settings) != settings; }
 
 definitions::json without_holds(kept_json settings) {

@@ -16,4 +16,9 @@ namespace burrow {
 /// For an export: a pause in a file belongs to that file.
 [[nodiscard]] definitions::json without_holds(definitions::json settings);
 
+/// Before 0.4.0, Zaqar stored a default ttl or delay exactly as the native API does. Adds a note if `wanted` resets one
+/// that could have come from there.
+void note_unmarked_zaqar_defaults(const std::string& name, const definitions::json& current,
+                                  const definitions::json& wanted, apply_plan& plan);
+
 } // namespace burrow
