@@ -17,6 +17,7 @@
 #include "node/admin/doctor/upgrade_doctor.hpp"
 #include "node/admin/doctor/zone_doctor.hpp"
 #include "node/admin/queues/discard_views.hpp"
+#include "node/admin/queues/pause_findings.hpp"
 #include "node/base/node_process.hpp"
 
 #include <caf/all.hpp>
@@ -90,19 +91,6 @@ void add_policy_finding(const queue_list& queues, std::vector<finding>& findings
                       "restrict the roles and queue patterns of the keys, then remove the statement"});
 }
 
-/// A pause may be intended, so it does not change the exit code.
-void add_pause_finding(const queue_list& queues, std::vector<finding>& findings) {
-  const auto is_paused = [](const surveyed_queue& one) {
-    return one.take_paused && queue::looks_like_delivery_queue(one.queue);
-  };
-  const auto first = std::ranges::find_if(queues, is_paused);
-  if (first == queues.end()) return;
-  findings.push_back(
-      {severity::ok, "paused", first->account + '/' + first->queue,
-       "subscriptions that are paused, as after a restore: " + std::to_string(std::ranges::count_if(queues, is_paused)),
-       "see burrow subscription list and burrow schedule list"});
-}
-
 /// The survey waits at most two seconds, and keeps its last figures for a shard that does not respond.
 void add_partition_findings(const admin_context& admin, std::vector<finding>& findings) {
   const auto seen = admin.queues->latest_survey();
@@ -110,7 +98,7 @@ void add_partition_findings(const admin_context& admin, std::vector<finding>& fi
   std::ranges::move(diagnose_deliveries(*seen), std::back_inserter(findings));
   std::ranges::move(diagnose_discards(*seen), std::back_inserter(findings));
   add_policy_finding(*seen->queues, findings);
-  add_pause_finding(*seen->queues, findings);
+  std::ranges::move(diagnose_pauses(admin.system, admin.reach(), *seen->parts), std::back_inserter(findings));
   std::vector<partitioned_queue> queues;
   for (const auto& one : *seen->queues)
     if (one.partitions > 1) queues.push_back({one.ref(), one.partitions, one.keyed});

@@ -102,6 +102,7 @@ void take_counts(surveyed_queue& to, const queue::queue_summary& from) {
   to.is_delivery_queue = from.is_delivery_queue;
   to.is_topic = from.topic.has_value();
   to.is_gone = !from.discards.empty() && !from.has_settings && to.messages() + from.subscriptions + from.schedules == 0;
+  to.has_schedules = from.schedules > 0;
   to.discards = from.discards;
   to.next_expiry = from.next_expiry;
   to.delivery = from.delivery;

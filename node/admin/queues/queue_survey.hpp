@@ -44,6 +44,7 @@ struct surveyed_queue {
   queue::delivery_health delivery{};
   instant rate_due{}; ///< as in queue::queue_summary; the latest of its partitions
   bool has_deny_policy = false;
+  bool has_schedules = false;
 
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] queue_ref ref() const { return {account, queue}; }
