@@ -30,25 +30,30 @@ struct job_progress {
   std::uint64_t checked = 0;         ///< bytes of earlier backups that were read back; the limit applies to them too
 };
 
-class cluster_access {
+/// The part that copying needs, once the checkpoints exist.
+class checkpoint_access {
  public:
-  virtual ~cluster_access() = default;
+  virtual ~checkpoint_access() = default;
 
+  /// Reads a page of [from, to) from a node's checkpoint. Errors: unavailable, corrupt.
+  [[nodiscard]] virtual result<scan_page> scan(node_id node, std::uint64_t cut_id, family where,
+                                               const std::string& from, const std::string& to) = 0;
+  /// Publishes the progress, and waits as long as the rate limit requires.
+  [[nodiscard]] virtual result<void> report(const job_progress& progress) = 0;
+};
+
+class cluster_access : public checkpoint_access {
+ public:
   /// Sends each command once to its shard's leader, all at the same time. Returns the replies in the same order.
   [[nodiscard]] virtual std::vector<result<queue::reply>> propose(std::vector<shard_command> commands) = 0;
 
   /// Each node that leads one of these shards waits for its barrier to be stored, and creates a checkpoint. A node has
   /// one checkpoint at a time. Shards for which this failed are left out of the result.
   [[nodiscard]] virtual holders checkpoint(std::uint64_t cut_id, const barriers& reached) = 0;
-  /// Reads a page of [from, to) from a node's checkpoint. Errors: unavailable, corrupt.
-  [[nodiscard]] virtual result<scan_page> scan(node_id node, std::uint64_t cut_id, family where,
-                                               const std::string& from, const std::string& to) = 0;
   /// Asks all nodes to remove that checkpoint. A node that misses this removes it when the lease ends.
   virtual void drop_checkpoints(std::uint64_t cut_id) = 0;
 
   [[nodiscard]] virtual result<void> pause(duration length) = 0;
-  /// Publishes the progress, and waits as long as the rate limit requires.
-  [[nodiscard]] virtual result<void> report(const job_progress& progress) = 0;
   /// Fails unless this coordinator still has the lease, and renews it.
   [[nodiscard]] virtual result<void> confirm_lease() = 0;
   [[nodiscard]] virtual instant now() = 0;

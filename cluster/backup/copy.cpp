@@ -22,7 +22,7 @@ struct segment {
 
 class shard_copier {
  public:
-  shard_copier(cluster_access& cluster, const cut& from, shard_id shard, target& to, const copy_options& options,
+  shard_copier(checkpoint_access& cluster, const cut& from, shard_id shard, target& to, const copy_options& options,
                job_progress& progress, const manifest& backup)
       : cluster_(cluster)
       , cut_(from)
@@ -225,7 +225,7 @@ class shard_copier {
     return stored;
   }
 
-  cluster_access& cluster_;
+  checkpoint_access& cluster_;
   const cut& cut_;
   target& to_;
   const copy_options& options_;
@@ -245,7 +245,7 @@ error with_shard(shard_id shard, const error& problem) {
 
 } // namespace
 
-result<void> copy_shards(cluster_access& cluster, const cut& from, target& to, const copy_options& options,
+result<void> copy_shards(checkpoint_access& cluster, const cut& from, target& to, const copy_options& options,
                          job_progress& progress, manifest& out) {
   // All shards are opened first, so that the total is known early.
   std::vector<shard_copier> copiers;

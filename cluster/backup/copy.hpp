@@ -19,7 +19,7 @@ struct copy_options {
 
 /// Fills `out.shards`, and adds to `progress`. `out` must have its id and cluster. Errors: unavailable and corrupt (of
 /// a checkpoint), stopped, and those of the target.
-[[nodiscard]] result<void> copy_shards(cluster_access& cluster, const cut& from, target& to,
+[[nodiscard]] result<void> copy_shards(checkpoint_access& cluster, const cut& from, target& to,
                                        const copy_options& options, job_progress& progress, manifest& out);
 
 } // namespace burrow::backup

@@ -67,7 +67,9 @@ result<void> tenant_copy::load_one(target& from, const manifest& backup, shard_i
       }
       return false;
     case key::schedule_family:
-    case key::schedule_message_family: return is_whole_tenant && is_own(key);
+    case key::schedule_message_family:
+      return is_own(key) &&
+             (is_whole_tenant || key.substr(selection_.tenant.size() + 2).starts_with(selection_.queue + '\0'));
     case key::leaving_family: {
       const auto leaving = decode_leaving(key::move_of(key), value);
       return leaving && (is_selected(leaving->from) || is_selected(leaving->moved.to));

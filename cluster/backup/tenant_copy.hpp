@@ -46,7 +46,7 @@ class tenant_copy {
   /// Visits every message once, in the order of its partition, and always in the same sequence. A message that was
   /// between two queues comes last, for the queue that would have received it. Its times are dates.
   [[nodiscard]] result<void> for_each_message(const message_visitor& each) const;
-  /// Visits each schedule with its message. The copy of one queue has none.
+  /// Visits each schedule with its message.
   [[nodiscard]] result<void> for_each_schedule(const std::function<result<void>(queue::schedule)>& each) const;
   /// Returns nothing, and reports the message as lost, if its body is damaged and that loss is accepted.
   [[nodiscard]] result<std::optional<std::string>> read_body(const staged_message& message) const;

@@ -122,6 +122,7 @@ class running_restore {
                                                  : queues_.configure(name, std::move(values), original);
     });
     if (done) done = is_missing_topic ? restore_subscriptions() : find_missing_subscriptions();
+    if (done) done = find_missing_schedules();
     for (const auto& one : dead_letter_queues)
       if (done) done = present_.read_dead_letters(one);
     return done ? present_.read_queue() : done;
@@ -154,6 +155,17 @@ class running_restore {
                                                                    : "webhook " + one.record.id);
     }
     return {};
+  }
+
+  result<void> find_missing_schedules() {
+    const queue_ref name{options_.as, options_.as_queue};
+    return copy_.for_each_schedule([&](const queue::schedule& item) -> result<void> {
+      const auto current = read_from<queue::schedules_answer>(cluster_, placement::shard_of(name, options_.routing),
+                                                              {name, queue::list_schedules{.name = item.name}});
+      if (!current) return current.error();
+      if (current->items.empty()) counts_.missing_schedules.push_back(item.name);
+      return cluster_.report(progress_);
+    });
   }
 
   /// Every message has a number, even one that is left out, so that each run numbers all others the same.

@@ -54,6 +54,7 @@ struct tenant_restore_counts {
   // Of one queue.
   std::uint64_t paused_subscriptions = 0;           ///< restored with their topic
   std::vector<std::string> missing_subscriptions{}; ///< the targets that it has only in the backup
+  std::vector<std::string> missing_schedules{};     ///< likewise, by name
 };
 
 /// `scratch` is an empty store with room for the messages. Nothing is sent before all of them have been read and

@@ -144,6 +144,7 @@ result<void> renew(const std::string& data, const restore_choices& choices, rest
     auto renewed = reidentify_replica(**store, {shard, out.identity.node, {random_number() | 1U}, !shut});
     if (!renewed && renewed.code() != errc::corrupt) return renewed;
     if (!renewed) out.damaged.push_back(fmt::format("shard {}: {}", n, renewed.error().context));
+    if (!renewed || shut) out.unapplied.push_back(shard);
     if (auto paused = pause_or_report(**store, shard, renewed && !shut, out); !paused) return paused;
     if (choices.restarts_ttl && renewed && !shut)
       if (auto restarted = restart_ttls(**store, shard, read_clocks().wall); !restarted) return restarted;
@@ -188,6 +189,7 @@ result<restored_backup> restore_backup(const std::string& directory, const std::
   out.manifest = std::move(*manifest);
   const auto lock = begin_restore(data, directory);
   if (!lock) return lock.error();
+  const std::shared_ptr<void> unlock(nullptr, [&lock](void* /*unused*/) { ::close(*lock); });
   if (auto done = copy_files(directory, data, out.manifest, step); !done) return done.error();
   if (auto done = note_unchecked(data, out.manifest); !done) return done.error();
   if (auto done = renew(data, choices, out); !done) return done.error();
@@ -202,7 +204,6 @@ result<restored_backup> restore_backup(const std::string& directory, const std::
   if (!noted) return noted.error();
   if (auto done = replace_file(data, restored_file, directory + '\n'); !done) return done.error();
   if (auto done = remove_file(data, restoring_file); !done) return done.error();
-  ::close(*lock);
   return out;
 }
 

@@ -26,6 +26,7 @@ struct restored_backup {
   codec::node_record identity;       ///< the new one
   std::vector<std::string> damaged;  ///< shards that came as they were: they serve nothing
   std::size_t keys_off = 0;          ///< keys that work once they are enabled
+  std::vector<shard_id> unapplied;   ///< shards whose log could not be applied
 };
 /// Whether the keys of a backup go on working: those that were revoked since would, too.
 enum class restored_keys : std::uint8_t { off, on };

@@ -27,7 +27,7 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
   backups = std::make_unique<cluster_backups>(jobs, system, *others, *backup,
                                               cluster_backup_options{s, facts.identity, facts.store, reach(),
                                                                      supervisor, facts.version, facts.audit,
-                                                                     facts.metrics, facts.registry});
+                                                                     facts.metrics, facts.registry, identity_table});
   removal = std::make_unique<tenant_removal>(
       jobs, system, tenant_removal_options{reach(), routing, facts.identities, identity_table, facts.audit, s.node});
   layouts = std::make_unique<layout_repair>(jobs, system,

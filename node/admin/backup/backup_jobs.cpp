@@ -4,8 +4,10 @@
 #include "cluster/backup/create.hpp"
 #include "cluster/backup/restore_journal.hpp"
 #include "cluster/backup/retention.hpp"
+#include "node/admin/backup/account_numbers.hpp"
 #include "node/admin/backup/cluster_backups.hpp"
 #include "node/admin/backup/leased_job.hpp"
+#include "node/admin/backup/store_copy.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
@@ -87,9 +89,10 @@ std::string backup_warning(const backup::shared_check& check, const backup::mani
 }
 
 /// The same for a restore.
-std::string restore_warning(const backup::tenant_restore_options& options,
-                            const backup::tenant_restore_counts& counts) {
+std::string restore_warning(const backup::tenant_restore_options& options, const backup::tenant_restore_counts& counts,
+                            const std::string& number_warning) {
   std::vector<std::string> warnings;
+  if (!number_warning.empty()) warnings.push_back(number_warning);
   if (options.earlier_plan.is_truncated)
     warnings.emplace_back("the interrupted restore could not record all messages that the queue still had, so those "
                           "that workers have acknowledged since may have been restored");
@@ -99,6 +102,9 @@ std::string restore_warning(const backup::tenant_restore_options& options,
     warnings.push_back(fmt::format("the topic's subscriptions are restored paused, and without their backlogs; resume "
                                    "them with burrow subscription resume {}/{} --all",
                                    options.as, options.as_queue));
+  if (const auto& missing = counts.missing_schedules; !missing.empty())
+    warnings.push_back(fmt::format("the queue lacks {} of the backup: {}", human_count(missing.size(), "schedule"),
+                                   one_line(fmt::format("{}", fmt::join(missing, ", ")), 500)));
   if (const auto& missing = counts.missing_subscriptions; !missing.empty())
     warnings.push_back(fmt::format("the queue lacks {} of the backup: {}", human_count(missing.size(), "subscription"),
                                    one_line(fmt::format("{}", fmt::join(missing, ", ")), 500)));
@@ -253,25 +259,53 @@ result<void> cluster_backups::check_account_is_empty(const tenant_id& account) c
 result<backup::tenant_restore_counts>
 cluster_backups::stage_and_restore(leased_job& work, backup::target& from, const backup::manifest& manifest,
                                    const backup::tenant_restore_options& options) {
+  rocks_options staging;
+  staging.directory = staging_directory();
+  staging.block_cache_bytes = 8 * limits::mib;
+  staging.write_buffer_bytes = 32 * limits::mib;
+  const auto scratch = rocks_store::open(staging);
+  return scratch ? backup::restore_tenant(work, from, manifest, **scratch, options) : scratch.error();
+}
+
+std::string cluster_backups::restore_account_numbers(backup::target& from, const backup::manifest& manifest,
+                                                     const tenant_restore_request& request,
+                                                     std::uint64_t current_number) const {
+  // Without authentication, every number is valid.
+  if (!request.queue.empty() || o_.values.auth == "none") return {};
+  auto numbers = read_account_numbers(from, manifest, request.tenant);
+  if (!numbers)
+    return "stored ARNs and queue URLs may fail, because the old account number is unknown: " + numbers.error().context;
+  std::erase(*numbers, current_number);
+  if (numbers->empty()) return {};
+  result<void> added = error{errc::unavailable, "the upgrade is not finalized"};
+  if (o_.version->in_force() >= identity::version_aliases)
+    added = add_account_aliases(o_.tenants, request.as, *numbers);
+  if (added) return {};
+  const auto reason = added.error().context.empty() ? std::string(to_string(added.code())) : added.error().context;
+  return fmt::format("ARNs and queue URLs with the old account number will fail ({}); to keep them, give tenant {} the "
+                     "field numbers: [{:012}] with burrow apply",
+                     reason, request.as, fmt::join(*numbers, ", "));
+}
+
+result<nlohmann::ordered_json> cluster_backups::run_restore(leased_job& work, backup::target& from,
+                                                            const tenant_restore_request& request) {
   // Shards accept arrivals even when they refuse inserts, and the staging store uses the same disk.
   work.guard = [this]() -> result<void> {
     if (o_.store->space().free >= o_.values.disk_low) return {};
     return error{errc::no_space, "this node's disk is nearly full; free some space, then repeat the command"};
   };
-  auto counts = [&]() -> result<backup::tenant_restore_counts> {
-    rocks_options staging;
-    staging.directory = staging_directory();
-    staging.block_cache_bytes = 8 * limits::mib;
-    staging.write_buffer_bytes = 32 * limits::mib;
-    const auto scratch = rocks_store::open(staging);
-    return scratch ? backup::restore_tenant(work, from, manifest, **scratch, options) : scratch.error();
+  auto outcome = [&]() -> result<json> {
+    if (!is_store_copy(request.target)) return restore_from(work, from, request);
+    const auto converted = convert_store_copy(work, request.target, staging_directory(), o_.values.disk_low);
+    if (!converted) return converted.error();
+    return restore_from(work, **converted, request);
   }();
   remove_staging();
-  return counts;
+  return outcome;
 }
 
-result<nlohmann::ordered_json> cluster_backups::run_restore(leased_job& work, backup::target& from,
-                                                            const tenant_restore_request& request) {
+result<nlohmann::ordered_json> cluster_backups::restore_from(leased_job& work, backup::target& from,
+                                                             const tenant_restore_request& request) {
   const auto tenant = tenant_in_service(request.as);
   if (!tenant) return tenant.error();
   backup::tenant_restore_options options{.tenant = request.tenant,
@@ -295,6 +329,7 @@ result<nlohmann::ordered_json> cluster_backups::run_restore(leased_job& work, ba
   if (!counts) return counts.error();
   const auto tenant_now = tenant_in_service(request.as);
   if (!tenant_now) return tenant_now.error();
+  const auto number_warning = restore_account_numbers(from, *manifest, request, *tenant_now);
   if (auto finished = journal.finish(); !finished) return finished.error();
   if (*tenant != 0 && *tenant_now != *tenant)
     return error{errc::unavailable, "tenant " + request.as + " was deleted during the restore, with the messages"};
@@ -306,7 +341,8 @@ result<nlohmann::ordered_json> cluster_backups::run_restore(leased_job& work, ba
               {"expired", counts->expired}};
   if (!request.queue.empty()) fields["present"] = counts->present;
   if (*continues) fields["continued"] = true;
-  if (auto warning = restore_warning(options, *counts); !warning.empty()) fields["warning"] = std::move(warning);
+  if (auto warning = restore_warning(options, *counts, number_warning); !warning.empty())
+    fields["warning"] = std::move(warning);
   if (counts->restored_earlier > 0) fields["restored_earlier"] = counts->restored_earlier;
   if (!request.is_dry_run) o_.metrics->messages_restored(counts->messages);
   if (counts->damage.shards.empty()) return fields;

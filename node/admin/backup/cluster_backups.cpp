@@ -21,12 +21,8 @@ constexpr duration busy_watch_interval{1'000}, schedule_watch_interval{60'000};
 /// For a node that has missed `backup_finished`.
 constexpr duration idle_watch_interval{600'000};
 
-/// Explains the directories that are backups, but contain no cluster backup.
 result<void> check_restore_source(const std::string& directory) {
   std::error_code ignored;
-  if (std::filesystem::exists(directory + '/' + backup_manifest::file_name, ignored))
-    return error{errc::config_invalid, "this is a copy of a single node's store, which cannot restore one queue or "
-                                       "tenant; restore it with --data, start a node on it, and use queue export"};
   if (std::filesystem::exists(directory + "/manifest.json", ignored))
     return error{errc::config_invalid,
                  "this folder is only a part of a cluster backup; pass its parent, and the folder's name as --id"};

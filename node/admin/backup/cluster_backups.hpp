@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/common/cluster_version.hpp"
+#include "actors/identity/identity_changes.hpp"
 #include "node/admin/backup/backup_registry.hpp"
 #include "node/admin/backup/checkpoint_server.hpp"
 #include "node/admin/backup/directory_identity.hpp"
@@ -29,6 +30,7 @@ struct cluster_backup_options {
   std::shared_ptr<audit_log> audit;
   std::shared_ptr<node_metrics> metrics;
   std::shared_ptr<prometheus::Registry> registry;
+  identity_changes tenants;
 };
 
 struct backup_request {
@@ -97,6 +99,10 @@ class cluster_backups {
                                backup_registry::values& values);
   void record_success(leased_job& work, const json& last, bool is_scheduled_target);
   result<json> run_restore(leased_job& work, backup::target& from, const tenant_restore_request& request);
+  result<json> restore_from(leased_job& work, backup::target& from, const tenant_restore_request& request);
+  /// Returns a warning if ARNs from before the restore will fail.
+  std::string restore_account_numbers(backup::target& from, const backup::manifest& manifest,
+                                      const tenant_restore_request& request, std::uint64_t current_number) const;
   result<void> check_account_is_empty(const tenant_id& account) const;
   result<backup::tenant_restore_counts> stage_and_restore(leased_job& work, backup::target& from,
                                                           const backup::manifest& manifest,
