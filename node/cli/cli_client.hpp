@@ -18,6 +18,9 @@ class cli_client {
 public:
   /// Prints the error itself; nothing then, and `code()` says which exit code.
   static std::optional<cli_client> make(const cli_context& context, int& code);
+  cli_client(http_client client, double timeout_s)
+      : client_(std::move(client))
+      , timeout_s_(timeout_s) {}
 
   /// The answer if its status is below 400 or in `also`; else the error is printed and code is set.
   std::optional<http_reply> call(std::string_view method, const std::string& target, std::string_view body = {},
@@ -44,7 +47,6 @@ public:
   [[nodiscard]] int code() const { return code_; }
 
 private:
-  cli_client(http_client client, double timeout_s) : client_(std::move(client)), timeout_s_(timeout_s) {}
   /// Seconds to wait before the next attempt; no value if there should be none.
   [[nodiscard]] std::optional<std::uint64_t> retry_delay(const result<http_reply>& reply) const;
 

@@ -49,6 +49,25 @@ using namespace std::chrono_literals;
 using steady = std::chrono::steady_clock;
 constexpr auto ready_time = 120s, ready_time_checking = 86'400s; ///< a check reads all that a shard holds
 
+void set_start_options(const start_options& extras, gateway_options& options) {
+  options.defers_clients = extras.defers_clients;
+  if (!extras.reset) return;
+  options.hand_over_path = dev_reset_path;
+  options.hand_over = extras.reset;
+  options.gate.admin_right = [usual = options.gate.admin_right](const http_request& request) {
+    return request.path == dev_reset_path ? identity::right::operate : usual(request);
+  };
+}
+
+void note_listener_urls(const std::vector<shown_listener>& shown, const std::vector<std::uint16_t>& ports,
+                        node::facts& out) {
+  for (std::size_t i = 0; i < shown.size() && i < ports.size(); ++i) {
+    const auto& one = shown[i];
+    auto& urls = one.setting == "admin" ? out.admin : one.setting == "http" ? out.http : out.dialects[one.setting];
+    urls.push_back(fmt::format("{}:{}", one.url, ports[i]));
+  }
+}
+
 class running_node final : public node {
  public:
   running_node(steady::time_point started, loaded_settings with, data_directory data,
@@ -66,8 +85,12 @@ class running_node final : public node {
       , damaged_(std::make_shared<damaged_replicas>(data_.store)) {}
   ~running_node() override { stop(); }
 
-  result<void> start(std::unique_ptr<startup_server> startup);
+  result<void> start(std::unique_ptr<startup_server> startup, const start_options& extras);
   [[nodiscard]] const facts& about() const override { return facts_; }
+  void admit_clients() override {
+    health_.set_not_ready({});
+    gateway_->admit_clients();
+  }
   void stop() override;
 
  private:
@@ -75,7 +98,7 @@ class running_node final : public node {
   void spawn_tree(std::shared_ptr<apply_crash_marker> witness, std::shared_ptr<tenant_budgets> budgets);
   void restart_replica(shard_id shard);
   void tell_ready(const node_status& now);
-  void serve_health();
+  void serve_health(bool defers_clients);
   result<void> wait_until_ready();
   result<void> note_checked(const node_status& known);
   void settle_loss(const node_status& now);
@@ -83,7 +106,8 @@ class running_node final : public node {
   result<std::vector<seal_key>> find_keys(const shard_reach& shards);
   result<void> start_keystone(shard_reach shards);
   result<void> apply_hold(gateway_options& options) const;
-  result<void> start_gateway(std::vector<seal_key> keys, std::shared_ptr<tenant_budgets> budgets);
+  result<void> start_gateway(std::vector<seal_key> keys, std::shared_ptr<tenant_budgets> budgets,
+                             const start_options& extras);
 
   steady::time_point started_;
   loaded_settings with_;
@@ -250,7 +274,8 @@ result<void> running_node::apply_hold(gateway_options& options) const {
   return {};
 }
 
-result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared_ptr<tenant_budgets> budgets) {
+result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared_ptr<tenant_budgets> budgets,
+                                         const start_options& extras) {
   const auto& s = with_.values;
   gateway_options options;
   const auto shown = set_listeners(s, options);
@@ -282,6 +307,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
     admin_->redrive(what, part, std::move(done));
   };
   options.gate = access_rights(s, data_.identity.cluster, identities_, operator_.key, rates_);
+  set_start_options(extras, options);
   options.gate.keyless = keyless_;
   options.gate.signed_out = signed_out_;
   if (keystone_) options.gate.keystone = keystone_->authenticator();
@@ -297,21 +323,15 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
   if (!made) return made.error();
   gateway_ = std::move(*made);
   const auto ports = gateway_->ports();
-  for (std::size_t i = 0; i < shown->size() && i < ports.size(); ++i) {
-    const auto& one = (*shown)[i];
-    auto& urls = one.setting == "admin"  ? facts_.admin
-                 : one.setting == "http" ? facts_.http
-                                         : facts_.dialects[one.setting];
-    urls.push_back(fmt::format("{}:{}", one.url, ports[i]));
-  }
+  note_listener_urls(*shown, ports, facts_);
   if (auto started = services_.webhooks->start(supervisor_, ports, registry_); !started) return started;
   // Whoever waits for the node to be ready finds the key there.
   return write_operator_key(with_.values.data, facts_.admin, operator_);
 }
 
-void running_node::serve_health() {
+void running_node::serve_health(bool defers_clients) {
   if (!cluster_) {
-    health_.set_not_ready({}); // a single node has already waited for its shards
+    if (!defers_clients) health_.set_not_ready({}); // a single node has already waited for its shards
     health_.watch_disk(nullptr);
     return health_.serve(*gateway_, nullptr);
   }
@@ -320,7 +340,7 @@ void running_node::serve_health() {
   health_.serve(*gateway_, [this] { return admin_->cluster(); });
 }
 
-result<void> running_node::start(std::unique_ptr<startup_server> startup) {
+result<void> running_node::start(std::unique_ptr<startup_server> startup, const start_options& extras) {
   startup_ = std::move(startup);
   auto witness = apply_guard::open(with_.values.data, std::size_t{data_.identity.shards} + 1);
   if (!witness) return witness.error();
@@ -374,8 +394,8 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup) {
                                                    has_deny_policy});
   services_.webhooks.emplace(*system_, with_.values, identities_, metadata, cluster_ ? cluster_->listeners() : nullptr,
                              version_);
-  if (auto serving = start_gateway(std::move(*keys), budgets); !serving) return serving;
-  serve_health();
+  if (auto serving = start_gateway(std::move(*keys), budgets, extras); !serving) return serving;
+  serve_health(extras.defers_clients);
   facts_.new_cluster = data_.fresh && !(cluster_ && cluster_->joined());
   facts_.seconds = std::chrono::duration<double>(steady::now() - started_).count();
   return {};
@@ -411,7 +431,7 @@ void running_node::stop() {
 
 } // namespace
 
-result<std::unique_ptr<node>> node::open(const loaded_settings& with) {
+result<std::unique_ptr<node>> node::open(const loaded_settings& with, const start_options& extras) {
   prepare_process();
   const auto begin = steady::now();
   if (auto may = check_member(with.values); !may) return may.error();
@@ -428,7 +448,7 @@ result<std::unique_ptr<node>> node::open(const loaded_settings& with) {
   if (cluster)
     if (auto fine = cluster->know(*data); !fine) return fine.error();
   auto made = std::make_unique<running_node>(begin, with, std::move(*data), std::move(registry), std::move(cluster));
-  if (auto started = made->start(std::move(*startup)); !started) return started.error();
+  if (auto started = made->start(std::move(*startup), extras); !started) return started.error();
   return std::unique_ptr<node>(std::move(made));
 }
 

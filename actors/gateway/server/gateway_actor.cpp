@@ -34,7 +34,8 @@ class gateway_impl final : public gateway {
       if (auto opened = made->open(v6_only); !opened) return opened;
       if (where.admin) shared_.admin_ports += (shared_.admin_ports.empty() ? "" : ", ") + std::to_string(made->port());
     }
-    for (auto& l : listeners_) l->accept();
+    for (std::size_t i = 0; i < all.size(); ++i)
+      if (all[i].admin || !shared_.options.defers_clients) listeners_[i]->accept();
     for (auto& t : threads_) {
       runners_.emplace_back([&t] {
         begin_request_thread("http");
@@ -48,6 +49,13 @@ class gateway_impl final : public gateway {
     std::vector<std::uint16_t> out;
     for (const auto& l : listeners_) out.push_back(l->port());
     return out;
+  }
+
+  void admit_clients() override {
+    net::post(threads_[0]->io(), [this] {
+      for (std::size_t i = 0; i < listeners_.size(); ++i)
+        if (!shared_.options.listeners[i].admin) listeners_[i]->accept();
+    });
   }
 
   void set_not_ready(std::vector<std::string> reasons) override {

@@ -122,6 +122,11 @@ struct gateway_options {
   webhook_tester test_webhook{};                                              ///< null: a test fails with 503
   std::uint64_t subscriptions_max = queue::subscriptions_per_account_default; ///< of an account; 0 = no limit
   std::uint64_t schedules_max = queue::schedules_per_account_default;         ///< likewise
+  bool defers_clients = false; ///< connections to all but the admin listeners wait for gateway::admit_clients()
+  /// A permitted POST to this path, on an admin listener without TLS, is not answered. `hand_over` gets its socket
+  /// instead, so that the response can follow a restart of the gateway. It must not block, and may be null.
+  std::string_view hand_over_path{};
+  std::function<void(int socket)> hand_over{};
 };
 
 /// Creates the dialects for one thread. `options` must outlive the result.
@@ -136,6 +141,8 @@ class gateway {
 
   /// Actual ports, in the order of the listeners given.
   [[nodiscard]] virtual std::vector<std::uint16_t> ports() const = 0;
+  /// Call this once, if gateway_options::defers_clients is set.
+  virtual void admit_clients() = 0;
   /// Why /healthz/ready is 503; empty = ready. Any thread.
   virtual void set_not_ready(std::vector<std::string> reasons) = 0;
   /// Stops accepting, answers waiters at once, lets busy connections finish for at most `time`, then closes all and

@@ -50,6 +50,7 @@ result<void> listener::open(bool v6_only) {
 }
 
 void listener::accept() {
+  has_started_ = true;
   const auto home = ++next_ % threads_.size();
   acceptor_.async_accept(threads_[home]->io(), [this, home](boost::system::error_code ec, tcp_socket socket) {
     if (!acceptor_.is_open()) {
@@ -123,7 +124,7 @@ void listener::overflow() {
 }
 
 void listener::close() {
-  accept_backlog();
+  if (has_started_) accept_backlog();
   boost::system::error_code ec;
   acceptor_.close(ec);
   retry_.cancel();

@@ -38,6 +38,7 @@ class listener {
   const listener_options& where_;
   std::size_t next_ = 0;
   std::uint16_t port_ = 0;
+  bool has_started_ = false; ///< clients that were never admitted are not served at the end either
 };
 
 } // namespace burrow

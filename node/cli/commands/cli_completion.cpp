@@ -7,6 +7,7 @@
 #include "node/cli/contexts.hpp"
 #include "node/cli/keys.hpp"
 #include "node/cli/top.hpp"
+#include "node/cli/serve/serve_options.hpp"
 
 #include <fmt/format.h>
 
@@ -180,6 +181,7 @@ candidates flags_of(const cli_command& command) {
   candidates out{"--help"};
   if (command.name == "serve") {
     out.emplace_back("--config");
+    for (const auto& flag : serve_only_flags) out.push_back(fmt::format("--{}", flag.name));
     for (const auto& row : settings_table()) out.push_back(flag_of(row));
     return out;
   }
@@ -191,7 +193,7 @@ candidates flags_of(const cli_command& command) {
 bool takes_value(const cli_command* command, const std::string& flag) {
   if (const auto* common = find_flag(shared_flags(), flag)) return !common->value.empty();
   if (!command) return false;
-  if (command->name == "serve") return true;
+  if (command->name == "serve") return flag != "dev";
   const auto* own = find_flag(command->flags, flag);
   return own != nullptr && !own->value.empty();
 }

@@ -1,7 +1,5 @@
 // `burrow serve`: settings, the node, its banner, and the signals that end it.
 #include "node/base/files/audit.hpp"
-#include "node/base/files/data_directory.hpp"
-#include "node/base/files/durable_file.hpp"
 #include "node/base/files/failure_marker.hpp"
 #include "node/base/logging.hpp"
 #include "node/base/node_process.hpp"
@@ -11,7 +9,8 @@
 #include "node/base/signals.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli.hpp"
-#include "node/server/assembly.hpp"
+#include "node/cli/serve/client_addresses.hpp"
+#include "node/cli/serve/served_node.hpp"
 #include "node/server/dialects.hpp"
 #include "node/version.hpp"
 
@@ -33,17 +32,21 @@ std::string serve_help() {
                     "\n"
                     "  burrow serve\n"
                     "  burrow serve --data /var/lib/burrow --http 127.0.0.1:9080 --config burrow.conf\n"
+                    "  burrow serve --dev --definitions queues.yaml\n"
                     "\n"
                     "Flags override BURROW_* variables, which override the file given with --config FILE.\n"
                     "\n";
+  for (const auto& flag : serve_only_flags)
+    out += fmt::format("  {:<20}{}\n", fmt::format("--{} {}", flag.name, flag.value), flag.help);
+  out += '\n';
   std::vector<std::vector<std::string>> rows;
   for (const auto& row : settings_table()) rows.push_back({"  " + flag_of(row), default_of(row), std::string(row.why)});
   out += table_text({"  FLAG", "DEFAULT", "MEANING"}, rows, true);
   return out;
 }
 
-std::string banner_text(const loaded_settings& with, const node::facts& about) {
-  const auto& s = with.values;
+std::string banner_text(const serve_options& options, const node::facts& about) {
+  const auto& s = options.loaded.values;
   std::string out = fmt::format("burrow {}  node={} zone={}  data={}{}  auth={} ({})\n", version_text, s.node, s.zone,
                                 s.data, about.new_cluster ? " (new cluster)" : "", s.auth,
                                 s.insecure_http    ? "INSECURE"
@@ -68,6 +71,10 @@ std::string banner_text(const loaded_settings& with, const node::facts& about) {
             : "a listener has no TLS; keys and messages can be read in transit");
   if (!about.http.empty() && s.auth == "none")
     out += fmt::format("try:  curl -X PUT --data hi {}/v1.0/me/inbox/1\n", about.http.front());
+  if (options.is_dev)
+    out += fmt::format("for tests only{}; to reset:  curl -X POST {}{}\n{}",
+                       options.has_temporary_data ? ": the data is deleted at exit" : "", local_url_of(about.admin),
+                       dev_reset_path, client_variables_text(s, about));
   out += fmt::format("ready in {:.2f} s\n", about.seconds);
   return out;
 }
@@ -100,8 +107,11 @@ int serve_command(const std::vector<std::string>& arguments) {
     fmt::print("{}", serve_help());
     return exit_done;
   }
-  const auto with = load_settings(arguments, process_environment());
-  if (!with) return cli_error(exit_usage, with.error().context);
+  auto options = read_serve_options(arguments, process_environment());
+  if (!options) return cli_error(exit_usage, options.error().context);
+  served_node served(std::move(*options));
+  if (const auto usable = served.read_files(); !usable) return cli_error(exit_usage, usable.error().context);
+  const auto* const with = &served.options().loaded;
   outlive_readers(with->values.log_format == "json");
   block_node_signals();
   start_logging(with->values.log_level, with->values.log_format == "json" ? log_format::json : log_format::text);
@@ -111,21 +121,19 @@ int serve_command(const std::vector<std::string>& arguments) {
 
   if (const auto usable = use_failure_marker(with->values.disk_failure_marker); !usable)
     return start_failure(with->values, usable.error());
-  auto opened = node::open(*with);
+  const auto opened = served.start();
   if (!opened) {
     if (exit_status_of(opened.error()) == exit_sync_failed) create_failure_marker();
     return start_failure(with->values, opened.error());
   }
   const auto& s = with->values;
-  if (const auto kept = replace_file(s.data, last_settings_file, settings_text(s)); !kept)
-    spdlog::info("cannot save the settings for burrow doctor --data: {}", kept.error().context);
-  announce(s, stdout, banner_text(*with, (*opened)->about()));
+  announce(s, stdout, banner_text(served.options(), *opened));
   notify_service_manager("READY=1");
   wait_for_stop_signal();
   notify_service_manager("STOPPING=1");
   announce(s, stderr, "stopping; send the signal again to stop immediately\n");
   exit_on_next_stop_signal();
-  (*opened)->stop();
+  served.stop();
   announce(s, stderr, "stopped\n");
   // Whatever still waits for a signal must not outlive the statics.
   std::fflush(nullptr);

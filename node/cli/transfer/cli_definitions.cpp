@@ -1,4 +1,6 @@
 // `burrow export` and `burrow apply`: tenants, keys, queue settings and subscriptions as a file.
+#include "node/cli/transfer/cli_definitions.hpp"
+
 #include "actors/common/text_file.hpp"
 #include "cluster/identity/credential.hpp"
 #include "node/base/files/operator_key.hpp"
@@ -14,6 +16,7 @@
 #include "node/cli/transfer/schedule_definitions.hpp"
 
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 #include <unistd.h>
 
@@ -199,14 +202,6 @@ int export_definitions(const cli_context& context) {
   return written ? exit_done : cli_error(exit_failed, written.error().context);
 }
 
-result<definitions> read_definitions_file(const std::string& path) {
-  const auto text = read_text_input(path);
-  if (!text) return text.error();
-  auto parsed = parse_definitions(*text);
-  if (parsed) return parsed;
-  return error{parsed.code(), fmt::format("{}: {}", path == "-" ? "standard input" : path, parsed.error().context)};
-}
-
 void print_apply_plan(const cli_context& context, const apply_plan& plan) {
   cli_json list = cli_json::array();
   std::vector<std::vector<std::string>> rows;
@@ -290,15 +285,17 @@ void change_own_key_last(const cli_context& context, apply_plan& plan) {
   });
 }
 
+std::string refused_step_text(const refused_step& refused) {
+  return fmt::format("cannot {} {} {}, so nothing was changed: {}", refused.step->action, refused.step->kind,
+                     one_line(refused.step->name, 80), one_line(refused.reason, 400));
+}
+
 int apply_definitions(const cli_context& context) {
   if (!context.has("file")) return cli_error(exit_usage, "-f FILE is required; burrow export writes such a file");
   const auto wanted = read_definitions_file(context.option("file"));
   if (!wanted) return cli_error(exit_usage, wanted.error().context);
-  std::error_code ignored;
-  const auto keys_to = context.option("keys-to");
-  if (context.has("keys-to") &&
-      (!std::filesystem::is_directory(keys_to, ignored) || ::access(keys_to.c_str(), W_OK) != 0))
-    return cli_error(exit_usage, fmt::format("--keys-to: {} is not a writable directory", keys_to));
+  if (const auto usable = check_keys_directory(context.option("keys-to")); context.has("keys-to") && !usable)
+    return cli_error(exit_usage, usable.error().context);
   int code = exit_done;
   auto client = cli_client::make(context, code);
   if (!client) return code;
@@ -313,9 +310,7 @@ int apply_definitions(const cli_context& context) {
   change_own_key_last(context, plan);
   print_apply_plan(context, plan);
   if (const auto refused = find_refused_step(*current, *facts, plan))
-    return cli_error(refused->code, fmt::format("cannot {} {} {}, so nothing was changed: {}", refused->step->action,
-                                                refused->step->kind, one_line(refused->step->name, 80),
-                                                one_line(refused->reason, 400)));
+    return cli_error(refused->code, refused_step_text(*refused));
   if (context.has("dry-run") || plan.steps.empty()) return plan.warnings.empty() ? exit_done : exit_warnings;
   const auto changes = human_count(plan.steps.size(), "change");
   if (!cli_confirm(context, fmt::format("This applies {}.", changes))) return exit_refused;
@@ -336,6 +331,48 @@ constexpr cli_flag apply_definitions_flags[] = {
 };
 
 } // namespace
+
+result<definitions> read_definitions_file(const std::string& path) {
+  const auto text = read_text_input(path);
+  if (!text) return text.error();
+  auto parsed = parse_definitions(*text);
+  if (parsed) return parsed;
+  return error{parsed.code(), fmt::format("{}: {}", path == "-" ? "standard input" : path, parsed.error().context)};
+}
+
+result<void> check_keys_directory(const std::string& directory) {
+  std::error_code ignored;
+  if (std::filesystem::is_directory(directory, ignored) && ::access(directory.c_str(), W_OK) == 0) return {};
+  return error{errc::config_invalid, fmt::format("--keys-to: {} is not a writable directory", directory)};
+}
+
+result<void> apply_unattended(cli_client& client, const definitions& wanted, const std::string& keys_to) {
+  int code = exit_done;
+  definitions_reader reader(client, false);
+  const auto current = reader.read(code);
+  const auto facts = current ? reader.read_facts(code) : std::nullopt;
+  if (!current || !facts)
+    return error{errc::unavailable, "cannot read the node's definitions through its first admin address"};
+  const std::int64_t planned_unix = std::time(nullptr);
+  const auto plan = plan_apply(
+      *current, wanted,
+      {false, !keys_to.empty(), planned_unix, facts->version >= identity::version_aliases, facts->serves_zaqar});
+  if (const auto refused = find_refused_step(*current, *facts, plan))
+    return error{errc::config_invalid, refused_step_text(*refused)};
+  for (const auto& warning : plan.warnings) spdlog::warn("definitions: {}", one_line(warning, 400));
+  for (const auto& note : plan.notes) spdlog::info("definitions: {}", one_line(note, 400));
+  for (const auto& step : plan.steps)
+    if (step.action != "create")
+      spdlog::info("definitions: {} {} {}: {}", step.action, step.kind, one_line(step.name, 80),
+                   one_line(step.detail, 400));
+  cli_context context;
+  context.quiet = true;
+  context.options.emplace_back("keys-to", keys_to);
+  code = run_apply_plan(context, client, plan, planned_unix);
+  if (code != exit_done && code != exit_warnings) return error{errc::unavailable, "the node refused a change"};
+  spdlog::info("definitions: applied {}", human_count(plan.steps.size(), "change"));
+  return {};
+}
 
 std::vector<cli_command> definition_commands() {
   return {

@@ -62,6 +62,8 @@ class connection final : public std::enable_shared_from_this<connection> {
   /// Tells the exchange if the client disconnects while the call waits.
   void watch_client(const client_call_ptr& waiting);
   void stop_watching();
+  /// Ends the connection, but leaves its socket open for the caller. Negative if it is closed already.
+  [[nodiscard]] int release_socket();
   /// Called after the response to a claim was handed to the kernel, completely or not. The claim is given back only if
   /// that response certainly did not reach the client.
   void track_claim(client_call_ptr claim, bool written);
@@ -85,8 +87,6 @@ class connection final : public std::enable_shared_from_this<connection> {
   /// Gives up a client that does not read: what it has not taken yet is thrown away.
   void cut();
   void end();
-  /// Whether the kernel holds bytes of the last response that it has not transmitted even once.
-  [[nodiscard]] bool has_unsent_bytes();
   /// Finds out why the socket became readable during a long poll.
   void inspect_input(const client_call_ptr& waiting);
   [[nodiscard]] int tcp_state(); ///< TCP_ESTABLISHED, or that somebody has closed

@@ -29,6 +29,15 @@ constexpr std::string_view no_room_response =
     "{\"type\": \"/problems/overloaded\", \"title\": \"Node is short of resources\", \"status\": 503, "
     "\"detail\": \"Node has too many connections.\", \"request_id\": \"none\", \"retryable\": true}\n";
 
+/// Whether the kernel holds bytes of the last response that it has not transmitted even once.
+/// A missing acknowledgement proves nothing: a client may read a response and reset the connection before its kernel
+/// acknowledges it. The count of unsent bytes stays valid after a reset.
+bool has_unsent_bytes(tcp_socket& socket, bool is_tls) {
+  int unsent = 0;
+  if (::ioctl(socket.native_handle(), SIOCOUTQNSD, &unsent) != 0) return false;
+  return unsent > (is_tls ? trailing_bytes_tls : trailing_bytes_plain);
+}
+
 } // namespace
 
 void connection::enter(phase next) {
@@ -103,14 +112,6 @@ void connection::track_claim(client_call_ptr claim, bool written) {
     claim_ = std::move(claim);
 }
 
-/// A missing acknowledgement proves nothing: a client may read a response and reset the connection before its kernel
-/// acknowledges it. The count of unsent bytes stays valid after a reset.
-bool connection::has_unsent_bytes() {
-  int unsent = 0;
-  if (::ioctl(socket_.native_handle(), SIOCOUTQNSD, &unsent) != 0) return false;
-  return unsent > (tls_ ? trailing_bytes_tls : trailing_bytes_plain);
-}
-
 void connection::end() {
   error_code ec;
   closed_ = true;
@@ -121,15 +122,22 @@ void connection::end() {
 
 void connection::close() {
   // The kernel may hold megabytes of events, which a revoked key must not get.
-  if (!closed_ && pipeline_.current().is_revoked_stream() && has_unsent_bytes()) return cut();
+  if (!closed_ && pipeline_.current().is_revoked_stream() && has_unsent_bytes(socket_, tls_.has_value())) return cut();
   claim_.reset(); // the kernel still delivers what it has
   end();
+}
+
+int connection::release_socket() {
+  error_code ec;
+  const int released = socket_.release(ec);
+  close();
+  return released;
 }
 
 void connection::cut() {
   error_code ec;
   socket_.set_option(net::socket_base::linger{true, 0}, ec);
-  const bool undelivered = claim_ && has_unsent_bytes();
+  const bool undelivered = claim_ && has_unsent_bytes(socket_, tls_.has_value());
   end();
   if (undelivered) home_.unclaim(std::move(claim_));
   claim_.reset();
@@ -178,7 +186,7 @@ io_task<void> connection::leave() {
     }
   }
   // Stay until the response to a claim has been sent, or never will be.
-  while (claim_ && !closed_ && has_unsent_bytes()) {
+  while (claim_ && !closed_ && has_unsent_bytes(socket_, tls_.has_value())) {
     if (tcp_state() == TCP_CLOSE || !keeps_taking(std::chrono::steady_clock::now())) {
       cut();
       break;

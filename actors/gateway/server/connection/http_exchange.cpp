@@ -315,6 +315,11 @@ io_task<bool> http_exchange::answer() {
   } else if (asks_for_health(request_)) {
     route_ = "health";
     answer_ = co_await serve_health(home_, request_);
+  } else if (const auto& options = home_.shared().options; options.hand_over && listener_.admin && !listener_.tls &&
+                                                           request_.method == http_method::post &&
+                                                           request_.path == options.hand_over_path) {
+    options.hand_over(connection_.release_socket());
+    co_return false;
   } else {
     co_await ask_elsewhere();
   }
