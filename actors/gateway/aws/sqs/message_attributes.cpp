@@ -81,7 +81,8 @@ std::string check_system(const std::vector<typed_value>& attributes) {
 }
 
 std::string keep(const entry& from, queue::message_attributes& to, const typed_value* trace) {
-  return aws::store_attributes(from.attributes, from.system.empty() ? trace : &from.system.front(), to);
+  const bool has_trace = !from.system.empty() && from.system.front().name == "AWSTraceHeader";
+  return aws::store_attributes(from.attributes, has_trace ? &from.system.front() : trace, to);
 }
 
 void keep_wanted(std::vector<typed_value>& attributes, const std::vector<std::string>& wanted) {

@@ -64,6 +64,25 @@ struct send_entries {
   std::vector<failed_entry> failed;
 };
 
+/// Returns what is wrong with the system attributes, or an empty string. Unlike at Amazon, they can name the source of
+/// a dead letter, so that one that was moved here can be redriven. Like keep_origin, that needs the right `manage`.
+std::string read_system_attributes(const request& r, entry& from, queue::insert_item& item) {
+  std::ranges::sort(from.system, {}, &typed_value::name);
+  if (from.system.empty() || from.system.back().name != "DeadLetterQueueSourceArn") return check_system(from.system);
+  const typed_value& arn = from.system.back();
+  const auto source = arn.type == "String" && arn.has_text ? r.by.names.queue_in(arn.value) : std::nullopt;
+  if (!source || *source == r.name || is_fifo(*source) != is_fifo(r.name))
+    return "DeadLetterQueueSourceArn must be the ARN of another queue of the same account and type.";
+  queue::dead_letter_origin origin;
+  origin.queue = *source;
+  origin.id = "unknown";
+  origin.reason = "max_claims";
+  origin.at = r.by.now;
+  origin.hops = 1;
+  item.origin = std::move(origin);
+  return check_system(std::vector<typed_value>(from.system.begin(), from.system.end() - 1));
+}
+
 std::variant<queue::insert_item, refusal> item_of(const request& r, const queue::settings& settings, entry& from) {
   const auto bad = [](std::string why) { return refusal{fault::invalid_parameter, std::move(why)}; };
   if (from.body.empty()) return parameter_missing("MessageBody");
@@ -72,7 +91,8 @@ std::variant<queue::insert_item, refusal> item_of(const request& r, const queue:
                                             "allowed characters is #x9 | #xA | #xD | #x20 to #xD7FF | #xE000 to "
                                             "#xFFFD | #x10000 to #x10FFFF"};
   if (auto why = put_in_order(from.attributes); !why.empty()) return bad(std::move(why));
-  if (auto why = check_system(from.system); !why.empty()) return bad(std::move(why));
+  queue::insert_item out;
+  if (auto why = read_system_attributes(r, from, out); !why.empty()) return bad(std::move(why));
   const std::size_t most = settings.rules.max_body.value_or(r.by.names.body_bytes_max);
   if (from.body.size() + size_of(from.attributes) > most)
     return bad("One or more parameters are invalid. Reason: Message must be shorter than " + std::to_string(most) +
@@ -87,7 +107,6 @@ std::variant<queue::insert_item, refusal> item_of(const request& r, const queue:
     return bad("MessageDeduplicationId must be 1 to 128 letters, digits or ASCII punctuation characters.");
   if (!from.deduplication.empty() && !is_fifo(r.name))
     return bad("The request includes a parameter that is not valid for this queue type: MessageDeduplicationId.");
-  queue::insert_item out;
   out.attributes.content_type = "text/plain; charset=utf-8";
   out.attributes.group = from.group;
   out.attributes.sender = r.by.sender;
