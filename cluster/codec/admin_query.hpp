@@ -70,7 +70,13 @@ struct checkpoint_query {
   bool operator==(const checkpoint_query&) const = default;
 };
 
+/// What an account has sent and received through the node.
+struct traffic_query {
+  std::string account;
+  bool operator==(const traffic_query&) const = default;
+};
+
 using admin_query = std::variant<simple_query, history_query, takers_query, audit_query, sign_outs_query,
-                                 redrives_query, cancel_redrive_query, checkpoint_query>;
+                                 redrives_query, cancel_redrive_query, checkpoint_query, traffic_query>;
 
 } // namespace burrow::codec

@@ -51,6 +51,7 @@ std::string text_of(simple_query query) {
   const auto index = static_cast<std::size_t>(query);
   return std::string(simple_texts[index < simple_texts.size() ? index : 0]);
 }
+std::string text_of(const traffic_query& /*query*/) { return text_of(simple_query::unknown); }
 std::string text_of(const history_query& query) { return std::string(history_prefix) + std::to_string(query.seconds); }
 std::string text_of(const takers_query& query) { return std::string(takers_prefix) + hash_text(query.queue); }
 std::string text_of(const sign_outs_query& query) { return std::string(sign_outs_prefix) + query.entry; }

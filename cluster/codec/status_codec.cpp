@@ -24,6 +24,7 @@ void write_query(wire_query& out, const takers_query& in) { write_queue_hash(*ou
 void write_query(wire_query& out, const sign_outs_query& in) { out.set_sign_outs(in.entry); }
 void write_query(wire_query& out, const redrives_query& in) { write_queue_hash(*out.mutable_redrives(), in.queue); }
 void write_query(wire_query& out, const cancel_redrive_query& in) { out.set_cancel_redrive(in.task); }
+void write_query(wire_query& out, const traffic_query& in) { out.set_traffic_account(in.account); }
 
 void write_query(wire_query& out, const audit_query& in) {
   auto& audit = *out.mutable_audit();
@@ -70,6 +71,7 @@ admin_query read_admin_query(const wire_query& in) {
   case wire_query::kRedrives: return redrives_query{{in.redrives().high(), in.redrives().low()}};
   case wire_query::kCancelRedrive: return cancel_redrive_query{in.cancel_redrive()};
   case wire_query::kCheckpoint: return read_checkpoint_query(in.checkpoint());
+  case wire_query::kTrafficAccount: return traffic_query{in.traffic_account()};
   case wire_query::QUERY_NOT_SET: break;
   }
   return release_0_2::parse_query(in.what());

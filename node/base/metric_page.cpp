@@ -53,6 +53,13 @@ constexpr scraped_metric scraped_metric_rows[] = {
     {"burrow_account_bytes", "account", "Size of those messages."},
     {"burrow_account_queues", "account",
      "Non-empty queues of an account in the shards that this node leads. Only the first partition of a queue counts."},
+    {"burrow_account_requests_total", "account",
+     "Requests of an account that this node has served, in any API. Accounts after the first metrics.accounts are "
+     "summed up as ~other."},
+    {"burrow_account_transferred_messages_total", "account, direction",
+     "Messages that those requests have sent (in), or have received with their bodies (out)."},
+    {"burrow_account_transferred_bytes_total", "account, direction",
+     "Bytes of those requests (in) and of their responses (out), including headers."},
     {"burrow_account_refused_total", "account, reason",
      "Requests of an account that this node rejected because of the key (rights), a rate limit (rate) or a quota "
      "(limit)."},

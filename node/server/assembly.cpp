@@ -303,6 +303,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
   audit_requests(options, audit_);
   options.takers = takers_;
   options.refusals = refusals_;
+  options.traffic = admin_->traffic();
   options.redrive_part = [this](const auto& what, const auto& part, std::function<void(operation_result)> done) {
     admin_->redrive(what, part, std::move(done));
   };
@@ -330,6 +331,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
 }
 
 void running_node::serve_health(bool defers_clients) {
+  admin_->set_client_urls(facts_.http, facts_.dialects); // before the node is ready
   if (!cluster_) {
     if (!defers_clients) health_.set_not_ready({}); // a single node has already waited for its shards
     health_.watch_disk(nullptr);

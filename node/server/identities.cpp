@@ -134,7 +134,7 @@ gate_options access_rights(const settings& with, const hash128& cluster, std::sh
   if (with.http_dashboard) out.account_right = [](const http_request& r) { return right_of_account(r.method, r.path); };
   if (out.keys)
     out.owner_right = [](const http_request& r) {
-      return r.path == revoke_urls_path ? right_of_account(r.method, r.path) : std::nullopt;
+      return r.path == revoke_urls_path || r.path == endpoints_path ? right_of_account(r.method, r.path) : std::nullopt;
     };
   return out;
 }

@@ -11,6 +11,14 @@
 namespace burrow {
 namespace {
 
+void note_client_url(gateway_shared& shared, const listener_options& where, std::uint16_t port) {
+  if (where.admin || where.dialect == nullptr || !where.dialect->serves_dashboard) return;
+  if (shared.client_url.starts_with("http://")) return;
+  std::string host = where.address == "0.0.0.0" ? "127.0.0.1" : where.address == "::" ? "::1" : where.address;
+  if (host.find(':') != std::string::npos) host = '[' + host + ']';
+  shared.client_url = (where.tls ? "https://" : "http://") + host + ':' + std::to_string(port);
+}
+
 constexpr std::chrono::milliseconds idle_grace{500}; ///< of a node that ends
 
 class gateway_impl final : public gateway {
@@ -33,6 +41,7 @@ class gateway_impl final : public gateway {
       auto& made = listeners_.emplace_back(std::make_unique<listener>(shared_, threads_, where));
       if (auto opened = made->open(v6_only); !opened) return opened;
       if (where.admin) shared_.admin_ports += (shared_.admin_ports.empty() ? "" : ", ") + std::to_string(made->port());
+      note_client_url(shared_, where, made->port());
     }
     for (std::size_t i = 0; i < all.size(); ++i)
       if (all[i].admin || !shared_.options.defers_clients) listeners_[i]->accept();

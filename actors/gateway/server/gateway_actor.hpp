@@ -33,6 +33,8 @@ class Registry;
 
 namespace burrow {
 
+class account_traffic;
+
 class dialect_set;
 
 struct listener_options {
@@ -106,6 +108,7 @@ struct gateway_options {
   refused_sink refused;                 ///< null: they are only counted
   std::shared_ptr<recent_takers> takers;       ///< null: nobody asks who takes
   std::shared_ptr<recent_refusals> refusals{}; ///< null: nobody asks who is refused
+  std::shared_ptr<account_traffic> traffic{};  ///< null: it is not counted
   read_sink bodies_read;                       ///< null: nobody listens
   std::vector<std::string> not_ready{};        ///< why not, until set_not_ready() is called
   /// Runs the health checks that need a view of the cluster. Must not block. Null: their routes do not exist.

@@ -1,8 +1,10 @@
-// /admin/v1/usage and accounts.
+// /admin/v1/usage, accounts, traffic and endpoints.
+#include "actors/gateway/api/names.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
+#include "node/admin/common/cluster_names.hpp"
 #include "node/admin/queues/account_views.hpp"
 #include "node/base/node_process.hpp"
 
@@ -11,6 +13,20 @@ namespace {
 
 using json = nlohmann::ordered_json;
 constexpr std::uint32_t accounts_page_max = 1000;
+
+/// The account that a request is about. A tenant need not name its own, and cannot name another.
+std::variant<std::string, problem> requested_account(const admin_request& request) {
+  const auto account = query_value(request.query, "account");
+  if (request.viewer && !account.empty() && account != request.viewer->account) return not_theirs();
+  if (request.viewer) return request.viewer->account;
+  if (account.empty() || name_problem(account).empty()) return account;
+  return problem{problem_type::malformed, "The parameter account is not a valid name.", {}};
+}
+
+/// Replaces the host of a listener with 0.0.0.0, because tenants do not learn the addresses of nodes.
+std::string without_listener_host(const std::string& url) {
+  return url.substr(0, url.find("//") + 2) + "0.0.0.0" + url.substr(url.rfind(':'));
+}
 
 } // namespace
 
@@ -49,6 +65,52 @@ http_response serve_accounts(admin_context& admin, const admin_request& request)
   if (!account.empty() && out["accounts"].empty() && page.exact)
     return admin_error(request, problem_type::account_not_found, "The account has no queues.");
   return json_response(200, out);
+}
+
+http_response serve_traffic(admin_context& admin, const admin_request& request) {
+  const auto requested = requested_account(request);
+  if (const auto* const refusal = std::get_if<problem>(&requested))
+    return admin_error(request, refusal->type, refusal->detail);
+  const auto& account = std::get<std::string>(requested);
+  if (account.empty()) return admin_error(request, problem_type::malformed, "The parameter account is required.");
+  if (request.viewer && !request.viewer->queues.empty())
+    return admin_error(request, problem_type::forbidden, "Only a key for all queues can see the account's traffic.");
+  std::vector<std::string> replies{traffic_reply(*admin.traffic, account)};
+  std::size_t nodes = admin.facts.placement ? SIZE_MAX : 1;
+  if (const auto cluster = admin.others->groups()) {
+    nodes = 0;
+    for (const auto& member : cluster->view.nodes) nodes += member.state == placement::node_state::gone ? 0 : 1;
+    auto others = other_nodes::answering(*cluster);
+    std::erase(others, admin.facts.identity.node);
+    for (auto& reply : admin.others->ask(others, codec::traffic_query{account}))
+      replies.push_back(std::move(reply.second.text));
+  }
+  json page{{"account", account}, {"as_of", at_text(read_clocks().wall)}};
+  page.update(traffic_json(replies, nodes));
+  return json_response(200, page);
+}
+
+http_response serve_endpoints(admin_context& admin, const admin_request& request) {
+  const auto requested = requested_account(request);
+  if (const auto* const refusal = std::get_if<problem>(&requested))
+    return admin_error(request, refusal->type, refusal->detail);
+  const auto& account = std::get<std::string>(requested);
+  const auto& config = admin.facts.with.values;
+  json urls = json::object();
+  {
+    const std::lock_guard lock(admin.client_urls.mutex);
+    for (const auto& [api, url] : admin.client_urls.by_dialect)
+      urls[api] = request.viewer ? without_listener_host(url) : url;
+  }
+  if (urls.contains("sqs") && !config.sqs_url.empty()) urls["sqs"] = config.sqs_url;
+  if (request.viewer) urls.erase("http"); // the caller has reached it, perhaps through a proxy
+  const auto tenant = admin.facts.identities->read([&](const identity::table& all) { return all.named(account); });
+  const bool is_open = config.auth == "none";
+  return json_response(200, {{"account", account.empty() ? json() : json(account)},
+                             {"account_number", tenant && !is_open ? json(std::to_string(tenant->number)) : json()},
+                             {"sqs_account", is_open ? json(config.sqs_account) : json()},
+                             {"region", config.sqs_region},
+                             {"urls", std::move(urls)}});
 }
 
 } // namespace burrow

@@ -44,6 +44,7 @@ struct query_handler {
   std::string operator()(const codec::takers_query& query) const {
     return takers_told(*admin.facts.takers, query.queue);
   }
+  std::string operator()(const codec::traffic_query& query) const { return traffic_reply(*admin.traffic, query.account); }
   std::string operator()(const codec::sign_outs_query& query) const { return admin.sessions->reply_to(query); }
   std::string operator()(const codec::redrives_query& query) const { return admin.redrives->reply_to(query); }
   std::string operator()(const codec::cancel_redrive_query& query) const { return admin.redrives->reply_to(query); }
@@ -73,6 +74,14 @@ void admin_api::stop() {
   for_backups_.stop();
   for_others_.stop();
   context_.stop();
+}
+
+void admin_api::set_client_urls(const std::vector<std::string>& http,
+                                const std::map<std::string_view, std::vector<std::string>>& dialects) {
+  const std::lock_guard lock(context_.client_urls.mutex);
+  if (!http.empty()) context_.client_urls.by_dialect["http"] = http.front();
+  for (const auto& [dialect_name, urls] : dialects)
+    if (!urls.empty()) context_.client_urls.by_dialect[std::string(dialect_name)] = urls.front();
 }
 
 void admin_api::handle(const http_request& request, std::function<void(http_response)> done) {

@@ -52,6 +52,11 @@ class admin_api {
   [[nodiscard]] std::string metrics(bool with_names) { return context_.scrape->text(with_names); }
   /// Any thread; blocks for a few seconds if shard 0 has no leader.
   [[nodiscard]] std::optional<cluster_groups> cluster() const { return context_.cluster(); }
+  /// For the gateway, which counts.
+  [[nodiscard]] std::shared_ptr<account_traffic> traffic() const { return context_.traffic; }
+  /// Called once the listeners have their ports. `dialects` has the URLs of the other dialects, by name.
+  void set_client_urls(const std::vector<std::string>& http,
+                       const std::map<std::string_view, std::vector<std::string>>& dialects);
   /// Answers what waits and ends the thread.
   void stop();
   static constexpr std::size_t requests_max = 64;

@@ -79,6 +79,11 @@ struct admin_context {
   caf::actor supervisor;
   std::vector<caf::actor> shards;
   admin_facts facts;
+  std::shared_ptr<account_traffic> traffic = std::make_shared<account_traffic>(facts.with.values.metrics_accounts);
+  struct url_table {
+    std::mutex mutex;
+    std::map<std::string, std::string> by_dialect; ///< the first listener of each
+  } client_urls;
   std::unique_ptr<backup_task> backup;
   std::unique_ptr<cluster_backups> backups;
   instant single_backup_began; ///< only the operators' thread uses it

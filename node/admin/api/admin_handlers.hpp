@@ -15,7 +15,7 @@ using admin_route_handler = http_response(admin_context& admin, const admin_requ
 using admin_header_reader = void(const admin_context& admin, const http_request& http, admin_request& request);
 
 // admin_accounts.cpp
-admin_route_handler serve_usage, serve_accounts;
+admin_route_handler serve_usage, serve_accounts, serve_traffic, serve_endpoints;
 // admin_backup.cpp
 admin_route_handler serve_backup, serve_backup_create, serve_backup_cancel, serve_tenant_restore;
 // admin_cluster.cpp
@@ -34,7 +34,7 @@ admin_route_handler serve_document, serve_config, serve_brand, serve_audit, serv
 admin_route_handler serve_upgrade, serve_upgrade_finalize;
 // admin_queues.cpp
 admin_route_handler serve_queues, serve_history, serve_messages, serve_why, serve_takers, serve_dead_letters;
-admin_route_handler serve_purges, serve_purge_change;
+admin_route_handler serve_purges, serve_purge_change, serve_match, serve_cron;
 // admin_status.cpp
 admin_route_handler serve_status;
 

@@ -5,6 +5,7 @@
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_names.hpp"
+#include "node/admin/queues/previews.hpp"
 #include "node/admin/queues/taker_views.hpp"
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
@@ -97,6 +98,16 @@ http_response serve_purges(admin_context& admin, const admin_request& request) {
 http_response serve_purge_change(admin_context& admin, const admin_request& request) {
   return admin_response(request,
                         admin.queues->purge({request.body, request.client, request.request_id, request.viewer}));
+}
+
+http_response serve_match(admin_context& admin, const admin_request& request) {
+  const placement::routing routing{admin.facts.identity.shards, admin.facts.identity.shards_per_tenant};
+  return admin_response(request, preview_matches(admin.system, admin.reach(), routing, request.body, request.viewer));
+}
+
+http_response serve_cron(admin_context& /*admin*/, const admin_request& request) {
+  return admin_response(request, preview_cron(query_value(request.query, "cron"),
+                                              query_value(request.query, "time_zone"), read_clocks().wall));
 }
 
 } // namespace burrow

@@ -56,6 +56,20 @@ const admin_route admin_route_table[] = {
      .success = {200, "Accounts", "A page of accounts and tenants, in byte order"},
      .problems = {account_not_found}},
 
+    {.method = get, .path = "/admin/v1/traffic", .handler = serve_traffic, .id = "traffic",
+     .need = right::operate, .tenant_need = right::read,
+     .summary = "Count an account's requests, messages and bytes over all nodes",
+     .parameters = {{"account", any_string, "Required for operators"}},
+     .success = {200, "Traffic", "Totals since each node started; compute rates from two responses"},
+     .problems = {malformed}},
+
+    {.method = get, .path = endpoints_path, .handler = serve_endpoints, .id = "endpoints",
+     .need = right::operate, .tenant_need = right::known,
+     .summary = "Show the caller's account, and where its clients reach each API",
+     .parameters = {{"account", any_string, "Default: the account of the key"}},
+     .success = {200, "Endpoints", "What is needed to write the URLs and ARNs of the account's queues"},
+     .problems = {malformed}},
+
     {.method = get, .path = "/admin/v1/doctor", .handler = serve_doctor, .id = "doctor",
      .need = right::operate,
      .summary = "Check the cluster and each of its nodes for problems",
@@ -165,6 +179,9 @@ const admin_route admin_route_table[] = {
                                "discarded"]})",
           "Default: name. discarded is the time of the last unexpected discard"},
          {"order", R"({"enum": ["up", "down"]})", "Default: up (ascending) for names, down for numbers"},
+         {"deliveries", R"({"enum": ["rows", "nested"]})",
+          "With nested, delivery queues are listed in the row of their source, which also gets their conditions. "
+          "Default: rows"},
          {"limit", up_to_1000, "Default: 100"},
          {"after", any_count, "Skip this many queues: `next` of the previous page"}},
      .success = {200, "Queues", "A page of queues, with sums and counts over all matching queues"},
@@ -236,6 +253,20 @@ const admin_route admin_route_table[] = {
      .body = "PurgeOrder",
      .success = {200, "PurgeBegun", "The number of matching messages, and the task if one was started"},
      .problems = {malformed, task_not_found, task_running, unsupported_media_type, no_leader, not_written, overloaded}},
+
+    {.method = post, .path = "/admin/v1/match", .handler = serve_match, .id = "match",
+     .need = right::operate, .tenant_need = right::manage,
+     .summary = "Show which subscriptions a sample message would reach, without sending it",
+     .body = "SampleMessage",
+     .success = {200, "Matches", "The result of each subscription's filter"},
+     .problems = {malformed, invalid_parameter, unsupported_media_type, no_leader}},
+
+    {.method = get, .path = "/admin/v1/cron", .handler = serve_cron, .id = "cron",
+     .need = right::operate, .tenant_need = right::read,
+     .summary = "List the next due times of a cron expression",
+     .parameters = {{"cron", any_string, "As in a schedule; required"}, {"time_zone", any_string, "Default: UTC"}},
+     .success = {200, "CronTimes", "The next five times"},
+     .problems = {invalid_parameter}},
 
     // ---- the audit log and the dashboard
     {.method = get, .path = "/admin/v1/audit", .handler = serve_audit, .id = "audit",

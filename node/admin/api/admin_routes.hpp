@@ -39,8 +39,9 @@ struct admin_route {
   admin_header_reader* read_headers = nullptr;
 };
 
-/// The one route that all public listeners serve, even without http.dashboard.
+/// The routes that all public listeners serve, even without http.dashboard.
 inline constexpr std::string_view revoke_urls_path = "/admin/v1/signed-urls/revoke";
+inline constexpr std::string_view endpoints_path = "/admin/v1/endpoints";
 
 [[nodiscard]] std::span<const admin_route> admin_routes();
 /// Returns null if no route has this method and path.

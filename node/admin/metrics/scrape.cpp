@@ -37,6 +37,17 @@ std::set<shard_id> shards_led_here(const node_status& own, const cluster_groups*
   return out;
 }
 
+void add_traffic_metrics(metric_page& page, const account_traffic& traffic) {
+  for (const auto& [account, totals] : traffic.all()) {
+    const auto& [requests, messages_in, messages_out, bytes_in, bytes_out] = totals;
+    page.add("burrow_account_requests_total", requests, {account});
+    page.add("burrow_account_transferred_messages_total", messages_in, {account, "in"});
+    page.add("burrow_account_transferred_messages_total", messages_out, {account, "out"});
+    page.add("burrow_account_transferred_bytes_total", bytes_in, {account, "in"});
+    page.add("burrow_account_transferred_bytes_total", bytes_out, {account, "out"});
+  }
+}
+
 } // namespace
 
 metrics_scrape::metrics_scrape(job_runner& jobs, caf::actor_system& system, scrape_options options)
@@ -94,6 +105,7 @@ std::string metrics_scrape::text(bool with_names) {
   const auto own = status_.await(deadline).value;
   const auto cluster = cluster_.await(deadline).value;
   if (with_names) add_refusal_metrics(page);
+  if (with_names && options_.traffic) add_traffic_metrics(page, *options_.traffic);
   if (!own) return page.text();
 
   const auto led = shards_led_here(*own, cluster.get(), options_.self);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/gateway/access/recent_refusals.hpp"
+#include "actors/gateway/server/account_traffic.hpp"
 #include "actors/membership/placement_actor.hpp"
 #include "node/admin/metrics/on_demand.hpp"
 #include "node/admin/metrics/queue_sampler.hpp"
@@ -20,6 +21,7 @@ struct scrape_options {
   std::function<std::optional<node_status>()> status;
   std::function<std::optional<cluster_groups>()> cluster;
   std::shared_ptr<recent_refusals> refusals; ///< may be null
+  std::shared_ptr<account_traffic> traffic{}; ///< may be null
   clock_source clock;
 };
 

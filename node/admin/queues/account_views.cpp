@@ -62,6 +62,25 @@ std::string refusals_told(const recent_refusals& known, instant now) {
   return out.dump(-1, ' ', false, json::error_handler_t::replace);
 }
 
+std::string traffic_reply(const account_traffic& traffic, const std::string& account) {
+  const auto totals = traffic.totals_of(account);
+  return totals ? json(*totals).dump() : std::string{};
+}
+
+json traffic_json(const std::vector<std::string>& replies, std::size_t nodes) {
+  account_traffic::totals sum{};
+  std::size_t counted = 0;
+  for (const auto& reply : replies) {
+    const auto totals = parse_json(reply);
+    if (!totals.is_array() || totals.size() < sum.size()) continue;
+    for (std::size_t i = 0; i < sum.size(); ++i) sum[i] += totals[i].get<std::uint64_t>();
+    ++counted;
+  }
+  json page = json::object({{"complete", counted >= nodes}});
+  for (std::size_t i = 0; i < sum.size(); ++i) page[traffic_names[i]] = sum[i];
+  return page;
+}
+
 json accounts_json(const usage_page& page, const std::string& after,
                    const std::vector<identity::table::tenant_ptr>& tenants, const std::vector<std::string>& told,
                    const settings& with, const rate_keeper* rates) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/gateway/access/recent_refusals.hpp"
+#include "actors/gateway/server/account_traffic.hpp"
 #include "actors/identity/identity_store.hpp"
 #include "actors/identity/rate_keeper.hpp"
 #include "node/admin/common/shard_reach.hpp"
@@ -16,6 +17,11 @@ namespace burrow {
 
 /// This node's reply to simple_query::refusals.
 [[nodiscard]] std::string refusals_told(const recent_refusals& known, instant now);
+
+/// This node's reply to a traffic_query. Empty if it does not count the account separately.
+[[nodiscard]] std::string traffic_reply(const account_traffic& traffic, const std::string& account);
+/// The sum of such replies in a cluster of `nodes`.
+[[nodiscard]] nlohmann::ordered_json traffic_json(const std::vector<std::string>& replies, std::size_t nodes);
 
 /// The page with the tenants that belong to it, those that hold nothing, too. `after`: where it begins; `told`: what
 /// each node said of refusals; `rates`: null, if accounts have none.

@@ -134,7 +134,7 @@ queue_api::answer queue_api::purges(std::string_view query, const viewer& of) {
 }
 
 queue_api::answer queue_api::queues(std::string_view query, const viewer& of) {
-  constexpr std::string_view ways[] = {"up", "down"};
+  constexpr std::string_view ways[] = {"up", "down"}, delivery_forms[] = {"rows", "nested"};
   query_reader read(query, of);
   queue_choice what;
   what.account = read.account();
@@ -142,6 +142,7 @@ queue_api::answer queue_api::queues(std::string_view query, const viewer& of) {
   what.where = read.one_of("where", queue_conditions());
   what.sort = read.one_of("sort", queue_orders(), "name");
   if (const auto way = read.one_of("order", ways); !way.empty()) what.down = way == "down";
+  what.nests_deliveries = read.one_of("deliveries", delivery_forms) == "nested";
   what.limit = read.number("limit", 100, 1, queues_page_max);
   what.after = read.number("after", 0, 0, 1'000'000'000);
   if (read.mistake()) return *read.mistake();

@@ -59,6 +59,46 @@ unsigned bit_of(std::string_view condition) {
   return condition.empty() ? 0 : 1U << at;
 }
 
+json subscription_row_json(const survey& all, const surveyed_queue& delivery) {
+  const auto or_null = [](const std::string& name) { return name.empty() ? json() : json(name); };
+  const auto target = delivery.target ? *delivery.target : delivery_target{};
+  const auto source = queue::source_of(delivery.ref()).queue;
+  return {{"id", delivery.queue.substr(source.size() + 1)},
+          {"source", source},
+          {"queue", or_null(target.queue)},
+          {"webhook", target.is_url},
+          {"host", or_null(target.host)},
+          {"dead_letter", or_null(target.dead_letter)},
+          {"filtered", target.has_filter},
+          {"failing", is_failing(delivery, all.at)}};
+}
+
+std::vector<const surveyed_queue*> deliveries_of(const survey& all, const surveyed_queue& source) {
+  std::vector<const surveyed_queue*> found;
+  if (source.subscriptions == 0) return found;
+  const std::string prefix = source.queue + '@';
+  const auto key_of = [](const surveyed_queue& q) { return std::tie(q.account, q.queue); };
+  for (auto at = std::ranges::lower_bound(*all.queues, std::tie(source.account, prefix), {}, key_of);
+       at != all.queues->end() && at->account == source.account && at->queue.starts_with(prefix); ++at)
+    if (at->is_delivery_queue && at->queue.size() == prefix.size() + queue::subscription_id_bytes)
+      found.push_back(&*at);
+  return found;
+}
+
+bool has_listed_source(const survey& all, const surveyed_queue& q) {
+  const auto* const source = q.is_delivery_queue ? all.find(queue::source_of(q.ref())) : nullptr;
+  return source != nullptr && source->subscriptions > 0;
+}
+
+/// As in ~subscriptions, only an owner sees targets, and only those that its key covers.
+std::shared_ptr<const delivery_target> target_seen_by(const account_view& viewer, delivery_target target) {
+  const bool is_owner = identity::may(viewer.role, identity::right::manage);
+  if (!is_owner) target.host.clear();
+  for (std::string* const name : {&target.queue, &target.dead_letter})
+    if (!is_owner || !viewer.covers({viewer.account, *name})) name->clear();
+  return std::make_shared<const delivery_target>(std::move(target));
+}
+
 json queue_json(const survey& all, const surveyed_queue& q) {
   json row{{"account", q.account},
            {"queue", q.queue},
@@ -76,6 +116,8 @@ json queue_json(const survey& all, const surveyed_queue& q) {
            {"dead_letter_queue", q.dead_letters.empty() ? json() : json(q.dead_letters)},
            {"dead", q.dead_letters.empty() ? json() : json(dead_letters_of(all, q))}};
   if (q.is_topic) row["topic"] = true;
+  if (q.schedules > 0) row["schedules"] = q.schedules;
+  if (q.is_delivery_queue) row["subscription"] = subscription_row_json(all, q);
   put_discards(row, q.discards, q.next_expiry, all.at);
   if (is_failing(q, all.at)) row["notes"].push_back("The subscription " + failure_text(q) + '.');
   if (const auto note = stranded_note(q); !note.empty()) row["notes"].push_back(note);
@@ -135,6 +177,7 @@ survey part_of(const survey& all, const account_view& of) {
     if (!of.covers(at->ref())) continue;
     mine.push_back(*at);
     if (!of.covers({at->account, at->dead_letters})) mine.back().dead_letters.clear();
+    if (at->target) mine.back().target = target_seen_by(of, *at->target);
   }
   return {all.at, all.complete, all.calm, std::make_shared<queue_list>(std::move(mine))};
 }
@@ -156,9 +199,12 @@ json page_of(const survey& all, const queue_choice& what) {
   const auto wanted = bit_of(what.where);
   for (const auto& q : *all.queues) {
     if ((!what.account.empty() && q.account != what.account) || !has_text(q, what.text)) continue;
-    count += q.is_gone ? 0 : 1;
     sum.add(q, all.at);
-    const auto is = conditions_of(all, q);
+    if (what.nests_deliveries && has_listed_source(all, q)) continue;
+    count += q.is_gone ? 0 : 1;
+    auto is = conditions_of(all, q);
+    if (what.nests_deliveries)
+      for (const auto* const delivery : deliveries_of(all, q)) is |= conditions_of(all, *delivery);
     for (std::size_t i = 0; i < conditions.size(); ++i) counts[i] += is >> i & 1U;
     if (q.is_gone && what.where != "discarded") continue;
     if ((wanted & ~is) == 0) found.emplace_back(what.sort == "name" ? 0 : figure_of(what.sort, all, q), &q);
@@ -171,7 +217,12 @@ json page_of(const survey& all, const queue_choice& what) {
         found, [&](const auto& a, const auto& b) { return down ? a.first > b.first : a.first < b.first; });
   json list = json::array();
   const auto end = std::min(found.size(), what.after + what.limit);
-  for (auto i = std::min(what.after, end); i < end; ++i) list.push_back(queue_json(all, *found[i].second));
+  for (auto i = std::min(what.after, end); i < end; ++i) {
+    list.push_back(queue_json(all, *found[i].second));
+    if (!what.nests_deliveries) continue;
+    for (const auto* const delivery : deliveries_of(all, *found[i].second))
+      list.back()["deliveries"].push_back(queue_json(all, *delivery));
+  }
   json by_condition{{"all", count}};
   for (std::size_t i = 0; i < conditions.size(); ++i) by_condition[std::string(conditions[i])] = counts[i];
   return {{"as_of", at_text(all.at)},

@@ -35,6 +35,7 @@ struct queue_choice {
   std::string sort = "name"; ///< one of queue_orders()
   std::optional<bool> down;  ///< nothing: names up, figures down
   std::size_t limit = 100, after = 0;
+  bool nests_deliveries = false; ///< delivery queues are part of the row of their source
 };
 /// growing, old, idle (nobody takes), dead (its dead-letter queue holds something), paused, discarded, expiring,
 /// failing.

@@ -85,6 +85,7 @@ bool keep_details(surveyed_queue& fresh, const surveyed_queue& then) {
   fresh.take_paused = then.take_paused;
   fresh.has_deny_policy = then.has_deny_policy;
   fresh.looked_into = then.looked_into;
+  fresh.target = then.target;
   return same;
 }
 
@@ -102,13 +103,20 @@ void take_counts(surveyed_queue& to, const queue::queue_summary& from) {
   to.is_delivery_queue = from.is_delivery_queue;
   to.is_topic = from.topic.has_value();
   to.is_gone = !from.discards.empty() && !from.has_settings && to.messages() + from.subscriptions + from.schedules == 0;
-  to.has_schedules = from.schedules > 0;
   to.discards = from.discards;
   to.next_expiry = from.next_expiry;
   to.delivery = from.delivery;
+  to.subscriptions = from.subscriptions;
+  to.schedules = from.schedules;
   if (from.has_settings) return;
   to.insert_paused = to.take_paused = to.has_deny_policy = false;
   to.dead_letters.clear();
+}
+
+std::shared_ptr<const delivery_target> surveyed_target(const queue::subscription_options& options) {
+  const std::string rest = options.url.empty() ? options.url : options.url.substr(options.url.find("//") + 2);
+  return std::make_shared<const delivery_target>(delivery_target{options.queue, options.dead_letter,
+      rest.substr(0, rest.find_first_of("/?#")), !options.url.empty(), !options.topic.filter.empty()});
 }
 
 queue::list_queues queues_of(const tenant_id& tenant) {
@@ -121,8 +129,10 @@ queue::list_queues queues_of(const tenant_id& tenant) {
 
 void mark_dead_letter_queues(queue_list& all) {
   std::set<queue_ref> named;
-  for (const auto& q : all)
+  for (const auto& q : all) {
     if (!q.dead_letters.empty()) named.insert({q.account, q.dead_letters});
+    if (q.target && !q.target->dead_letter.empty()) named.insert({q.account, q.target->dead_letter});
+  }
   for (auto& q : all) q.keeps_dead_letters = !named.empty() && named.contains(q.ref());
 }
 
@@ -298,6 +308,11 @@ bool queue_survey::look_into(queue_list& queues, const std::vector<bool>& change
     queues[i].looked_into = true;
     add(i, queue::queue_stats{});
     if (queues[i].has_settings) add(i, queue::get_settings{});
+    if (!queues[i].is_delivery_queue) continue;
+    const queue_ref source = queue::source_of(queues[i].ref()); // it is on the same shard
+    const queue::list_subscriptions own{queues[i].queue.substr(source.queue.size() + 1)};
+    ask.push_back({queues[i].shard, {source, own, queue::any_revision}});
+    about.push_back(i);
   }
   return ask_all(system_, o_.shards, ask, [&](std::size_t n, answer_effect& a) {
     auto& q = queues[about[n]];
@@ -312,6 +327,8 @@ bool queue_survey::look_into(queue_list& queues, const std::vector<bool>& change
       q.take_paused = rules.pause_take.value_or(false);
       q.has_deny_policy = o_.has_deny_policy != nullptr && o_.has_deny_policy(set->value);
       q.dead_letters = rules.dead_letter ? rules.dead_letter->queue : std::string{};
+    } else if (const auto* const listed = std::get_if<queue::subscriptions_answer>(&*a.outcome)) {
+      if (!listed->items.empty()) q.target = surveyed_target(listed->items.front().record.options);
     }
   });
 }

@@ -25,6 +25,13 @@ namespace burrow {
 
 class list_cursor;
 
+/// Where a subscription delivers. A name that the viewer may not see is empty.
+struct delivery_target {
+  std::string queue, dead_letter;
+  std::string host; ///< of a URL, whose path may hold a secret
+  bool is_url = false, has_filter = false;
+};
+
 struct surveyed_queue {
   std::string account, queue;
   shard_id shard;
@@ -44,7 +51,8 @@ struct surveyed_queue {
   queue::delivery_health delivery{};
   instant rate_due{}; ///< as in queue::queue_summary; the latest of its partitions
   bool has_deny_policy = false;
-  bool has_schedules = false;
+  std::uint64_t subscriptions = 0, schedules = 0;
+  std::shared_ptr<const delivery_target> target{}; ///< of a delivery queue, once it has been read
 
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] queue_ref ref() const { return {account, queue}; }

@@ -65,6 +65,7 @@ admin_query query_in(const std::string& text) {
 TEST_CASE("status: a query is read from its fields, whatever its text says") {
   auto queries = queries_of_0_2();
   queries.emplace_back(simple_query::directory_identity, "");
+  queries.emplace_back(traffic_query{"shop"}, "");
   queries.emplace_back(audit_query{"since", "about", 7, "until", 3}, "");
   for (const auto& row : queries) {
     auto wire = wire_of(row.first);

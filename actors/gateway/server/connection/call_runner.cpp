@@ -46,6 +46,18 @@ void note_taker(recent_takers& takers, const client_call& done, const identity::
   takers.note(done.planned.what->queue, {who, request.client, claim, took->count, request.received});
 }
 
+void meter_messages(traffic_meter& meter, const client_call& done) {
+  const auto& outcome = *done.outcome;
+  if (const auto* const inserted = std::get_if<queue::insert_reply>(&outcome.what)) {
+    if (inserted->replayed || inserted->problem != errc::ok) return;
+    for (const auto& item : inserted->items)
+      if (item.status == queue::insert_status::created || item.status == queue::insert_status::replaced)
+        meter.add(traffic_kind::messages_in, 1);
+  } else if (done.planned.what->want_bodies) {
+    meter.add(traffic_kind::messages_out, outcome.bodies.size());
+  }
+}
+
 /// For a plan that the node runs, because no queue can do it alone. `owner` stays alive until the node is done.
 void submit_to_node(io_thread& home, const std::shared_ptr<connection>& owner, const client_call_ptr& waiting) {
   // The last copy of `done` can end on any thread, but a connection must be destroyed on its own.
@@ -151,8 +163,26 @@ io_task<bool> call_runner::carry_out() {
   }
   note_settings(home_.shared().known_settings, *call_);
   if (const auto& takers = home_.shared().options.takers) note_taker(*takers, *call_, key, request_);
+  meter_messages(traffic_, *call_);
   access_.filter_outcome(*call_->outcome);
   co_return true;
+}
+
+void call_runner::charge_traffic(const dialect& spoken, int status, std::uint64_t requests, std::size_t bytes_in,
+                                 std::size_t bytes_out) {
+  const auto& table = home_.shared().options.traffic;
+  if (!table) return;
+  traffic_.add(traffic_kind::requests, requests);
+  traffic_.add(traffic_kind::bytes_in, bytes_in);
+  traffic_.add(traffic_kind::bytes_out, bytes_out);
+  if (status >= 300) traffic_.forget(traffic_kind::messages_out);
+  using proof = traffic_meter::proof;
+  if (access_.is_refused() || status >= 500)
+    traffic_.charge(*table, {}, proof::none);
+  else if (home_.gate().is_on())
+    traffic_.charge(*table, request_.tenant, proof::credential);
+  else
+    traffic_.charge(*table, spoken.account_of(request_), status < 400 ? proof::success : proof::none);
 }
 
 bool call_runner::is_revoked_long_poll() const {

@@ -2,6 +2,7 @@
 // leaves no client to respond to; the call may then still be the dispatcher's.
 #pragma once
 
+#include "actors/gateway/server/account_traffic.hpp"
 #include "actors/gateway/server/connection/request_access.hpp"
 #include "actors/gateway/server/connection/suspend.hpp"
 
@@ -37,6 +38,9 @@ class call_runner {
   void client_gone();
   /// Fails the call that is_waiting(), if any, with an unknown outcome.
   void dispatcher_lost();
+  /// Charges the request's account with these amounts, and with the messages of the calls since the last time.
+  void charge_traffic(const dialect& spoken, int status, std::uint64_t requests, std::size_t bytes_in,
+                      std::size_t bytes_out);
 
  private:
   io_task<bool> list_in_ranges();
@@ -48,6 +52,7 @@ class call_runner {
   const http_request& request_;
   request_access& access_;
   client_call_ptr& call_;
+  traffic_meter traffic_;
   client_call_ptr preceding_; ///< while carry_out_preceding() waits for it
   bool submitted_ = false;    ///< by carry_out_preceding()
   bool gone_ = false;         ///< the client has disconnected

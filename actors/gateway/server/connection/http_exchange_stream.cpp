@@ -36,6 +36,7 @@ io_task<void> http_exchange::stream() {
   write_head(out_, false, framing::stream);
   const auto seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - began_).count();
   shared.metrics.answered("stream", answer_.status, seconds, arena_.text.size() + body_read_, out_.size());
+  calls_.charge_traffic(*dialect_, answer_.status, 1, arena_.text.size() + body_read_, out_.size());
   const bool begun = co_await connection_.write_all({net::buffer(out_), net::const_buffer{}});
   if (!begun) co_return;
   // A comment at once, for those who wait for a first byte.
@@ -47,6 +48,7 @@ io_task<void> http_exchange::stream() {
     if (!page.text.empty()) written_at = std::chrono::steady_clock::now();
     const bool last = page.last || shared.draining;
     shared.metrics.events(page.events, page.text.size());
+    calls_.charge_traffic(*dialect_, answer_.status, 0, 0, page.text.size());
     const bool written = co_await write_events(std::move(page.text), last);
     if (!written || last) co_return;
     auto next = std::make_shared<client_call>();

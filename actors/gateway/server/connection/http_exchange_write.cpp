@@ -17,6 +17,12 @@ constexpr std::string_view inert = "\r\nX-Content-Type-Options: nosniff\r\n"
 /// An answer up to this size is one piece with its head.
 constexpr std::size_t joined_max = 16 * limits::kib;
 
+/// Whether the requests of this route are for the queues of an account.
+bool is_metered_route(std::string_view route) {
+  return route != "malformed" && route != "none" && route != "document" && route != "health" && route != "metrics" &&
+         route != "admin";
+}
+
 } // namespace
 
 void http_exchange::write_head(std::string& out, bool keep, framing how) {
@@ -118,6 +124,7 @@ std::size_t http_exchange::begin_response(std::string& out, bool keep) {
     if (name == warning_header) home_.shared().metrics.warned(value.substr(0, value.find(' ')));
   tell_answered(seconds, bytes_out);
   access_.note_refusal(*dialect_, answer_.counted_status());
+  if (is_metered_route(route_)) calls_.charge_traffic(*dialect_, answer_.status, 1, bytes_in, bytes_out);
   access_.rate().took(bytes_in + bytes_out);
   return size;
 }

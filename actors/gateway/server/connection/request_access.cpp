@@ -246,6 +246,14 @@ void request_access::tell_limits(operation& what) const {
   shown.used = gate.rates()->used(what.queue.tenant, shown.rates);
 }
 
+bool request_access::seeks_client_port() const {
+  if (!request_.admin || !peer_.near || admitted_.why != identity::refusal::forbidden || !admitted_.who) return false;
+  if (request_.field("burrow-find-client-port").empty() || !home_.gate().tenant_of(*admitted_.who)) return false;
+  const auto& rules = home_.shared().options.gate;
+  const auto& tenant_right = rules.account_right ? rules.account_right : rules.owner_right;
+  return request_.path.starts_with("/v1.0/") || (tenant_right && tenant_right(request_).has_value());
+}
+
 http_response request_access::refuse_sender(const dialect& spoken) {
   auto& shared = home_.shared();
   if (rate_.is_refused()) {
@@ -253,6 +261,11 @@ http_response request_access::refuse_sender(const dialect& spoken) {
     auto out = spoken.refuse(request_, rate_.refusal());
     rate_.set_wait(out);
     return out;
+  }
+  if (seeks_client_port()) { // the client port checks and counts the request
+    auto referral = spoken.refuse(request_, problem_of(admitted_, needed_));
+    referral.fields.emplace_back("Burrow-Client-Endpoint", shared.client_url);
+    return referral;
   }
   shared.metrics.turned_away(admitted_.why);
   if (const auto& tell = shared.options.refused) tell(admitted_.why, request_.client, admitted_.who.get());
@@ -281,7 +294,7 @@ http_response request_access::refuse_sender(const dialect& spoken) {
 void request_access::note_refusal(const dialect& spoken, int status) const {
   const auto& to = home_.shared().options.refusals;
   const bool by_rights = admitted_.why != identity::refusal::none && status < 500;
-  if (!to || (!by_rights && status != 429 && !rate_.is_refused())) return;
+  if (!to || (!by_rights && status != 429 && !rate_.is_refused()) || seeks_client_port()) return;
   const auto& gate = home_.gate();
   const auto owner = admitted_.who ? gate.tenant_of(*admitted_.who) : owner_;
   const auto account = owner ? owner->name : gate.is_on() ? std::string{} : percent_decoded(payer(spoken)).value_or("");

@@ -93,6 +93,8 @@ class request_access {
   [[nodiscard]] bool accept_keystone_signature();
   /// Leaves the outcome in keystone_.known.
   io_task<void> await_keystone();
+  /// Whether a tenant on this machine has reached the admin listener, and asks where to send the request instead.
+  [[nodiscard]] bool seeks_client_port() const;
   /// Copies owner_ into the request.
   void name_owner();
   /// Whether the signature in the headers can still turn out to be valid.
