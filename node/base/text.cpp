@@ -45,7 +45,8 @@ std::string exact_size(std::uint64_t bytes) {
 }
 
 std::string human_time(double seconds) {
-  if (seconds < 10) return fmt::format("{:.2f} s", seconds);
+  const bool is_whole = seconds >= 0 && seconds < 10 && seconds == static_cast<int>(seconds);
+  if (seconds < 10 && !is_whole) return fmt::format("{:.2f} s", seconds);
   const auto whole = static_cast<std::uint64_t>(seconds);
   if (whole < 60) return fmt::format("{} s", whole);
   if (whole < 3600) return fmt::format("{}m{:02}s", whole / 60, whole % 60);

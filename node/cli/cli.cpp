@@ -4,6 +4,9 @@
 #include "node/base/text.hpp"
 #include "node/cli/cli_offline.hpp"
 #include "node/cli/help.hpp"
+#include "node/cli/queues/lifecycle.hpp"
+#include "node/cli/queues/names.hpp"
+#include "node/cli/queues/topics.hpp"
 #include "node/cli/worker/cli_work.hpp"
 #include "node/version.hpp"
 
@@ -34,10 +37,10 @@ std::string suggest(std::string_view word, const std::vector<std::string>& names
 /// What other queues call a verb of ours.
 std::string_view our_word(std::string_view verb) {
   constexpr std::pair<std::string_view, std::string_view> known[] = {
-      {"send", "put"},     {"publish", "put"},  {"push", "put"},      {"add", "put"},      {"enqueue", "put"},
-      {"get", "take"},     {"receive", "take"}, {"pop", "take"},      {"consume", "take"}, {"claim", "take"},
-      {"delete", "purge"}, {"remove", "purge"}, {"clear", "purge"},   {"rm", "purge"},     {"ls", "list"},
-      {"browse", "peek"},  {"stats", "show"},   {"describe", "show"}, {"follow", "tail"},  {"watch", "tail"}};
+      {"send", "put"},    {"publish", "put"},   {"push", "put"},      {"add", "put"},      {"enqueue", "put"},
+      {"get", "take"},    {"receive", "take"},  {"pop", "take"},      {"consume", "take"}, {"claim", "take"},
+      {"new", "create"},  {"remove", "delete"}, {"clear", "purge"},   {"rm", "delete"},    {"ls", "list"},
+      {"browse", "peek"}, {"stats", "show"},    {"describe", "show"}, {"follow", "tail"},  {"watch", "tail"}};
   const auto found = std::ranges::find(known, verb, &std::pair<std::string_view, std::string_view>::first);
   return found == std::end(known) ? verb : found->second;
 }
@@ -107,8 +110,9 @@ std::string missing_word(const cli_command& command, std::size_t given) {
 
 constexpr cli_flag shared[] = {
     {"endpoint", "URL",
-     "Node to connect to, or several separated by commas. "
-     "Default: BURROW_ENDPOINT, else the context's endpoint, else http://127.0.0.1:8081."},
+     "Node to connect to, or several separated by commas. A URL can have a path prefix. "
+     "Default: BURROW_ENDPOINT, else the context's endpoint, else http://127.0.0.1:8081, or with a tenant's key that "
+     "node's client port."},
     {"context", "NAME",
      "Saved endpoint to use. Default: BURROW_CONTEXT, else the one selected with burrow context use."},
     {"tls-ca", "FILE",
@@ -214,6 +218,7 @@ int run_command(const cli_command& command, const std::vector<std::string>& word
                      fmt::format("unexpected argument \"{}\"; quote an argument that contains spaces\nusage: {}",
                                  one_line(context.words[command.words_max], 60), command.usage));
   if (context.output != output_format::table || context.has("body")) keep_piped_output_exact();
+  if (const int code = add_default_account(command, context); code != exit_done) return code;
   return command.run(context);
 }
 
@@ -229,13 +234,37 @@ const cli_flag* find_flag(std::span<const cli_flag> flags, std::string_view name
 std::vector<cli_command> all_commands() {
   std::vector<cli_command> all;
   all.push_back({"serve", "burrow serve [flag...]", "Start a node.", "", {}, 0, 0, {}});
-  for (auto* part :
-       {queue_commands,        queue_settings_commands, redrive_commands,      survey_commands,       inspect_commands,
-        tail_commands,         tenant_commands,         key_commands,          status_commands,       top_commands,
-        doctor_commands,       config_commands,         context_commands,      bench_commands,        simulate_commands,
-        backup_commands,       shard_commands,          recover_commands,      cluster_commands,      change_commands,
-        upgrade_commands,      definition_commands,     queue_export_commands, queue_import_commands, cert_commands,
-        subscription_commands, schedule_commands,       work_commands,         completion_commands})
+  for (auto* part : {queue_commands,
+                     queue_lifecycle_commands,
+                     queue_settings_commands,
+                     redrive_commands,
+                     survey_commands,
+                     inspect_commands,
+                     tail_commands,
+                     tenant_commands,
+                     key_commands,
+                     status_commands,
+                     top_commands,
+                     doctor_commands,
+                     config_commands,
+                     context_commands,
+                     bench_commands,
+                     simulate_commands,
+                     backup_commands,
+                     shard_commands,
+                     recover_commands,
+                     cluster_commands,
+                     change_commands,
+                     upgrade_commands,
+                     definition_commands,
+                     queue_export_commands,
+                     queue_import_commands,
+                     cert_commands,
+                     topic_commands,
+                     subscription_commands,
+                     schedule_commands,
+                     work_commands,
+                     completion_commands})
     for (auto& command : part()) all.push_back(std::move(command));
   all.push_back({"version",
                  "burrow version",
@@ -297,7 +326,7 @@ bool cli_confirm_name(const cli_context& context, std::string_view question, std
     cli_error(exit_refused, "confirmation required, but stdin is not a terminal; pass --yes to proceed");
     return false;
   }
-  fmt::print(stderr, "{} Type {} to continue: ", question, name);
+  fmt::print(stderr, "{}{}Type {} to continue: ", question, question.empty() ? "" : " ", name);
   std::string line;
   std::getline(std::cin, line);
   return line == name;
@@ -328,7 +357,7 @@ int run_words(std::vector<std::string> words) {
   }
   if (words.empty()) return cli_error(exit_usage, "no command given; see burrow --help");
   const auto named = words;
-  if (words.size() == 2 && asks_for_help(words[1]) && print_noun_help(all, words[0])) return exit_done;
+  if (words.size() >= 2 && asks_for_help(words[1]) && print_noun_help(all, words[0])) return exit_done;
   const cli_command* command = find_command(all, words);
   if (!command) return unknown_command(all, named);
   words.insert(words.begin(), before.begin(), before.end());

@@ -23,6 +23,11 @@ bool needs_finalized_upgrade(const cli_json& problem) {
          (problem.contains("upgrade_pending") || codec::release_0_2::is_upgrade_pending(text_of(problem, "detail")));
 }
 
+/// Whether a 404 is about the route, and not about a queue or message.
+bool is_unknown_path(const http_reply& reply) {
+  return reply.field("x-request-id").empty() || text_of(parse_json(reply.body), "type") == "/problems/not-found";
+}
+
 /// Each is printed once, because a command may send thousands of similar requests.
 void print_warnings(const http_reply& reply) {
   constexpr std::size_t printed_max = 100;
@@ -72,14 +77,19 @@ std::string explain(const http_reply& reply) {
         text +=
             fmt::format("{} {}: {}", text.back() == '.' ? "" : ":", one.value("pointer", ""), one.value("detail", ""));
   text = one_line(text, 400);
+  const auto add_sentence = [&](const std::string& sentence) {
+    text += (text.ends_with('.') || text.ends_with('?') ? "" : ".") + sentence;
+  };
+  const auto type = problem.value("type", "");
   // We ask only for what there is: this is a listener for clients, or no Burrow.
-  if (problem.value("type", "") == "/problems/not-found") text += " Use the admin port: --endpoint http://HOST:PORT";
-  if (problem.value("type", "") == "/problems/subscription-exists")
-    text += fmt::format(" Its id is {}.", one_line(text_of(problem, "id"), 40));
+  if (type == "/problems/not-found") add_sentence(" Use the admin port: --endpoint http://HOST:PORT");
+  if (type == "/problems/subscription-exists")
+    add_sentence(fmt::format(" Its id is {}.", one_line(text_of(problem, "id"), 40)));
+  if (type == "/problems/queue-paused") add_sentence(" To resume it, use burrow queue resume.");
   if (const auto after = reply.field("retry-after"); !after.empty())
-    text += fmt::format("{} Try again in {} s.", text.ends_with('.') ? "" : ".", after);
-  if (reply.status == 401) text += key_hint();
-  if (reply.status == 504) text += " The request may have taken effect; check before you retry.";
+    add_sentence(fmt::format(" Try again in {} s.", after));
+  if (reply.status == 401) add_sentence(key_hint());
+  if (reply.status == 504) add_sentence(" The request may have taken effect; check before you retry.");
   return text;
 }
 
@@ -126,6 +136,11 @@ std::optional<http_reply> cli_client::call(std::string_view method, const std::s
     return std::nullopt;
   }
   print_warnings(*reply);
+  if (reply->status == 404 && client_.has_prefix() && target.starts_with("/v1.0") && is_unknown_path(*reply)) {
+    code_ =
+        cli_error(exit_usage, fmt::format("{} does not serve this request; check the endpoint's path", client_.url()));
+    return std::nullopt;
+  }
   const bool is_allowed = (allow_403_ && reply->status == 403) || (allow_404_ && reply->status == 404);
   if (reply->status < 400 || is_allowed || (is_expected_ && is_expected_(*reply))) return std::move(*reply);
   const int code = is_upgrade_refusal(*reply) ? exit_refused : exit_code_for_status(reply->status);
@@ -137,6 +152,12 @@ cli_json cli_client::try_get(const std::string& target) {
   const auto reply = client_.call("GET", target);
   const auto parsed = reply && reply->status == 200 ? parse_json(reply->body) : cli_json();
   return parsed.is_object() ? parsed : cli_json::object();
+}
+
+cli_json cli_client::try_get_list(const std::string& target) {
+  const auto reply = client_.call("GET", target);
+  const auto parsed = reply && reply->status == 200 ? parse_json(reply->body) : cli_json();
+  return parsed.is_array() ? parsed : cli_json();
 }
 
 std::optional<http_reply> cli_client::send_json(std::string_view method, const std::string& target,

@@ -30,6 +30,9 @@ public:
                                       const http_client::fields& fields = {{"Content-Type", "application/json"}});
   /// A JSON object that the command can do without: after any failure it is empty, and nothing is printed.
   [[nodiscard]] cli_json try_get(const std::string& target);
+  /// The same for an array. After any failure it is null.
+  [[nodiscard]] cli_json try_get_list(const std::string& target);
+  [[nodiscard]] const http_client& connection() const { return client_; }
   /// 404 is no error here: it means that nothing is there.
   void allow_404() { allow_404_ = true; }
   /// 403 is no error here: the command can do without the response.

@@ -1,6 +1,8 @@
 // What an operator asks about queues: `burrow queue list`, `queue dead`, `queue purge --older-than`, `audit`.
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
+#include "node/cli/queues/listing.hpp"
+#include "node/cli/queues/names.hpp"
 #include "node/cli/cli_survey.hpp"
 
 #include <fmt/format.h>
@@ -23,19 +25,32 @@ std::string age_in(const cli_json& from, const char* key) {
 /// What is wrong with a queue, in words.
 std::string trouble_of(const cli_json& queue) {
   const auto& paused = queue.at("paused");
-  std::string state = queue.value("idle", false) ? "nobody takes" : "";
-  if (queue.value("topic", false)) state = "topic";
+  std::string state = queue.value("idle", false) ? "no workers" : "";
+  if (queue.value("topic", false)) state = is_sns_topic(text_of(queue, "queue")) ? "SNS topic" : "topic";
+  if (queue.contains("subscription"))
+    state = queue.at("subscription").value("failing", false) ? "failing subscription" : "subscription";
   if (paused.value("insert", false)) state = "inserts paused";
-  if (paused.value("take", false)) state = paused.value("insert", false) ? "paused" : "taking paused";
+  if (paused.value("take", false)) state = paused.value("insert", false) ? "paused" : "takes paused";
   std::uint64_t discarded = 0;
   for (const auto& count : queue.value("discarded", cli_json::object())) discarded += count.get<std::uint64_t>();
   return discarded == 0 ? state
                         : fmt::format("{}{}{} discarded", state, state.empty() ? "" : ", ", human_count(discarded));
 }
 
+/// A delivery queue appears as the source and target of its subscription.
+std::string surveyed_name(const cli_json& row) {
+  if (!row.contains("subscription"))
+    return row.value("topic", false) ? own_topic_name(text_of(row, "queue")) : text_of(row, "queue");
+  const auto& subscription = row.at("subscription");
+  const auto target = subscription.at("queue").is_string()  ? text_of(subscription, "queue")
+                      : subscription.at("host").is_string() ? "webhook " + text_of(subscription, "host")
+                                                            : "subscription " + text_of(subscription, "id");
+  return own_topic_name(text_of(subscription, "source")) + " -> " + target;
+}
+
 std::vector<std::string> row_of(const cli_json& q) {
   const auto& rates = q.at("per_second");
-  return {one_line(text_of(q, "account") + "/" + text_of(q, "queue"), 48),
+  return {one_line(text_of(q, "account") + "/" + surveyed_name(q), 72),
           human_count(count_in(q, "visible")),
           age_in(q, "oldest_visible_age"),
           human_count(count_in(q, "claimed")),
@@ -56,7 +71,7 @@ void print_dead_groups(const cli_context& context, const cli_json& groups) {
     return g.contains("other_errors") ? "(other errors)" : one_line(text_of(g, "error"), 60);
   };
   const bool has_errors = std::any_of(groups.begin(), groups.end(), [](const auto& g) { return g.contains("error"); });
-  std::vector<std::string> heads{"IN", "FROM", "REASON", "COUNT", "FIRST", "LAST", "SAMPLE"};
+  std::vector<std::string> heads{"QUEUE", "SOURCE", "REASON", "COUNT", "FIRST", "LAST", "SAMPLE"};
   if (has_errors) heads.emplace_back("ERROR");
   std::vector<std::vector<std::string>> rows;
   for (const auto& g : groups) {
@@ -88,7 +103,7 @@ int dead(const cli_context& context) {
     fmt::print(stderr, "warning: examined only {} messages; there may be more\n", count_in(*page, "looked_at"));
   const int done = whole ? exit_done : exit_warnings;
   if (print_json_list(context, page->at("groups"))) return done;
-  if (page->at("groups").empty() && !context.quiet) fmt::print(stderr, "none\n");
+  if (page->at("groups").empty() && !context.quiet) fmt::print(stderr, "no dead letters\n");
   if (!page->at("groups").empty()) print_dead_groups(context, page->at("groups"));
   return done;
 }
@@ -131,7 +146,7 @@ int audit_lines(const cli_context& context) {
                     one_line(facts, 120)});
     if (all_nodes) rows.back().insert(rows.back().begin() + 1, text_of(e, "node"));
   }
-  if (rows.empty() && !context.quiet) fmt::print(stderr, "none\n");
+  if (rows.empty() && !context.quiet) fmt::print(stderr, "no entries\n");
   if (!rows.empty()) fmt::print("{}", table_text(heads, rows, context.heads));
   return done;
 }
@@ -191,7 +206,7 @@ int list_all_queues(const cli_context& context) {
   if (print_json_list(context, all)) return done;
   std::vector<std::vector<std::string>> rows;
   for (const auto& q : all) rows.push_back(row_of(q));
-  if (rows.empty() && !context.quiet) fmt::print(stderr, "none\n");
+  if (rows.empty() && !context.quiet) fmt::print(stderr, "no queues\n");
   if (!rows.empty())
     fmt::print("{}", table_text({"QUEUE", "VISIBLE", "OLDEST", "CLAIMED", "IN", "TAKEN", "GROWTH", "DEAD", "STATE"},
                                 rows, context.heads));
@@ -204,41 +219,7 @@ int list(const cli_context& context) {
   if (context.has("all")) return list_all_queues(context);
   for (const char* flag : {"text", "where", "sort", "limit"})
     if (context.has(flag)) return cli_error(exit_usage, fmt::format("--{} requires --all", flag));
-  int code = exit_done;
-  const bool accounts = context.words.empty();
-  const std::string path = accounts ? "/v1.0" : "/v1.0/" + url_segment(context.words[0]);
-  auto client = cli_client::make(context, code);
-  if (!client) return code;
-  client->allow_404();
-  cli_json all = cli_json::array();
-  const auto first_page = add_query(path + "?detail=full", "prefix", context.option("prefix"));
-  std::string cursor;
-  while (true) {
-    const auto reply = client->call("GET", add_query(first_page, "cursor", cursor));
-    if (!reply) return client->code();
-    if (reply->status == 404) break;
-    const auto page = parse_answer(*reply);
-    if (!page || !page->is_array()) return exit_failed;
-    for (const auto& one : *page) all.push_back(one);
-    cursor = reply->field("burrow-cursor");
-    if (reply->field("link").empty() || cursor.empty()) break;
-  }
-  if (print_json_list(context, all)) return exit_done;
-  std::vector<std::vector<std::string>> rows;
-  for (const auto& one : all) {
-    const auto count = [&](const char* key) { return human_count(one.value(key, std::uint64_t{0})); };
-    const auto size = human_size(one.value("bytes", std::uint64_t{0}));
-    const auto name = one_line(one.value("id", ""), 48);
-    if (accounts)
-      rows.push_back({name, count("queues"), count("messages"), size});
-    else
-      rows.push_back({name, count("visible"), count("hidden"), size});
-  }
-  if (rows.empty() && !context.quiet) fmt::print(stderr, "none\n");
-  const std::vector<std::string> heads = accounts ? std::vector<std::string>{"ACCOUNT", "QUEUES", "MESSAGES", "SIZE"}
-                                                  : std::vector<std::string>{"QUEUE", "VISIBLE", "HIDDEN", "SIZE"};
-  if (!rows.empty()) fmt::print("{}", table_text(heads, rows, context.heads));
-  return exit_done;
+  return list_queue_names(context);
 }
 
 constexpr cli_flag queue_list_flags[] = {
@@ -298,7 +279,8 @@ std::vector<cli_command> survey_commands() {
        "burrow queue list [ACCOUNT] [--prefix P]\n"
        "       burrow queue list --all [ACCOUNT] [--text T] [--where CONDITION]\n"
        "       [--sort visible|oldest|claimed|in|taken|growth|dead|bytes] [--limit N]",
-       "List the queues of an account, or the accounts if none is given.",
+       "List the queues and topics of an account. Without ACCOUNT, a tenant gets its own, and an operator the accounts "
+       "that have messages. Without --all, JSON output has only queues with messages.",
        "  burrow queue list demo\n  burrow queue list --all --sort growth\n  burrow queue list --all --where idle\n",
        queue_list_flags, 0, 1, list},
       {"queue dead",

@@ -28,6 +28,8 @@ class cluster_reader {
   [[nodiscard]] std::optional<cli_json> get(const std::string& target);
   /// Reads all pages of a list under /admin/v1. `target` ends with ? or &.
   [[nodiscard]] bool each_item(const std::string& target, const char* list, const item_reader& take);
+  /// Reads all queues of an account, including empty ones, with detail=full.
+  [[nodiscard]] bool each_queue(const std::string& account_name, const item_reader& take);
 
   /// Includes accounts that have no messages. Needs an operator's key.
   [[nodiscard]] std::optional<std::vector<std::string>> accounts();
@@ -45,8 +47,6 @@ class cluster_reader {
   [[nodiscard]] int code() const { return client_.code() != exit_done ? client_.code() : code_; }
 
  private:
-  [[nodiscard]] bool each_queue(const std::string& account_name, const item_reader& take);
-
   cli_client& client_;
   int code_ = exit_failed;
 };

@@ -21,6 +21,7 @@ using json = nlohmann::ordered_json;
 constexpr std::pair<const char*, std::string saved_context::*> context_fields[] = {
     {"endpoint", &saved_context::endpoint},
     {"key", &saved_context::key},
+    {"account", &saved_context::account},
     {"tls_ca", &saved_context::tls_ca},
     {"client_certificate", &saved_context::client_certificate}};
 

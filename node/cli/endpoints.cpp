@@ -34,6 +34,12 @@ std::vector<std::string> split_endpoints(std::string_view list) {
   return endpoints;
 }
 
+bool uses_default_endpoint(const cli_context& context) {
+  int code = exit_done;
+  std::string source;
+  return endpoint_list_of(context, code, &source) && source == "default";
+}
+
 std::optional<std::string> endpoint_of(const cli_context& context, int& code) {
   const auto list = endpoint_list_of(context, code);
   if (!list) return std::nullopt;

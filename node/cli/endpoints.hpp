@@ -16,5 +16,7 @@ namespace burrow {
 /// The list from which endpoint_of() chooses, with the same errors. `from` receives the name of its source.
 [[nodiscard]] std::optional<std::string> endpoint_list_of(const cli_context& context, int& code,
                                                           std::string* from = nullptr);
+/// Whether no flag, variable or context names an endpoint.
+[[nodiscard]] bool uses_default_endpoint(const cli_context& context);
 
 } // namespace burrow

@@ -14,7 +14,8 @@ constexpr std::string_view overview_text = R"(usage: burrow COMMAND [ARGUMENT...
 
 Run a node and use queues (try burrow serve, and then burrow queue put demo/jobs 'first message'):
   serve         Start a node
-  queue         Send, receive, inspect and redrive messages; configure queues
+  queue         Create, configure and delete queues; send, receive, inspect and redrive messages
+  topic         Create topics, and publish messages to their subscriptions
   work          Run a command for each message of a queue, or post it to a URL
   subscription  Deliver copies of messages to other queues and to webhooks
   schedule      Send messages at recurring times

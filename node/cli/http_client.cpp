@@ -225,17 +225,24 @@ result<http_client> http_client::make(const std::string& url, double timeout_s, 
   }
   if (https || rest.starts_with("http://")) rest.remove_prefix(https ? 8 : 7);
   while (rest.ends_with('/')) rest.remove_suffix(1);
+  const auto prefix = rest.substr(std::min(rest.find('/'), rest.size()));
+  rest.remove_suffix(prefix.size());
+  const bool is_path = std::ranges::all_of(prefix, [](char c) { return c > ' ' && c < 0x7F && c != '?' && c != '#'; });
+  // Only a proxy serves a prefix, and it does not use the node's port.
+  const char* const default_port = prefix.empty() ? "8081" : https ? "443" : "80";
   const auto colon = rest.rfind(':');
   const bool with_port = colon != std::string_view::npos && rest.find(']', colon) == std::string_view::npos;
   auto host = rest.substr(0, with_port ? colon : rest.size());
   if (host.size() > 2 && host.front() == '[') host = host.substr(1, host.size() - 2);
-  const auto port = parse_number(with_port ? rest.substr(colon + 1) : "8081");
-  if (host.empty() || host.find('/') != std::string_view::npos || !port || *port == 0 || *port > 65'535)
+  const auto port = parse_number(with_port ? rest.substr(colon + 1) : default_port);
+  if (host.empty() || !is_path || !port || *port == 0 || *port > 65'535)
     return error{errc::config_invalid,
                  fmt::format("invalid endpoint \"{}\"; use http://HOST:PORT or https://HOST:PORT", one_line(url, 80))};
   if (!initialize_curl()) return error{errc::config_invalid, "cannot initialize libcurl"};
   http_client client;
-  client.url_ = fmt::format("{}://{}", https ? "https" : "http", rest);
+  client.url_ = fmt::format("{}://{}{}", https ? "https" : "http", rest, prefix);
+  client.prefix_ = prefix;
+  client.ca_ = ca;
   client.timeout_s_ = timeout_s;
   client.session_ = std::make_unique<session>(std::string(host), std::to_string(*port), std::move(credentials));
   return client;
@@ -244,19 +251,37 @@ result<http_client> http_client::make(const std::string& url, double timeout_s, 
 result<void> http_client::show_certificate(const std::string& file) {
   auto& credentials = session_->credentials;
   if (!credentials) return error{errc::config_invalid, "a client certificate requires an https:// endpoint"};
+  has_certificate_ = true;
   return credentials->load_certificate(file);
+}
+
+result<http_reply> http_client::send_once(std::string_view method, std::string_view target, std::string_view body,
+                                          const fields& headers, double timeout_s) {
+  const auto timeout = std::chrono::ceil<std::chrono::milliseconds>(std::chrono::duration<double>(timeout_s));
+  const auto code = session_->send(method, prefix_ + std::string(target), body, headers, timeout);
+  if (code != CURLE_OK) return session_->describe(code, url_);
+  return session_->take_reply();
+}
+
+result<http_reply> http_client::send_to_port(std::string_view method, std::string_view target, std::string_view body,
+                                             fields headers, double timeout_s) {
+  if (!client_port_ || !target.starts_with("/v1.0/")) {
+    if (seeks_client_port_) headers.emplace_back("Burrow-Find-Client-Port", "true");
+    auto reply = send_once(method, target, body, headers, timeout_s);
+    if (!seeks_client_port_ || !reply || reply->status != 403) return reply;
+    auto referred = make(std::string(reply->field("burrow-client-endpoint")), timeout_s_, ca_);
+    if (!referred) return reply;
+    client_port_ = std::make_unique<http_client>(std::move(*referred));
+  }
+  return client_port_->send_once(method, target, body, headers, timeout_s);
 }
 
 result<http_reply> http_client::call(std::string_view method, std::string_view target, std::string_view body,
                                      const fields& more, double timeout_s) {
-  const std::chrono::duration<double> timeout(timeout_s > 0 ? timeout_s : timeout_s_);
   const auto attempt = [&]() -> result<http_reply> {
     auto headers = more;
     if (!token_.empty()) headers.emplace(headers.begin(), "Authorization", "Bearer " + token_);
-    const auto code =
-        session_->send(method, target, body, headers, std::chrono::ceil<std::chrono::milliseconds>(timeout));
-    if (code != CURLE_OK) return session_->describe(code, url_);
-    return session_->take_reply();
+    return send_to_port(method, target, body, std::move(headers), timeout_s > 0 ? timeout_s : timeout_s_);
   };
   auto reply = attempt();
   if (!reply || reply->status != 401 || !token_source_) return reply;

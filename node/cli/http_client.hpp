@@ -23,7 +23,7 @@ struct http_reply {
 
 class http_client {
  public:
-  /// `url` is http://HOST[:PORT] or https://. Errors: config_invalid. Connects with the first request. The certificate
+  /// `url` is http[s]://HOST[:PORT][/PREFIX]. Errors: config_invalid. Connects with the first request. The certificate
   /// of an https node must be for HOST, and of a CA in the file `ca` (PEM); without one, of a CA that this machine
   /// trusts.
   [[nodiscard]] static result<http_client> make(const std::string& url, double timeout_s, const std::string& ca = "");
@@ -44,15 +44,27 @@ class http_client {
   /// Shown to an https node that asks for one: a file with certificate and key, or with a NAME.key beside NAME.pem.
   /// Errors: config_invalid.
   [[nodiscard]] result<void> show_certificate(const std::string& file);
-  [[nodiscard]] const std::string& url() const { return url_; }
+  /// If the admin port of a node refers a tenant's request to its client port, the request is sent there.
+  void follow_to_client_port() { seeks_client_port_ = true; }
+  [[nodiscard]] bool has_credential() const { return !token_.empty() || has_certificate_; }
+  [[nodiscard]] bool has_prefix() const { return !prefix_.empty(); }
+  /// Where requests for queues go.
+  [[nodiscard]] const std::string& url() const { return client_port_ ? client_port_->url_ : url_; }
 
  private:
   class session;
   http_client();
+  [[nodiscard]] result<http_reply> send_once(std::string_view method, std::string_view target, std::string_view body,
+                                             const fields& headers, double timeout_s);
+  [[nodiscard]] result<http_reply> send_to_port(std::string_view method, std::string_view target, std::string_view body,
+                                                fields headers, double timeout_s);
 
   std::string url_, token_;
   std::function<std::string()> token_source_;
   double timeout_s_ = 30;
+  std::string prefix_, ca_;
+  bool seeks_client_port_ = false, has_certificate_ = false;
+  std::unique_ptr<http_client> client_port_; ///< after a referral
   std::unique_ptr<session> session_; ///< on the heap, because libcurl's callbacks keep its address
 };
 

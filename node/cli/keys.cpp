@@ -35,9 +35,18 @@ std::string plain_endpoint(std::string text) {
   return text;
 }
 
+/// A command may create several clients, but a pipe can be read only once.
+result<std::string> read_key_file(const std::string& path) {
+  thread_local std::map<std::string, std::string> pipes;
+  if (const auto known = pipes.find(path); known != pipes.end()) return known->second;
+  auto text = read_text_file(path);
+  if (std::error_code ignored; text && !std::filesystem::is_regular_file(path, ignored)) pipes[path] = *text;
+  return text;
+}
+
 /// Nothing: there is no such file, or this user may not read it.
 result<std::string> token_in(const std::string& path, const std::string& endpoint) {
-  const auto text = read_text_file(path);
+  const auto text = read_key_file(path);
   if (!text) return error{errc::config_invalid, text.error().context};
   const auto key = read_key(*text);
   if (!key)
@@ -87,6 +96,7 @@ result<http_client> keyless_client_of(const cli_context& context, const std::str
   if (const auto certificate = certificate_of(context, endpoint); !certificate.empty())
     if (auto shown = made->show_certificate(certificate); !shown)
       return error{errc::config_invalid, "--client-certificate: " + shown.error().context};
+  if (uses_default_endpoint(context)) made->follow_to_client_port();
   return made;
 }
 
@@ -104,6 +114,10 @@ result<http_client> client_of(const cli_context& context, const std::string& end
       return token ? *token : std::string{};
     });
   return client;
+}
+
+std::string saved_account_of(const cli_context& context, const std::string& endpoint) {
+  return saved_for(context, endpoint).account;
 }
 
 std::string key_hint() {

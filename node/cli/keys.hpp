@@ -17,5 +17,7 @@ namespace burrow {
 [[nodiscard]] result<std::string> key_of(const cli_context& context, const std::string& endpoint);
 /// What to do where a node refuses this user for want of a key; empty: nothing is known.
 [[nodiscard]] std::string key_hint();
+/// The account of the selected context, if that is for this endpoint. May be empty.
+[[nodiscard]] std::string saved_account_of(const cli_context& context, const std::string& endpoint);
 
 } // namespace burrow

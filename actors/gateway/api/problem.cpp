@@ -179,7 +179,8 @@ std::string insert_refusal_detail(errc code) {
   if (code == errc::subscription_not_found)
     return "This is the delivery queue of a subscription that was deleted or has expired. Use another queue.";
   if (code == errc::is_topic) return "A topic stores no messages, so an insert into it cannot skip the copies.";
-  if (code == errc::not_a_topic) return "This SNS topic was deleted. Create it again with CreateTopic.";
+  if (code == errc::not_a_topic)
+    return "This topic was deleted or never existed. Create it with CreateTopic or burrow topic create.";
   if (code == errc::body_too_large) return "The body is larger than the queue's max_body or max_bytes.";
   if (code == errc::too_large) return "The atomic batch exceeds the queue's max_messages or max_bytes. Split it.";
   return code == errc::queue_full ? "The queue has reached max_messages or max_bytes." : "";

@@ -7,6 +7,7 @@
 #include "actors/gateway/native/schedule_requests.hpp"
 #include "actors/gateway/native/settings_json.hpp"
 #include "actors/gateway/native/subscription_requests.hpp"
+#include "actors/text/json_scan.hpp"
 #include "cluster/queue/types/retention.hpp"
 
 namespace burrow {
@@ -83,6 +84,19 @@ struct native_steps final : step_sequence {
     return problem_response(request, problem_from(why));
   }
 };
+
+/// With `Prefer: publish`, an insert fails unless its queue is a topic, and SNS subscriptions get their envelopes.
+bool mark_as_publish(const http_request& request, plan& planned) {
+  auto* const insert = planned.what ? std::get_if<queue::insert>(&planned.what->what) : nullptr;
+  if (insert == nullptr || !has_preference(request, "publish")) return false;
+  for (auto& item : insert->items) {
+    if (item.refused != errc::ok || item.attributes.topic) continue;
+    auto& origin = item.attributes.topic.emplace();
+    origin.set(queue::topic_flag::enveloped, utf8_is_valid(planned.what->bodies.at(item.body).view()));
+    origin.set(queue::topic_flag::sequenced, planned.what->queue.queue.ends_with(".fifo:topic"));
+  }
+  return true;
+}
 
 } // namespace
 
@@ -251,7 +265,7 @@ plan native_dialect::begin_anywhere(http_request& request) const {
     out = at_once(request, {problem_type::etag_mismatch, std::string{why}, {}});
   }
   out.route = route.metric;
-  out.options.mergeable = true;
+  out.options.mergeable = !mark_as_publish(request, out);
   return out;
 }
 

@@ -55,7 +55,7 @@ struct gateway_shared {
   std::mutex mutex;
   std::vector<std::string> not_ready; ///< guarded by mutex
   std::string admin_ports;            ///< for people; set before any thread runs
-  std::string client_url; ///< how this machine reaches the native API, without TLS if possible; likewise
+  std::string client_url;             ///< how this machine reaches the native API, without TLS if possible; likewise
 
   explicit gateway_shared(gateway_options given);
   /// For who asks a public listener for administration. The port is told on this machine alone.

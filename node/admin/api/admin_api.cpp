@@ -44,7 +44,9 @@ struct query_handler {
   std::string operator()(const codec::takers_query& query) const {
     return takers_told(*admin.facts.takers, query.queue);
   }
-  std::string operator()(const codec::traffic_query& query) const { return traffic_reply(*admin.traffic, query.account); }
+  std::string operator()(const codec::traffic_query& query) const {
+    return traffic_reply(*admin.traffic, query.account);
+  }
   std::string operator()(const codec::sign_outs_query& query) const { return admin.sessions->reply_to(query); }
   std::string operator()(const codec::redrives_query& query) const { return admin.redrives->reply_to(query); }
   std::string operator()(const codec::cancel_redrive_query& query) const { return admin.redrives->reply_to(query); }

@@ -55,7 +55,7 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
                                                            .status = [this] { return ask_status(system, supervisor); },
                                                            .cluster = [this] { return cluster(); },
                                                            .refusals = facts.refusals,
- .traffic = traffic,
+                                                           .traffic = traffic,
                                                            .clock = read_clocks});
   const auto finalize_after = s.upgrade_finalize == "auto" ? std::optional{s.upgrade_finalize_after} : std::nullopt;
   upgrade =

@@ -42,7 +42,7 @@ std::vector<finding> diagnose_pauses(caf::actor_system& system, const shard_reac
   std::vector<shard_question> queries;
   for (const auto& one : queues) {
     if (one.take_paused && one.is_delivery_queue) paused_subscriptions.add(one.account + '/' + one.queue);
-    if (one.has_schedules && queries.size() < scheduled_queues_max)
+    if (one.schedules > 0 && queries.size() < scheduled_queues_max)
       queries.push_back({one.shard, {one.ref(), queue::list_schedules{}}});
   }
   const bool all_replied = ask_all(system, shards, queries, [&](std::size_t, answer_effect& reply) {

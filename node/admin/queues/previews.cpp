@@ -101,7 +101,8 @@ queue_api::answer preview_cron(const std::string& text, std::string zone_name, i
   const auto zone = find_time_zone(zone_name);
   if (!zone)
     return invalid_preview(fmt::format("The time zone {} is unknown. Use an IANA name such as {}.",
-                                       one_line(zone_name, 64), similar_time_zone(zone_name).value_or("Europe/Berlin")));
+                                       one_line(zone_name, 64),
+                                       similar_time_zone(zone_name).value_or("Europe/Berlin")));
   json times = json::array();
   for (instant last = now; times.size() < previewed_runs;) {
     const auto due = schedules::next_cron_time(*expression, *zone, last);

@@ -75,7 +75,8 @@ json subscription_row_json(const survey& all, const surveyed_queue& delivery) {
 
 std::vector<const surveyed_queue*> deliveries_of(const survey& all, const surveyed_queue& source) {
   std::vector<const surveyed_queue*> found;
-  if (source.subscriptions == 0) return found;
+  // `source` is an element of the list. Most queues need no search.
+  if (&source == &all.queues->back() || !(&source + 1)->queue.starts_with(source.queue)) return found;
   const std::string prefix = source.queue + '@';
   const auto key_of = [](const surveyed_queue& q) { return std::tie(q.account, q.queue); };
   for (auto at = std::ranges::lower_bound(*all.queues, std::tie(source.account, prefix), {}, key_of);
@@ -87,7 +88,7 @@ std::vector<const surveyed_queue*> deliveries_of(const survey& all, const survey
 
 bool has_listed_source(const survey& all, const surveyed_queue& q) {
   const auto* const source = q.is_delivery_queue ? all.find(queue::source_of(q.ref())) : nullptr;
-  return source != nullptr && source->subscriptions > 0;
+  return source != nullptr && !source->is_gone;
 }
 
 /// As in ~subscriptions, only an owner sees targets, and only those that its key covers.

@@ -106,7 +106,6 @@ void take_counts(surveyed_queue& to, const queue::queue_summary& from) {
   to.discards = from.discards;
   to.next_expiry = from.next_expiry;
   to.delivery = from.delivery;
-  to.subscriptions = from.subscriptions;
   to.schedules = from.schedules;
   if (from.has_settings) return;
   to.insert_paused = to.take_paused = to.has_deny_policy = false;
@@ -116,7 +115,8 @@ void take_counts(surveyed_queue& to, const queue::queue_summary& from) {
 std::shared_ptr<const delivery_target> surveyed_target(const queue::subscription_options& options) {
   const std::string rest = options.url.empty() ? options.url : options.url.substr(options.url.find("//") + 2);
   return std::make_shared<const delivery_target>(delivery_target{options.queue, options.dead_letter,
-      rest.substr(0, rest.find_first_of("/?#")), !options.url.empty(), !options.topic.filter.empty()});
+                                                                 rest.substr(0, rest.find_first_of("/?#")),
+                                                                 !options.url.empty(), !options.topic.filter.empty()});
 }
 
 queue::list_queues queues_of(const tenant_id& tenant) {

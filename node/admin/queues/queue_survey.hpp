@@ -51,7 +51,7 @@ struct surveyed_queue {
   queue::delivery_health delivery{};
   instant rate_due{}; ///< as in queue::queue_summary; the latest of its partitions
   bool has_deny_policy = false;
-  std::uint64_t subscriptions = 0, schedules = 0;
+  std::uint64_t schedules = 0;
   std::shared_ptr<const delivery_target> target{}; ///< of a delivery queue, once it has been read
 
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }

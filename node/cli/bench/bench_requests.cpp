@@ -34,9 +34,9 @@ std::string queue_of(const workload& what, std::uint64_t n) {
 
 void append_request(std::string& out, const workload& what, std::string_view method, std::string_view target,
                     std::string_view type, std::size_t length, std::string_view group) {
-  fmt::format_to(std::back_inserter(out), "{} {} HTTP/1.1\r\nHost: {}:{}\r\n{}{}{}{}{}Content-Length: {}\r\n\r\n",
-                 method, target, what.host, what.port, what.fields, group, type.empty() ? "" : "Content-Type: ", type,
-                 type.empty() ? "" : "\r\n", length);
+  fmt::format_to(std::back_inserter(out), "{} {}{} HTTP/1.1\r\nHost: {}:{}\r\n{}{}{}{}{}Content-Length: {}\r\n\r\n",
+                 method, what.prefix, target, what.host, what.port, what.fields, group,
+                 type.empty() ? "" : "Content-Type: ", type, type.empty() ? "" : "\r\n", length);
 }
 
 void append_body(std::string& out, std::uint64_t n, std::size_t size) {

@@ -36,6 +36,7 @@ private:
 
 struct workload {
   std::string host, port, account, queue = "q";
+  std::string prefix; ///< the path of the endpoint
   std::string fields; ///< of every request, each with its line end
   std::size_t size = 1024, batch = 1, connections = 64, queues = 1;
   std::size_t groups = 0;  ///< messages are of so many groups in turn; 0 = of none

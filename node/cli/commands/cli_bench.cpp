@@ -5,6 +5,7 @@
 #include "node/base/text.hpp"
 #include "node/cli/bench/bench_sources.hpp"
 #include "node/cli/cli.hpp"
+#include "node/cli/endpoints.hpp"
 #include "node/cli/http_client.hpp"
 #include "node/cli/keys.hpp"
 #include "node/version.hpp"
@@ -200,8 +201,11 @@ result<void> read_workload(const cli_context& context, workload& what) {
   std::string_view url = context.endpoint;
   if (url.starts_with("http://")) url.remove_prefix(7);
   while (url.ends_with('/')) url.remove_suffix(1);
+  what.prefix = url.substr(std::min(url.find('/'), url.size()));
+  url.remove_suffix(what.prefix.size());
   const auto colon = url.rfind(':');
-  if (colon == std::string_view::npos) return error{errc::config_invalid, "--endpoint must be http://HOST:PORT"};
+  if (colon == std::string_view::npos || colon + 1 == url.size())
+    return error{errc::config_invalid, "--endpoint must be http://HOST:PORT"};
   what.host = url.substr(0, colon);
   what.port = url.substr(colon + 1);
   what.account = context.option("account", scratch_account());
@@ -231,12 +235,19 @@ result<void> read_workload(const cli_context& context, workload& what) {
   return {};
 }
 
+/// The load has its own connections, so a tenant's client port must be found first.
+std::string bench_endpoint(const cli_context& context, const std::string& endpoint) {
+  if (!uses_default_endpoint(context)) return endpoint;
+  auto client = client_of(context, endpoint, context.timeout_s);
+  return client && client->call("GET", "/admin/v1/endpoints") ? client->url() : endpoint;
+}
+
 int bench_command(const cli_context& given) {
   int code = exit_done;
   const auto endpoint = endpoint_of(given, code);
   if (!endpoint) return code;
   cli_context context = given;
-  context.endpoint = *endpoint;
+  context.endpoint = bench_endpoint(given, *endpoint);
   struct mode {
     std::string name;
     std::size_t batch, connections, queues;

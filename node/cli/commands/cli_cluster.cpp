@@ -114,9 +114,10 @@ int shards(const cli_context& context) {
                       text_of(s, "state") + (pinned == "-" ? "" : ", pinned to " + pinned), text_of(s, "leader_zone"),
                       text_of(s, "leader_reason"), votes_of(s)});
     }
-    const std::vector<std::string> heads{"SHARD", "LEADER", "REPLICAS (lag)", "COMING", "TERM",
-                                         "SIZE",  "STATE",  "ZONE",           "REASON", "VOTES"};
-    if (rows.empty() && !context.quiet) fmt::print(stderr, "none\n");
+    const std::vector<std::string> heads{"SHARD", "LEADER", "REPLICAS (lag)", "JOINING", "TERM",
+                                         "SIZE",  "STATE",  "ZONE",           "REASON",  "VOTES"};
+    if (rows.empty() && !context.quiet)
+      fmt::print(stderr, "no matching shards\n");
     else
       fmt::print("{}", table_text(heads, rows, context.heads));
   }

@@ -120,7 +120,7 @@ candidates queues_like(const cli_context& context, const std::string& begin) {
   const std::string account = begin.substr(0, slash);
   const bool accounts = slash == std::string::npos;
   const auto path = accounts ? "/v1.0?prefix=" + url_segment(account)
-                             : fmt::format("/v1.0/{}?prefix={}", url_segment(account),
+                             : fmt::format("/v1.0/{}?include_empty=true&prefix={}", url_segment(account),
                                            url_segment(begin.substr(slash + 1)));
   const auto reply = client->call("GET", path + "&limit=100&detail=id");
   if (!reply || reply->status != 200) return {};
@@ -155,14 +155,15 @@ candidates words_for(const cli_command& command, const cli_context& context, con
   if (name == "shards" && begin.find_first_not_of("0123456789") == std::string::npos)
     return listed(context, "shards", "shard");
   if (name.starts_with("subscription ") && context.words.size() == 1) return subscription_ids(context);
-  if (usage.find("ACCOUNT/QUEUE") != std::string::npos || name == "queue dead")
+  if (usage.find("ACCOUNT/QUEUE") != std::string::npos || name == "queue dead" ||
+      usage.find("ACCOUNT/TOPIC") != std::string::npos)
     return context.words.empty() ? queues_like(context, begin) : candidates{};
   if (name.starts_with("context ") && name != "context add") return values_of(name, context, "context");
   if (name.starts_with("node ")) return listed(context, "members", "node");
   const bool of_shard = name == "shard move" || name == "shard transfer-leader" || name == "shard unpin";
   if (of_shard) return listed(context, "shards", "shard");
   if (name == "completion") return {"bash", "zsh", "fish"};
-  if (name == "queue list" || name == "tenant usage") {
+  if (name == "queue list" || name == "topic list" || name == "tenant usage") {
     auto out = queues_like(context, begin);
     for (auto& one : out) one.pop_back();
     return out;

@@ -1,5 +1,6 @@
 // `burrow context`: named endpoints, and which one is meant when none is named.
 #include "actors/common/text_file.hpp"
+#include "actors/gateway/api/names.hpp"
 #include "node/base/files/operator_key.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
@@ -73,6 +74,9 @@ int add(const cli_context& context) {
     return cli_error(exit_usage, "a context has one credential; pass either --key-file or --client-certificate");
   auto saved = connection_to_save(context, url);
   if (!saved) return cli_error(exit_usage, saved.error().context);
+  saved->account = context.option("account");
+  if (const auto why = name_problem(saved->account); context.has("account") && !why.empty())
+    return cli_error(exit_usage, fmt::format("--account: {}", why));
   if (saved->tls_ca.empty() && !context.tls_ca.empty())
     fmt::print(stderr, "warning: the CA is not saved, because the URL does not start with https://\n");
   std::string key;
@@ -116,6 +120,7 @@ int list_contexts(const cli_context& context) {
   std::vector<std::vector<std::string>> rows;
   for (const auto& [name, saved] : all->by_name) {
     out.push_back({{"name", name}, {"endpoint", saved.endpoint}, {"current", name == all->current}});
+    if (!saved.account.empty()) out.back()["account"] = saved.account;
     if (!saved.tls_ca.empty()) out.back()["tls_ca"] = saved.tls_ca;
     if (!saved.client_certificate.empty()) out.back()["client_certificate"] = saved.client_certificate;
     rows.push_back({name, saved.endpoint, name == all->current ? "in use" : ""});
@@ -140,6 +145,7 @@ int show_context(const cli_context& context) {
 
 constexpr cli_flag context_add_flags[] = {
     {"key-file", "FILE", "Save the key in FILE with the context. Default: no key."},
+    {"account", "ACCOUNT", "Account of queues that are named without one. Default: that of the key."},
     {"use", "", "Make this the default context."},
 };
 
@@ -169,7 +175,7 @@ std::optional<std::string> endpoint_list_of(const cli_context& context, int& cod
 
 std::vector<cli_command> context_commands() {
   return {
-      {"context add", "burrow context add NAME URL [--key-file FILE] [--tls-ca FILE] [--use]",
+      {"context add", "burrow context add NAME URL [--key-file FILE] [--tls-ca FILE] [--account ACCOUNT] [--use]",
        "Save an endpoint under a name. The context also keeps the paths given with --tls-ca and --client-certificate. "
        "The first context becomes the default.",
        "  burrow context add blue http://127.0.0.1:8081\n"

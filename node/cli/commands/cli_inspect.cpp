@@ -78,7 +78,7 @@ int messages(const cli_context& context) {
   if (!rows.empty())
     fmt::print("{}", table_text({"ID", "STATE", "AGE", "CLAIMS", "TYPE", "SIZE", "BODY"}, rows, context.heads));
   if (context.quiet) return exit_done;
-  if (rows.empty()) fmt::print(stderr, "none\n");
+  if (rows.empty()) fmt::print(stderr, "no messages\n");
   if (!after.empty()) fmt::print(stderr, "more messages follow; raise --limit, or use burrow queue export\n");
   return exit_done;
 }
@@ -141,7 +141,7 @@ int takers(const cli_context& context) {
     rows.push_back({name_text(t, "who"), name_text(t, "client"), human_count(count_in(t, "messages")),
                     clock_text(t, "since"), clock_text(t, "last")});
   if (!rows.empty())
-    fmt::print("{}\n", table_text({"TAKER", "FROM", "MESSAGES", "SINCE", "LAST"}, rows, context.heads));
+    fmt::print("{}\n", table_text({"WORKER", "FROM", "MESSAGES", "SINCE", "LAST"}, rows, context.heads));
   rows.clear();
   for (const auto& c : page->at("claims"))
     rows.push_back({human_count(count_in(c, "messages")), clock_text(c, "first_ends"), clock_text(c, "last_ends"),

@@ -209,7 +209,7 @@ int list_keys(const cli_context& context) {
                     queues.empty() ? "all" : one_line(queues, 40), one_line(label, 60),
                     text_of(key, "last_used").substr(0, 16), state_of(key)});
   }
-  if (rows.empty() && !context.quiet) fmt::print(stderr, "none\n");
+  if (rows.empty() && !context.quiet) fmt::print(stderr, "no keys; create one with burrow key create\n");
   if (!rows.empty())
     fmt::print("{}",
                table_text({"ID", "TENANT", "ROLE", "QUEUES", "LABEL", "LAST USED", "STATE"}, rows, context.heads));

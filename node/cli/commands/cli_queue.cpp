@@ -9,7 +9,8 @@
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/cli_survey.hpp"
-#include "node/cli/partitions.hpp"
+#include "node/cli/queues/summary.hpp"
+#include "node/cli/queues/topics.hpp"
 
 #include <fmt/format.h>
 
@@ -296,6 +297,7 @@ int peek(const cli_context& context) {
   const auto reply = client->call(
       "GET", fmt::format("{}?limit={}&detail=full{}", *path, limit, context.has("hidden") ? "&match_hidden=true" : ""));
   if (!reply) return client->code();
+  if (reply->status == 404) note_unknown_queue(context, *client);
   std::optional<cli_json> list;
   return print_taken(context, *reply, list);
 }
@@ -327,39 +329,11 @@ std::optional<opened_queue> open_queue(const cli_context& context, int& code) {
 
 int show(const cli_context& context) {
   int code = exit_done;
-  const auto queue = open_queue(context, code);
+  auto queue = open_queue(context, code);
   if (!queue) return code;
   if (print_json_list(context, queue->stats)) return exit_done;
-  std::vector<std::vector<std::string>> rows;
-  for (const auto& [key, value] : queue->stats.items()) {
-    if (value.is_array()) continue; // the partitions get their own table
-    if (value.is_object()) {
-      const bool has_counts = key == "discarded" || key == "topic";
-      for (const auto& [inner, rate] : value.items())
-        rows.push_back({key == "topic" ? inner : inner + " " + key, has_counts
-                                                                        ? human_count(rate.get<std::uint64_t>())
-                                                                        : fmt::format("{:.1f}", rate.get<double>())});
-      continue;
-    }
-    if (value.is_null()) continue;
-    std::string text = value.is_string() ? value.get<std::string>() : value.dump();
-    if (value.is_number_unsigned()) {
-      const auto n = value.get<std::uint64_t>();
-      if (key == "bytes")
-        text = human_size(n);
-      else if (key.find("age") != std::string::npos)
-        text = human_time(static_cast<double>(n));
-      else
-        text = human_count(n);
-    }
-    rows.push_back({key, text});
-  }
-  fmt::print("{}", table_text({"", ""}, rows, false));
-  if (const auto table = partitions_table(queue->stats, context.heads); !table.empty()) fmt::print("\n{}", table);
-  if (!context.quiet) note_unkeyed_partitions(queue->stats);
-  if (!context.quiet && queue->stats.contains("topic") && queue->stats.value("visible", std::uint64_t{0}) > 0)
-    fmt::print(stderr, "warning: this topic holds dead letters of other queues, and no subscription gets them. Change "
-                       "the rule that sends them, and redrive them to an ordinary queue.\n");
+  if (const auto target = named_queue::parse(context.words[0]))
+    print_queue_summary(context, queue->client, *target, queue->stats);
   return exit_done;
 }
 
@@ -371,6 +345,7 @@ int purge(const cli_context& context) {
   if (!queue) return code;
   std::uint64_t count = 0;
   for (const auto* key : {"visible", "delayed", "claimed"}) count += queue->stats.value(key, std::uint64_t{0});
+  if (count == 0) note_unknown_queue(context, queue->client);
   const auto what = fmt::format(
       "{} holds {}, {}; {} will be deleted permanently.", one_line(context.words[0], 60), human_count(count, "message"),
       human_size(queue->stats.value("bytes", std::uint64_t{0})), count == 1 ? "it" : "all of them");
@@ -427,6 +402,19 @@ constexpr cli_flag purge_flags[] = {
 
 } // namespace
 
+std::optional<outgoing_message> message_in_arguments(const cli_context& context) {
+  outgoing_message outgoing;
+  if (!retry_fields(context, outgoing.headers)) return std::nullopt;
+  const auto attributes = put_attributes(context);
+  if (!attributes) cli_error(exit_usage, attributes.error().context);
+  auto body = attributes ? read_body(context) : std::nullopt;
+  if (!body) return std::nullopt;
+  outgoing.body = std::move(*body);
+  outgoing.headers.emplace_back("Content-Type", context.option("type", "text/plain; charset=utf-8"));
+  add_attribute_headers(*attributes, outgoing.headers);
+  return outgoing;
+}
+
 std::vector<cli_command> queue_commands() {
   return {
       {"queue put",
@@ -458,7 +446,7 @@ std::vector<cli_command> queue_commands() {
        1, 1, peek},
       {"queue show",
        "burrow queue show ACCOUNT/QUEUE",
-       "Show a queue's depth, message ages, size, rates and partitions.",
+       "Summarize a queue's state, backlog, rates, rules and problems. JSON output has all its counters.",
        "  burrow queue show demo/jobs\n  burrow queue show demo/jobs --output json\n",
        {},
        1,

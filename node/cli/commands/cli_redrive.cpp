@@ -174,7 +174,7 @@ int tasks(const cli_context& context) {
     rows.push_back({text("task"), text("state"), count("moved"), count("skipped"), count("failed"), count("remaining"),
                     text("started"), text("finished")});
   }
-  if (rows.empty() && !context.quiet) fmt::print(stderr, "none\n");
+  if (rows.empty() && !context.quiet) fmt::print(stderr, "no tasks\n");
   const std::vector<std::string> heads = {"TASK", "STATE", "MOVED", "SKIPPED", "FAILED", "REMAINING", "STARTED",
                                           "FINISHED"};
   if (!rows.empty()) fmt::print("{}", table_text(heads, rows, context.heads));

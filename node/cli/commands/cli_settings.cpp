@@ -5,6 +5,7 @@
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/partitions.hpp"
+#include "node/cli/queues/lifecycle.hpp"
 
 #include <fmt/format.h>
 
@@ -76,9 +77,12 @@ int show_settings(const cli_context& context, cli_client& client, const std::str
   if (!all || !all->is_object()) return exit_failed;
   if (print_json_list(context, *all)) return exit_done;
   std::vector<std::vector<std::string>> rows;
-  for (const auto& [name, one] : all->items())
-    rows.push_back({one_line(name, 32), shown(one.value("value", cli_json())), one.value("from", "")});
-  fmt::print("{}", table_text({"SETTING", "VALUE", "FROM"}, rows, context.heads));
+  for (const auto& [name, one] : all->items()) {
+    const auto source = text_of(one, "from");
+    rows.push_back(
+        {one_line(name, 32), shown(one.value("value", cli_json())), source == "shipped" ? "default" : source});
+  }
+  fmt::print("{}", table_text({"SETTING", "VALUE", "SOURCE"}, rows, context.heads));
   return exit_done;
 }
 
@@ -97,9 +101,9 @@ int settings_of(const cli_context& context) {
   int code = exit_done;
   const auto path = queue_path(context.words[0]);
   if (!path) return exit_usage;
-  cli_json patch = cli_json::object();
-  for (std::size_t n = 1; n < context.words.size(); ++n)
-    if (!add_change(patch, context.words[n])) return exit_usage;
+  const auto changes = settings_in_arguments(context);
+  if (!changes) return exit_usage;
+  const cli_json& patch = *changes;
   if (context.has("defaults") && !patch.empty())
     return cli_error(exit_usage, "--defaults resets all settings and cannot be combined with NAME=VALUE");
   auto client = cli_client::make(context, code);
@@ -109,6 +113,7 @@ int settings_of(const cli_context& context) {
     return context.quiet ? exit_done : show_settings(context, *client, *path);
   }
   if (!patch.empty()) return change(context, *client, *path, patch);
+  note_unknown_queue(context, *client);
   return show_settings(context, *client, *path);
 }
 
@@ -120,6 +125,7 @@ int set_pause(const cli_context& context, const cli_json& to) {
   auto client = cli_client::make(context, code);
   if (!client) return code;
   const bool insert = context.has("insert"), take = context.has("take");
+  const bool is_new = note_unknown_queue(context, *client);
   cli_json paused = cli_json::object();
   if (insert || !take) paused["insert"] = to;
   if (take || !insert) paused["take"] = to;
@@ -127,12 +133,15 @@ int set_pause(const cli_context& context, const cli_json& to) {
   fields.emplace_back("Prefer", "hold-pause");
   const auto done = client->call("PATCH", *path + "/~settings", cli_json{{"paused", paused}}.dump(), fields);
   if (!done) return client->code();
+  if (is_new)
+    fmt::print(stderr, "note: it exists now; to undo that, run burrow queue delete {}\n",
+               one_line(context.words[0], 512));
   const auto now = parse_answer(*done);
   if (!now || !now->contains("paused")) return exit_failed;
   const auto& state = now->at("paused");
   if (print_json_list(context, state)) return exit_done;
-  const auto word = [&](const char* name) { return state.value(name, false) ? "paused" : "open"; };
-  fmt::print("insert {}, take {}\n", word("insert"), word("take"));
+  const auto word = [&](const char* name) { return state.value(name, false) ? "paused" : "allowed"; };
+  fmt::print("inserts {}, takes {}\n", word("insert"), word("take"));
   return exit_done;
 }
 
@@ -146,6 +155,13 @@ constexpr cli_flag pause_flags[] = {
 };
 
 } // namespace
+
+std::optional<cli_json> settings_in_arguments(const cli_context& context) {
+  cli_json patch = cli_json::object();
+  for (std::size_t n = 1; n < context.words.size(); ++n)
+    if (!add_change(patch, context.words[n])) return std::nullopt;
+  return patch;
+}
 
 std::vector<cli_command> queue_settings_commands() {
   return {

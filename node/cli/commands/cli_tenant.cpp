@@ -61,7 +61,7 @@ int usage(const cli_context& context) {
                     : one.value("suspended", false) ? "suspended"
                                                     : ""});
   }
-  if (rows.empty() && !context.quiet) fmt::print(stderr, "none\n");
+  if (rows.empty() && !context.quiet) fmt::print(stderr, "no accounts\n");
   if (!rows.empty())
     fmt::print("{}", table_text({"TENANT", "QUEUES", "MESSAGES", "SIZE", "REFUSED/H", "STATE"}, rows, context.heads));
   return done;
@@ -75,7 +75,14 @@ int send_tenant_change(const cli_context& context, const char* path, const cli_j
   if (!reply) return client->code();
   const auto done = parse_answer(*reply);
   if (!done) return exit_failed;
-  if (!print_json_list(context, *done) && !context.quiet) fmt::print("{}: done\n", one_line(context.words[0], 60));
+  const auto action = text_of(body, "action");
+  const char* const outcome = action == "create"    ? "created"
+                              : action == "suspend" ? "suspended"
+                              : action == "resume"  ? "resumed"
+                              : action == "delete"  ? "deleted"
+                                                    : "changed";
+  if (!print_json_list(context, *done) && !context.quiet)
+    fmt::print("{} the tenant {}\n", outcome, one_line(context.words[0], 60));
   const bool needs_auth = count_in(body, "requests") > 0 || count_in(body, "bytes") > 0 ||
                           count_in(body, "weight") > 1 || text_of(body, "action") == "suspend";
   if (needs_auth && text_of(client->try_get("/admin/v1/session"), "auth") == "none")
@@ -206,7 +213,7 @@ int prune_tenants(const cli_context& context) {
                     human_size(count_in(one, "bytes"))});
   if (!print_json_list(context, *orphans) && !rows.empty())
     fmt::print("{}", table_text({"TENANT", "LABEL", "QUEUES", "MESSAGES", "SIZE"}, rows, context.heads));
-  if (rows.empty() && !context.quiet) fmt::print(stderr, "none\n");
+  if (rows.empty() && !context.quiet) fmt::print(stderr, "no tenants of deleted projects\n");
   if (rows.empty() || context.has("dry-run")) return exit_done;
   const auto count = human_count(rows.size(), "tenant");
   std::fflush(stdout);
@@ -243,14 +250,14 @@ int list_tenants(const cli_context& context) {
     const auto bytes = one.value("stored_bytes", std::uint64_t{0}), queues = one.value("queues", std::uint64_t{0});
     const auto requests = one.value("requests", std::uint64_t{0}), rate = one.value("bytes", std::uint64_t{0});
     rows.push_back({one_line(text_of(one, "tenant"), 48), number_of(one, "number"),
-                    bytes == 0 ? "as set" : human_size(bytes), queues == 0 ? "as set" : human_count(queues),
-                    requests == 0 ? "as set" : human_count(requests), rate == 0 ? "as set" : human_size(rate),
+                    bytes == 0 ? "default" : human_size(bytes), queues == 0 ? "default" : human_count(queues),
+                    requests == 0 ? "default" : human_count(requests), rate == 0 ? "default" : human_size(rate),
                     number_of(one, "weight"), one_line(text_of(one, "label"), 40),
                     one.value("deleted", false)     ? "being removed"
                     : one.value("suspended", false) ? "suspended"
                                                     : ""});
   }
-  if (rows.empty() && !context.quiet) fmt::print(stderr, "none\n");
+  if (rows.empty() && !context.quiet) fmt::print(stderr, "no tenants; create one with burrow tenant create\n");
   if (!rows.empty())
     fmt::print("{}",
                table_text({"TENANT", "NUMBER", "STORED", "QUEUES", "REQUESTS/S", "BYTES/S", "WEIGHT", "LABEL", "STATE"},

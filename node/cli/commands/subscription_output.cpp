@@ -13,13 +13,6 @@ std::string subscription_source(const cli_json& subscription) {
   return text_of(subscription, "account") + '/' + text_of(subscription, "source");
 }
 
-const char* subscription_state(const cli_json& subscription) {
-  if (subscription.at("paused") == true) return "paused";
-  if (!subscription.value("confirmed", true)) return "unconfirmed";
-  const auto& attempt = subscription.at("last_attempt");
-  return attempt.is_object() && count_in(attempt, "status") / 100 != 2 ? "failing" : "active";
-}
-
 /// The receiver's status, or the reason why there was none.
 std::string last_attempt_result(const cli_json& subscription) {
   const auto& attempt = subscription.at("last_attempt");
@@ -97,6 +90,13 @@ void print_subscription(const cli_json& subscription) {
 }
 
 } // namespace
+
+const char* subscription_state(const cli_json& subscription) {
+  if (subscription.at("paused") == true) return "paused";
+  if (!subscription.value("confirmed", true)) return "unconfirmed";
+  const auto& attempt = subscription.at("last_attempt");
+  return attempt.is_object() && count_in(attempt, "status") / 100 != 2 ? "failing" : "active";
+}
 
 std::string subscription_target(const cli_json& subscription) {
   return subscription.at("url").is_string() ? text_of(subscription, "url") : "queue " + text_of(subscription, "queue");

@@ -11,6 +11,8 @@ namespace burrow {
 
 /// The URL, or `queue NAME`.
 [[nodiscard]] std::string subscription_target(const cli_json& subscription);
+/// active, paused, unconfirmed or failing.
+[[nodiscard]] const char* subscription_state(const cli_json& subscription);
 /// The status of an attempt and its error, whichever it has.
 [[nodiscard]] std::string attempt_result(const cli_json& attempt);
 [[nodiscard]] std::uint64_t backlog_size(const cli_json& subscription);

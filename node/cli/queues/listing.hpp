@@ -1,0 +1,10 @@
+// `burrow queue list` without --all, which needs only the native API.
+#pragma once
+
+#include "node/cli/cli.hpp"
+
+namespace burrow {
+
+int list_queue_names(const cli_context& context);
+
+} // namespace burrow
