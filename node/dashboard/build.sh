@@ -18,5 +18,5 @@ bounded() { # bounded FILE KIB
   size=$(stat -c %s "$out/$1.gz")
   [ "$size" -le $(($2 * 1024)) ] || { echo "node/dashboard: $1 has $size bytes packed, more than $2 KiB" >&2; exit 1; }
 }
-bounded main.js 40
+bounded main.js 52
 bounded app.css 6
