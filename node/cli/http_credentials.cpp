@@ -1,6 +1,7 @@
 #include "node/cli/http_credentials.hpp"
 
 #include "actors/common/text_file.hpp"
+#include "actors/transport/tls/system_cas.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>
@@ -9,6 +10,9 @@
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 
+#include <unistd.h>
+
+#include <cstdlib>
 #include <memory>
 #include <vector>
 
@@ -63,6 +67,14 @@ bool use_pem_key(SSL_CTX* context, const std::string& path) {
   return key && SSL_CTX_use_PrivateKey(context, key.get()) == 1 && SSL_CTX_check_private_key(context) == 1;
 }
 
+bool trust_system_cas(SSL_CTX* context) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing sets them
+  const bool is_overridden = std::getenv("SSL_CERT_FILE") != nullptr || std::getenv("SSL_CERT_DIR") != nullptr;
+  if (!is_overridden && ::access(X509_get_default_cert_file(), R_OK) != 0)
+    SSL_CTX_load_verify_file(context, system_ca_bundle()); // without a bundle, the handshake reports the error
+  return SSL_CTX_set_default_verify_paths(context) == 1;
+}
+
 } // namespace
 
 result<http_credentials> http_credentials::load(const std::string& ca) {
@@ -70,7 +82,7 @@ result<http_credentials> http_credentials::load(const std::string& ca) {
   credentials.loaded_.reset(SSL_CTX_new(TLS_client_method()), ::SSL_CTX_free);
   auto* const context = credentials.loaded_.get();
   if (context == nullptr) return error{errc::config_invalid, "cannot initialize OpenSSL"};
-  const bool is_loaded = ca.empty() ? SSL_CTX_set_default_verify_paths(context) == 1 : trust_pem_file(context, ca);
+  const bool is_loaded = ca.empty() ? trust_system_cas(context) : trust_pem_file(context, ca);
   ERR_clear_error();
   if (!is_loaded) return no_pem_certificate(ca);
   return credentials;

@@ -1,6 +1,7 @@
 #include "actors/transport/outbound/curl_request.hpp"
 
 #include "actors/common/text_file.hpp"
+#include "actors/transport/tls/system_cas.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -26,6 +27,8 @@ void curl_request::begin(const std::string& url, response_limit limit) {
   set(CURLOPT_ERRORBUFFER, detail_.data());
   set(CURLOPT_URL, url.c_str());
   set(CURLOPT_FOLLOWLOCATION, 0L);
+  set(CURLOPT_CAINFO, system_ca_bundle());
+  set(CURLOPT_PROXY_CAINFO, system_ca_bundle());
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L); // those of a proxy
   set(CURLOPT_HEADERFUNCTION, store_header);

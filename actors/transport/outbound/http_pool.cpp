@@ -3,6 +3,7 @@
 #include "actors/transport/outbound/curl_request.hpp"
 #include "actors/transport/outbound/trusted_cas.hpp"
 #include "actors/transport/tls/certificate_reload.hpp"
+#include "actors/transport/tls/system_cas.hpp"
 
 #include <spdlog/spdlog.h>
 
@@ -20,11 +21,6 @@
 
 namespace burrow {
 namespace {
-
-/// Null if libcurl has no default.
-const char* ca_bundle_of(const http_pool_options& options) {
-  return options.ca_file.empty() ? curl_version_info(CURLVERSION_NOW)->cainfo : options.ca_file.c_str();
-}
 
 /// One request, from its libcurl handle to its completion.
 class outbound_transfer {
@@ -85,9 +81,6 @@ class outbound_transfer {
     }
     // With a CA directory, libcurl parses the whole bundle again for each connection, which stalls the pool.
     if (!options.ca_file.empty()) return curl_.trust(options.ca_file);
-    const char* const bundle = ca_bundle_of(options);
-    if (bundle == nullptr) return;
-    curl_.set(CURLOPT_CAINFO, bundle);
     curl_.set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   }
 
@@ -141,7 +134,7 @@ class curl_http_pool final : public http_pool {
   curl_http_pool(http_pool_options options, curl_multi_ptr multi)
       : options_(std::move(options))
       , multi_(std::move(multi))
-      , ca_reload_({ca_bundle_of(options_) != nullptr ? ca_bundle_of(options_) : ""})
+      , ca_reload_({options_.ca_file.empty() ? system_ca_bundle() : options_.ca_file})
       , cas_(options_.ca_file)
       , thread_([this] { run(); }) {}
   ~curl_http_pool() override { join(); }
