@@ -45,7 +45,7 @@ check 'nobody else is operator' '! setpriv --reuid=nobody --clear-groups burrow 
 check 'a message is put' 'burrow tenant create demo && burrow queue put demo/jobs first'
 check 'the service knows time zones' 'burrow schedule set demo/later s --cron @yearly --time-zone Asia/Tokyo x'
 check 'the man page is there' 'zcat /usr/share/man/man1/burrow.1.gz | grep "^.SH SYNOPSIS"'
-check 'the manual is there' '[ -f /usr/share/doc/burrow-queue/manual/README.md ]'
+check 'the manual is there' '[ -f /usr/share/doc/burrow-queue/manual/README.md ] && [ -f /usr/share/doc/burrow-queue/html/index.html ]'
 check 'the alert rules are there' '[ -f /usr/share/burrow/prometheus/alerts.yml ]'
 main_pid >/root/pid
 check 'apt upgrades it and asks for a restart' 'apt install /root/newer.deb >/root/said && grep "systemctl restart burrow" /root/said'
