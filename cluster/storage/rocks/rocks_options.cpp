@@ -63,6 +63,20 @@ rocksdb::ColumnFamilyOptions family_options(const rocks_options& options,
   return family;
 }
 
+/// For the families that hold a backlog. Every flush spans all of it, because it has keys of other queues on both
+/// sides, so each compaction of level 0 rewrites the whole next level. That level must therefore be small, and tables
+/// must sink from there without being rewritten. These options work only together.
+void use_small_levels(rocksdb::ColumnFamilyOptions& family, std::uint64_t first_level_bytes,
+                      rocksdb::CompressionType compression) {
+  family.max_bytes_for_level_base = std::min(family.max_bytes_for_level_base, first_level_bytes);
+  family.target_file_size_base = std::min(family.target_file_size_base, backlog_table_bytes);
+  // This also ends a table where it would span the backlog in the level below.
+  family.max_compaction_bytes = 4 * backlog_table_bytes;
+  // RocksDB moves a table only to a level with the same compression.
+  family.compression_per_level.clear();
+  family.compression = compression;
+}
+
 } // namespace
 
 std::string rocks_directory(const rocks_options& options) { return options.directory + "/rocks"; }
@@ -109,6 +123,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> rocks_families(const rocks_options&
   // Bodies: read once each and by readers only, then deleted. A look-up always finds, so the last level, which holds
   // nine tenths, needs no filter.
   auto body = family_options(options, table_options(cache, 16 * kib));
+  use_small_levels(body, 8 * mib, rocksdb::kLZ4Compression);
   body.optimize_filters_for_hits = true;
   // Compactions do not rewrite blobs, which halves the bytes written for a backlog. RocksDB's collection by age stays
   // off, because it copies blobs that are about to be erased (blobs/blob_reclaimer.hpp frees the space). A repair
@@ -127,6 +142,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> rocks_families(const rocks_options&
   // What a flush writes is soon taken: from a cold block an entry is applied twice, and a reader fetches it in between.
   queue_table.prepopulate_block_cache = rocksdb::BlockBasedTableOptions::PrepopulateBlockCache::kFlushOnly;
   auto queue = family_options(options, queue_table);
+  use_small_levels(queue, 16 * mib, rocksdb::kNoCompression);
   queue.memtable_whole_key_filtering = true;
   queue.memtable_prefix_bloom_size_ratio = 0.004; // 1 MiB
   queue.memtable_insert_with_hint_prefix_extractor = hints_by_queue();

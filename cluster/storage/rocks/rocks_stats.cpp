@@ -54,6 +54,11 @@ std::uint64_t rocks_store::bytes_of(shard_id shard) const {
   return out;
 }
 
+std::uint64_t rocks_store::sst_bytes() const {
+  std::uint64_t bytes = 0;
+  return self_->db->GetAggregatedIntProperty(rocksdb::DB::Properties::kTotalSstFilesSize, &bytes) ? bytes : 0;
+}
+
 store_stats rocks_store::stats() const {
   const auto sum = [&](const std::string& property) {
     std::uint64_t value = 0;
@@ -65,7 +70,7 @@ store_stats rocks_store::stats() const {
   out.table_reader_bytes = sum(rocksdb::DB::Properties::kEstimateTableReadersMem);
   out.blob_bytes = sum(rocksdb::DB::Properties::kTotalBlobFileSize);
   out.blob_garbage_bytes = sum(rocksdb::DB::Properties::kLiveBlobFileGarbageSize);
-  out.table_bytes = sum(rocksdb::DB::Properties::kTotalSstFilesSize) + out.blob_bytes;
+  out.table_bytes = sst_bytes() + out.blob_bytes;
   out.pending_compaction_bytes = sum(rocksdb::DB::Properties::kEstimatePendingCompactionBytes);
   out.block_cache_bytes = self_->cache->GetUsage();
   out.stalls = self_->listener->stalls();

@@ -195,8 +195,7 @@ class neighbours {
  public:
   neighbours(const rocks_store::implementation& self, family f, std::string_view first, std::string_view last)
       : end_(std::string(last) + '\0')
-      , bound_(end_)
-      , blob_bytes_min_(self.options.blob_bytes_min) {
+      , bound_(end_) {
     auto options = read_options(read_tier::disk);
     options.iterate_upper_bound = &bound_;
     options.max_skippable_internal_keys = erased_between_max;
@@ -209,7 +208,7 @@ class neighbours {
   [[nodiscard]] std::optional<std::string> find(std::string_view key) {
     if (!at_) return std::nullopt;
     for (int i = 0; i < steps_max && at_->Valid() && view(at_->key()) < key; ++i) {
-      if (at_->value().size() >= blob_bytes_min_) { // each step reads a whole blob, wanted or not
+      if (at_->value().size() >= large_value_bytes) { // each step reads a whole blob, wanted or not
         at_.reset();
         return std::nullopt;
       }
@@ -230,10 +229,10 @@ class neighbours {
 
  private:
   static constexpr int steps_max = 4;
+  static constexpr std::size_t large_value_bytes = 4096;
   static constexpr std::uint64_t erased_between_max = 64;
   std::string end_;
   Slice bound_;
-  std::size_t blob_bytes_min_;
   std::unique_ptr<rocksdb::Iterator> at_;
   int met_ = 1; ///< by steps since the last search; the first is free
 };

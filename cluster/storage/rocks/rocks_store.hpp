@@ -28,7 +28,7 @@ struct rocks_options {
   /// RocksDB may abort it; from any thread.
   std::function<void(const error&)> write_failed{};
   std::shared_ptr<rocksdb::FileSystem> file_system{};      ///< tests only; empty = the real one
-  std::size_t blob_bytes_min = 4096;                       ///< bodies of this size or more are stored in blob files
+  std::size_t blob_bytes_min = 512;                        ///< bodies of this size or more are stored in blob files
   int background_jobs = 2;                                 ///< half of them flush, half compact
 };
 
@@ -124,6 +124,8 @@ public:
   /// Flushes or compactions are behind: refuse inserts, or the writer will soon wait in write(). Cheap.
   [[nodiscard]] bool stalled() const;
   [[nodiscard]] store_stats stats() const;
+  /// The size of the tables, without blob files. Unlike stats(), it does not list the directory.
+  [[nodiscard]] std::uint64_t sst_bytes() const;
   /// What a shard takes of the disk and of the memtables, log included; about, and without reading blocks.
   [[nodiscard]] std::uint64_t bytes_of(shard_id shard) const;
 

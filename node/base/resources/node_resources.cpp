@@ -50,8 +50,7 @@ void node_resources::refresh_metrics() {
 }
 
 std::uint64_t node_resources::disk_reserve() const {
-  const auto stats = settings_.disk_low_grows ? store_->stats() : store_stats{};
-  return disk_reserve_of(settings_, store_->space().total, stats.table_bytes - stats.blob_bytes);
+  return disk_reserve_of(settings_, store_->space().total, store_->sst_bytes());
 }
 
 void node_resources::stop() {

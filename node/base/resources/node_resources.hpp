@@ -26,7 +26,7 @@ class node_resources {
   [[nodiscard]] const node_sizing& sizes() const { return sizes_; }
   /// Returns whether the store is stalled or memory is short. Only the log writer calls this.
   [[nodiscard]] bool check_pressure();
-  /// The free space below which inserts are refused. Any thread; it costs as much as rocks_store::stats().
+  /// The free space below which inserts are refused. Any thread.
   [[nodiscard]] std::uint64_t disk_reserve() const;
   void wait_for_memory() { memory_.wait_for_room(); }
   /// Call this before the metrics are served.

@@ -52,7 +52,7 @@ resource_metrics::resource_metrics(std::shared_ptr<prometheus::Registry> registr
   paused_by_store_ = &paused->Add({{"reason", "store"}});
   paused_by_memory_ = &paused->Add({{"reason", "memory"}});
   reserve_ = &gauges("burrow_disk_reserve_bytes", "Free disk space below which inserts are refused.")->Add({});
-  blob_bytes_ = &gauges("burrow_store_blob_bytes", "Size of the files that hold bodies of 4 KiB or more.")->Add({});
+  blob_bytes_ = &gauges("burrow_store_blob_bytes", "Size of the files that hold bodies of 512 bytes or more.")->Add({});
   blob_garbage_ =
       &gauges("burrow_store_blob_garbage_bytes", "Bytes in those files that are known to belong to deleted messages.")
            ->Add({});

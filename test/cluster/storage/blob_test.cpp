@@ -91,9 +91,9 @@ struct blob_store {
 
 } // namespace
 
-TEST_CASE("bodies from 4 KiB are in blob files, and count for their shard") {
+TEST_CASE("bodies from 512 bytes are in blob files, and count for their shard") {
   blob_store s;
-  s.body_bytes = 4095;
+  s.body_bytes = 511;
   s.fill(1, 0, 10);
   CHECK(s.files().empty());
   s.body_bytes = 4096;
@@ -141,12 +141,40 @@ TEST_CASE("the space of a drained backlog returns") {
 
 TEST_CASE("the space of a drained backlog of small bodies returns") {
   blob_store s;
+  std::uint64_t count = 8192;
   s.body_bytes = 1024;
-  s.fill(1, 0, 8192);
+  SUBCASE("from blob files") { s.fill(1, 0, count); }
+  SUBCASE("from tables") {
+    s.body_bytes = 500;
+    count *= 2;
+    s.fill(1, 0, count + 500);
+  }
+  SUBCASE("from the tables of release 0.3.0") {
+    const auto current = std::exchange(s.options.blob_bytes_min, 4096);
+    s.reopen();
+    s.fill(1, 0, count);
+    s.options.blob_bytes_min = current;
+    s.reopen();
+  }
+  REQUIRE(s.reclaim() == errc::ok);
   REQUIRE(s.mib_on_disk() == 8);
-  s.drain(1, 0, 8192);
+  s.drain(1, 0, count);
   REQUIRE(s.reclaim() == errc::ok);
   CHECK(s.mib_on_disk() == 0);
+}
+
+TEST_CASE("draining the head of a backlog frees its space, and leaves the other tables alone") {
+  blob_store s;
+  s.body_bytes = 500;
+  REQUIRE(s.reclaim() == errc::ok);
+  s.fill(1, 0, 24'000);
+  s.fill(1, 30'000, 40'000);
+  const auto tail = files_with(s.directory.database(), ".sst").back();
+  s.drain(1, 0, 24'000);
+  REQUIRE(s.reclaim(1) == errc::ok);
+  CHECK(s.mib_on_disk() <= 5);
+  CHECK(std::filesystem::exists(tail));
+  CHECK(s.has(1, 30'000));
 }
 
 TEST_CASE("the blob files of many small flushes are merged") {

@@ -7,17 +7,32 @@ using namespace burrow;
 using limits::gib;
 using limits::mib;
 
-TEST_CASE("a shard is compacted when that frees at least half of what it rewrites") {
-  const shard_garbage drained{{1}, 800 * mib, mib}, deep{{2}, 300 * mib, 10 * gib};
-  CHECK(shards_to_compact({drained, deep}, 10 * gib) == std::vector{drained.shard});
-  CHECK(shards_to_compact({deep}, 10 * gib).empty());
+TEST_CASE("a range is compacted when that frees at least half of what it rewrites") {
+  const range_garbage drained{800 * mib, mib}, deep{300 * mib, 10 * gib};
+  CHECK(ranges_to_compact({deep, drained}, 10 * gib) == std::vector<std::size_t>{1});
+  CHECK(ranges_to_compact({deep}, 10 * gib).empty());
 }
 
 TEST_CASE("little garbage waits, and waits longer beside large tables") {
-  CHECK(shards_to_compact({{{1}, mib, 0}}, 0).empty());
-  CHECK(shards_to_compact({{{1}, 8 * mib, 0}}, mib).size() == 1);
-  CHECK(shards_to_compact({{{1}, 8 * mib, 0}}, gib).empty());
-  CHECK(shards_to_compact({{{1}, 256 * mib, 0}}, 100 * gib).size() == 1);
+  CHECK(ranges_to_compact({range_garbage{mib, 0}}, 0).empty());
+  CHECK(ranges_to_compact({range_garbage{8 * mib, 0}}, mib).size() == 1);
+  CHECK(ranges_to_compact({range_garbage{8 * mib, 0}}, gib).empty());
+  CHECK(ranges_to_compact({range_garbage{256 * mib, 0}}, 100 * gib).size() == 1);
+}
+
+TEST_CASE("erasures at both ends of a backlog do not cover the backlog") {
+  std::vector<erased_interval> intervals;
+  for (std::uint64_t n = 0; n < 1000; ++n)
+    for (const auto index : {3 * n, 1'000'000 + 7 * n}) add_erased_interval(intervals, {index, index, 2, 1});
+  CHECK(intervals.size() == erased_intervals_max);
+  for (const auto& one : intervals) CHECK((one.last < 3000 || one.first >= 1'000'000));
+
+  add_erased_interval(intervals, {1, 2'000'000, 0, 0});
+  REQUIRE(intervals.size() == 1);
+  CHECK(intervals[0].first == 0);
+  CHECK(intervals[0].last == 2'000'000);
+  CHECK(intervals[0].blob_bytes == 4000);
+  CHECK(intervals[0].inline_bytes == 2000);
 }
 
 TEST_CASE("blob files are emptied as far as that frees more than it copies") {

@@ -1,6 +1,6 @@
 #include "cluster/storage/rocks/blobs/blob_reclaimer.hpp"
 
-#include "cluster/storage/rocks/blobs/reclaim_plan.hpp"
+#include "cluster/storage/rocks/compaction_size.hpp"
 #include "cluster/storage/rocks/recovery/rocks_blob_repair.hpp"
 #include "cluster/storage/rocks/rocks_internal.hpp"
 
@@ -17,10 +17,16 @@ constexpr std::uint64_t assumed_at_start_bytes = 1 * limits::gib;
 /// Stands for all that a shard has; the estimate is capped by that.
 constexpr std::uint64_t whole_shard_bytes = std::uint64_t{1} << 44U;
 constexpr std::uint64_t copied_per_run_bytes_max = 1 * limits::gib;
+/// Releases up to 0.3.0 stored bodies below this size in tables.
+constexpr std::uint64_t formerly_inline_bytes = 4096;
 
-key_span span_of(shard_id shard) {
-  auto from = keys::raft_state(shard); // every key of a shard begins with it
-  return {from, keys::after_prefix(from)};
+key_span span_of(const std::string& prefix, const erased_interval& interval) {
+  if (prefix.size() < keys::prefix_bytes) return {prefix, keys::after_prefix(prefix)};
+  key_span span{prefix, prefix};
+  byte_writer(span.first).u64(interval.first);
+  byte_writer(span.second).u64(interval.last);
+  span.second = keys::after_prefix(span.second);
+  return span;
 }
 
 std::uint64_t body_table_bytes(const rocks_store::implementation& store, const key_span& span) {
@@ -32,7 +38,7 @@ std::uint64_t body_table_bytes(const rocks_store::implementation& store, const k
 /// Joins spans with less than a table between them, or their common tables would be rewritten for each.
 rocksdb::Status compact_spans(const rocks_store::implementation& store, std::vector<key_span> spans,
                               rocksdb::CompactRangeOptions options, std::atomic<bool>& cancelled) {
-  constexpr std::uint64_t gap_bytes_max = 64 * limits::mib;
+  constexpr std::uint64_t gap_bytes_max = backlog_table_bytes;
   options.exclusive_manual_compaction = false;
   options.allow_write_stall = true; // or it would wait for the flushes of a busy node to end
   options.canceled = &cancelled;
@@ -68,20 +74,30 @@ std::string key_before(std::string key) {
 
 blob_reclaimer::blob_reclaimer(rocks_store::implementation& store)
     : store_(store) {
-  for (auto& shard : erased_) shard.large = assumed_at_start_bytes;
+  for (std::uint16_t shard = 0; shard <= limits::shards_max; ++shard)
+    erased_[keys::raft_state({shard})].push_back({.blob_bytes = assumed_at_start_bytes});
 }
 
 void blob_reclaimer::note_erasures(const write_batch& batch) {
+  const std::uint64_t blob_bytes_min = store_.options.blob_bytes_min;
+  const std::lock_guard lock(mutex_);
+  auto current = erased_.end();
   for (const auto& op : batch.operations) {
     if (op.where != family::body) continue;
-    auto& shard = erased_.at(shard_of_key(op.key).value);
-    if (op.what == write_batch::kind::erase) {
-      auto& counter = op.erased_bytes >= store_.options.blob_bytes_min ? shard.large : shard.small;
-      counter.fetch_add(op.erased_bytes, std::memory_order_relaxed);
+    if (op.what == write_batch::kind::erase && op.erased_bytes > 0 && op.key.size() > keys::prefix_bytes) {
+      if (current == erased_.end() || !op.key.starts_with(current->first))
+        current = erased_.try_emplace(op.key.substr(0, keys::prefix_bytes)).first;
+      const auto index = byte_reader(std::string_view{op.key}.substr(keys::prefix_bytes)).u64();
+      erased_interval erased{index, index};
+      if (op.erased_bytes >= blob_bytes_min) erased.blob_bytes = op.erased_bytes;
+      if (op.erased_bytes < std::max(blob_bytes_min, formerly_inline_bytes)) erased.inline_bytes = op.erased_bytes;
+      add_erased_interval(current->second, erased);
     } else if (op.what == write_batch::kind::erase_range && op.key.size() <= keys::prefix_bytes) {
       // A generation or a replica. Other ranges truncate the log, and cover few bodies.
-      shard.large = whole_shard_bytes;
-      shard.small = whole_shard_bytes;
+      const auto shard = keys::raft_state(shard_of_key(op.key));
+      erased_.erase(erased_.lower_bound(shard), erased_.lower_bound(keys::after_prefix(shard)));
+      erased_[shard].push_back({.blob_bytes = whole_shard_bytes, .inline_bytes = whole_shard_bytes});
+      current = erased_.end();
     }
   }
 }
@@ -100,24 +116,34 @@ result<void> blob_reclaimer::compact_deletions(std::atomic<bool>& cancelled) {
   rocksdb::ColumnFamilyMetaData files;
   db.GetColumnFamilyMetaData(bodies, &files);
   const auto unattributed = store_.blobs.is_incomplete(db, bodies) ? files.blob_file_size : 0;
-  std::vector<shard_garbage> shards;
-  for (std::uint16_t n = 0; n <= limits::shards_max; ++n) {
-    auto& erased = erased_.at(n);
-    const auto large = erased.large.load(), small = erased.small.load();
-    // Most small bodies are erased before they reach a table, and a busy shard is compacted by RocksDB anyway.
-    const auto settled = std::exchange(erased.small_before, small) == small ? small : 0;
-    const auto in_blobs =
-        files.blob_files.empty() ? 0 : std::min(large, store_.blobs.of(db, bodies, {n}) + unattributed);
-    if (in_blobs == 0 && settled == 0) continue;
-    const auto tables = body_table_bytes(store_, span_of({n}));
-    shards.push_back({{n}, in_blobs + std::min(settled, tables), tables});
+  std::unique_lock lock(mutex_);
+  const auto erased = std::exchange(erased_, {});
+  lock.unlock();
+
+  std::vector<std::pair<std::string, erased_interval>> candidates;
+  std::vector<range_garbage> garbage;
+  for (const auto& [prefix, intervals] : erased) {
+    const auto blobs = files.blob_files.empty() ? 0 : store_.blobs.of(db, bodies, shard_of_key(prefix)) + unattributed;
+    for (const auto& interval : intervals) {
+      const auto in_blobs = std::min(interval.blob_bytes, blobs);
+      const bool is_empty = in_blobs == 0 && interval.inline_bytes == 0;
+      if (is_empty && prefix.size() < keys::prefix_bytes) continue; // nothing is left from before the start
+      const auto tables = is_empty ? 0 : body_table_bytes(store_, span_of(prefix, interval));
+      candidates.emplace_back(prefix, interval);
+      garbage.push_back({in_blobs + std::min(interval.inline_bytes, tables), tables});
+    }
   }
+  const auto due = ranges_to_compact(garbage, files.size);
   std::vector<key_span> spans;
-  for (const auto shard : shards_to_compact(shards, files.size)) {
-    erased_.at(shard.value).large = 0;
-    erased_.at(shard.value).small = 0;
-    spans.push_back(span_of(shard));
+  lock.lock();
+  for (std::size_t i = 0; i < candidates.size(); ++i) {
+    const auto& [prefix, interval] = candidates[i];
+    if (std::ranges::binary_search(due, i))
+      spans.push_back(span_of(prefix, interval));
+    else
+      add_erased_interval(erased_[prefix], interval);
   }
+  lock.unlock();
   return outcome_of(compact_spans(store_, std::move(spans), {}, cancelled), cancelled);
 }
 

@@ -3,11 +3,12 @@
 #pragma once
 
 #include "cluster/base/limits.hpp"
+#include "cluster/storage/rocks/blobs/reclaim_plan.hpp"
 #include "cluster/storage/rocks/rocks_store.hpp"
 
-#include <array>
 #include <atomic>
 #include <map>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -23,11 +24,8 @@ class blob_reclaimer {
   [[nodiscard]] result<void> run(std::uint64_t free_bytes, std::atomic<bool>& cancelled);
 
  private:
-  /// Bytes of the bodies that a shard erased since it was last compacted here.
-  struct erased_bodies {
-    std::atomic<std::uint64_t> large{0}, small{0};
-    std::uint64_t small_before = 0; ///< at the previous run
-  };
+  /// By key prefix: that of a generation, or that of a shard, which stands for all its keys regardless of the indexes.
+  using erasures = std::map<std::string, std::vector<erased_interval>>;
 
   [[nodiscard]] result<void> compact_deletions(std::atomic<bool>& cancelled);
   [[nodiscard]] result<void> empty_old_files(std::uint64_t free_bytes, std::atomic<bool>& cancelled);
@@ -35,7 +33,8 @@ class blob_reclaimer {
   void report_damage(std::uint64_t last_file, const std::string& why);
 
   rocks_store::implementation& store_;
-  std::array<erased_bodies, limits::shards_max + 1> erased_;
+  std::mutex mutex_;
+  erasures erased_;                                       ///< not yet compacted here; guarded by mutex_
   std::map<std::uint64_t, std::uint64_t> garbage_before_; ///< by blob file, at the previous run
   std::vector<std::string> damaged_keys_;                 ///< whose blobs could not be copied
 };

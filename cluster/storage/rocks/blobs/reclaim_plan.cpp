@@ -14,17 +14,41 @@ std::uint64_t bonus_per_file(const std::vector<blob_file_garbage>& files) {
   return files.size() > small_files_max + live / expected_file_bytes ? expected_file_bytes : 0;
 }
 
+void join_with_next(std::vector<erased_interval>& intervals, std::size_t position) {
+  auto& joined = intervals[position];
+  const auto& next = intervals[position + 1];
+  joined.last = std::max(joined.last, next.last);
+  joined.blob_bytes += next.blob_bytes;
+  joined.inline_bytes += next.inline_bytes;
+  intervals.erase(intervals.begin() + static_cast<std::ptrdiff_t>(position + 1));
+}
+
 } // namespace
 
-std::vector<shard_id> shards_to_compact(const std::vector<shard_garbage>& shards, std::uint64_t family_table_bytes) {
-  std::vector<shard_id> due;
+void add_erased_interval(std::vector<erased_interval>& intervals, const erased_interval& added) {
+  intervals.insert(std::ranges::upper_bound(intervals, added.first, {}, &erased_interval::first), added);
+  const auto gap_after = [&](std::size_t i) {
+    return intervals[i + 1].first - std::min(intervals[i + 1].first, intervals[i].last);
+  };
+  while (intervals.size() > 1) {
+    std::size_t closest = 0;
+    for (std::size_t i = 1; i + 1 < intervals.size(); ++i)
+      if (gap_after(i) < gap_after(closest)) closest = i;
+    if (gap_after(closest) > 1 && intervals.size() <= erased_intervals_max) return;
+    join_with_next(intervals, closest);
+  }
+}
+
+std::vector<std::size_t> ranges_to_compact(const std::vector<range_garbage>& ranges, std::uint64_t family_table_bytes) {
+  std::vector<std::size_t> due;
   std::uint64_t freed = 0;
-  for (const auto& one : shards) {
+  for (std::size_t i = 0; i < ranges.size(); ++i) {
+    const auto& one = ranges[i];
     if (one.erased_bytes == 0 || 2 * one.erased_bytes < one.table_bytes) continue;
-    due.push_back(one.shard);
+    due.push_back(i);
     freed += one.erased_bytes;
   }
-  // Shards share tables, so even a small shard can cost all of level 0.
+  // Ranges share tables, so even a small one can cost all of level 0.
   constexpr std::uint64_t shared_bytes_max = 256 * limits::mib;
   if (freed < std::clamp(family_table_bytes / 2, reclaimed_bytes_min, shared_bytes_max)) due.clear();
   return due;
