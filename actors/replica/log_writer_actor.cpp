@@ -1,6 +1,7 @@
 #include "actors/replica/log_writer_actor.hpp"
 
 #include "actors/common/thread_name.hpp"
+#include "actors/replica/shared_insert_allowance.hpp"
 #include "cluster/replica/log/writer_queue.hpp"
 
 #include <caf/all.hpp>
@@ -150,9 +151,11 @@ private:
   }
 
   void tell_busy() {
-    const writer_state now{queue_.overloaded(), o_.check_pressure && o_.check_pressure()};
+    const auto pressure = o_.check_pressure ? o_.check_pressure() : insert_pressure::none;
+    const writer_state now{queue_.overloaded(), pressure != insert_pressure::none,
+                           pressure == insert_pressure::slow_store ? allowance_ : nullptr};
     if (now.under_pressure) arm(o_.pressure_check_every);
-    if (now.busy == state_.busy && now.under_pressure == state_.under_pressure) return;
+    if (now == state_) return;
     state_ = now;
     for (const auto& [shard, replica] : replicas_) self_->send(replica, state_);
   }
@@ -211,6 +214,7 @@ private:
   writer_queue queue_{queue_limits(o_)};
   std::map<shard_id, caf::actor> replicas_; ///< the living one of each shard, as its fence said
   disk_state disk_;
+  std::shared_ptr<shared_insert_allowance> allowance_ = std::make_shared<shared_insert_allowance>();
   writer_state state_;
   std::optional<duration> armed_;
   std::optional<duration> synced_at_; ///< of the last sync, until it is marked

@@ -9,6 +9,7 @@
 #include "actors/common/node_limits.hpp"
 #include "actors/common/shell.hpp"
 #include "cluster/replica/admission/flight_limit.hpp"
+#include "cluster/replica/admission/insert_allowance.hpp"
 
 #include <caf/fwd.hpp>
 
@@ -39,9 +40,8 @@ struct log_writer_options {
   std::function<std::uint64_t()> low_bytes = [] { return limits::disk_low_bytes; };
   std::uint64_t stop_bytes = limits::disk_stop_bytes;
   std::size_t queued_bytes_max = limits::writer_queued_bytes_max;
-  /// Returns whether inserts must be refused, because the store is stalled or memory is short. Called after each batch,
-  /// and every `pressure_check_every` while it returns true. May be null.
-  std::function<bool()> check_pressure;
+  /// Called after each batch, and every `pressure_check_every` while there is pressure. May be null.
+  std::function<insert_pressure()> check_pressure;
   duration pressure_check_every{20};
   std::shared_ptr<disk_activity> activity = std::make_shared<disk_activity>();
   /// Writes and syncs a block; returns false if that failed. Called when nothing was synced for `probe_every`, so that

@@ -2,6 +2,7 @@
 
 #include "actors/common/node_limits.hpp"
 #include "actors/replica/replica_shell.hpp"
+#include "actors/replica/shared_insert_allowance.hpp"
 #include "cluster/queue/types/operation_traits.hpp"
 
 #include <algorithm>
@@ -14,6 +15,15 @@ namespace {
 /// sends it again.
 bool adds_bodies(const queue::action& command) {
   return queue::grows_store(command) || std::holds_alternative<queue::arrive>(command);
+}
+
+/// Arrivals belong to no single tenant, and wait at their source.
+bool take_allowance(const writer_state& writer, const proposal& proposed, duration now) {
+  if (!writer.allowance || std::holds_alternative<queue::arrive>(proposed.what.what)) return false;
+  constexpr std::uint64_t record_bytes = 256;
+  std::uint64_t bytes = record_bytes;
+  for (const auto& body : proposed.bodies) bytes += record_bytes + body.size();
+  return writer.allowance->take(proposed.what.queue.tenant, bytes, now);
 }
 
 } // namespace
@@ -143,7 +153,9 @@ void replica_shell::take_in(const clock_reading& at, const shard_work& with, pro
   if (why == errc::ok && disk_.stop) why = errc::no_space;
   if (why == errc::ok && writer_.busy) why = errc::busy;
   // A retry may already be stored, so it needs its real result.
-  if (why == errc::ok && writer_.under_pressure && !p.what.request.again && adds_bodies(p.what.what)) why = errc::busy;
+  if (why == errc::ok && writer_.under_pressure && !p.what.request.again && adds_bodies(p.what.what) &&
+      !take_allowance(writer_, p, at.steady))
+    why = errc::busy;
   if (why != errc::ok) return callers_.results_for(with.from).replies.push_back({p.from, why, {}});
   if (!is_doubtful(at, with, p)) propose(at, with.from, with.account, with.queue_exists, p);
 }

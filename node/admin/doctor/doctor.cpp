@@ -6,6 +6,7 @@
 #include "node/admin/doctor/recent_counters.hpp"
 #include "node/base/resource_usage.hpp"
 #include "node/base/resources/disk_reserve.hpp"
+#include "node/base/resources/file_guard.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>
@@ -102,6 +103,14 @@ class examiner {
   }
 
   void files() {
+    if (const auto most = store_files_max(f.files_max); f.store_files > most / 2)
+      return say(
+          f.store_files >= most ? severity::bad : severity::warn, "files", "store",
+          fmt::format("the store has {} files; with {} open files allowed, inserts are refused at {}", f.store_files,
+                      f.files_max, most),
+          fmt::format(
+              "drain the backlog, or raise the limit to {} with LimitNOFILE= in the systemd unit, or with ulimit -n",
+              std::max<std::uint64_t>(files_wanted, 4 * f.files_max)));
     const auto seen = fmt::format("{} open files allowed", f.files_max);
     if (f.files_max >= files_wanted) return say(severity::ok, "files", "process", seen);
     say(f.files_max < 4096 ? severity::bad : severity::warn, "files", "process", seen,
@@ -329,6 +338,7 @@ doctor_facts machine_facts(const settings& with, bool disk_hung) {
   out.disk_free = disk.available;
   out.disk_total = disk.size;
   out.disk_used = disk.used;
+  out.store_files = count_store_files(with.data);
   out.table_bytes = read_table_bytes(with.data);
   struct statfs kind {};
   if (::statfs(with.data.c_str(), &kind) == 0) out.in_memory = kind.f_type == TMPFS_MAGIC || kind.f_type == RAMFS_MAGIC;

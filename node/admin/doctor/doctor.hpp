@@ -30,7 +30,7 @@ struct doctor_facts {
   bool running = false;
   std::int64_t now_unix = 0;
   // The machine.
-  std::uint64_t disk_free = 0, disk_total = 0, disk_used = 0, table_bytes = 0, files_max = 0;
+  std::uint64_t disk_free = 0, disk_total = 0, disk_used = 0, table_bytes = 0, files_max = 0, store_files = 0;
   bool in_memory = false;                 ///< the data lie on a file system that a power failure empties
   std::vector<double> sync_seconds;       ///< of a small file in the data directory; empty = it cannot be written
   bool disk_hung = false;                 ///< syncs do not complete, so there are no `sync_seconds`

@@ -4,6 +4,7 @@
 #include "cluster/queue/types/version.hpp"
 #include "cluster/storage/format.hpp"
 #include "node/base/files/cluster_files.hpp"
+#include "node/base/resource_usage.hpp"
 #include "node/base/resources/disk_reserve.hpp"
 
 #include <spdlog/spdlog.h>
@@ -23,8 +24,10 @@ node_resources::node_resources(const settings& with, std::uint64_t shards, std::
     , sizes_(sizing_of(with, shards))
     , store_(std::move(store))
     , memory_(with.memory)
+    , files_(with.data)
     , metrics_(std::move(registry))
-    , warned_at_(memory_guard::clock::now() - pressure_warned_every)
+    , stall_warned_at_(memory_guard::clock::now() - pressure_warned_every)
+    , exhaustion_warned_at_(stall_warned_at_)
     , thread_([this] { reclaim_periodically(); }) {
   metrics_.sized_for(with.cores, with.memory);
   spdlog::info("{}", sizing_text(with, sizes_));
@@ -32,20 +35,31 @@ node_resources::node_resources(const settings& with, std::uint64_t shards, std::
 
 node_resources::~node_resources() { stop(); }
 
-bool node_resources::check_pressure() {
+insert_pressure node_resources::check_pressure() {
   const auto now = memory_guard::clock::now();
-  const bool stalled = store_->stalled(), is_short = memory_.check_short(now);
-  metrics_.inserts_paused(stalled, is_short);
-  if ((stalled || is_short) && now - warned_at_ >= pressure_warned_every) {
-    warned_at_ = now;
-    spdlog::warn("inserts are refused for now, because {}. Takes and acknowledgements continue",
-                 stalled ? "the disk cannot keep up with the writes" : "the node is close to its memory limit");
+  const bool stalled = store_->stalled(), lacks_memory = memory_.check_short(now),
+             lacks_files = files_.check_short(now);
+  metrics_.inserts_paused(stalled, lacks_memory, lacks_files);
+  const bool is_exhausted = lacks_memory || lacks_files;
+  if (!stalled && !is_exhausted) return insert_pressure::none;
+  const auto pressure = is_exhausted ? insert_pressure::exhausted : insert_pressure::slow_store;
+  if (auto& warned_at = is_exhausted ? exhaustion_warned_at_ : stall_warned_at_;
+      now - warned_at >= pressure_warned_every) {
+    warned_at = now;
+    if (is_exhausted)
+      spdlog::warn(
+          "inserts are refused for now, because the node is close to its {}. Takes and acknowledgements continue",
+          lacks_memory ? "memory limit" : "limit of open files");
+    else
+      spdlog::warn("inserts of busy accounts are refused for now, because the disk cannot keep up with the writes. "
+                   "Takes and acknowledgements continue");
   }
-  return stalled || is_short;
+  return pressure;
 }
 
 void node_resources::refresh_metrics() {
   metrics_.measure_threads();
+  metrics_.files_counted(count_store_files(settings_.data), store_files_max(open_files_limit()));
   metrics_.store_measured(store_->stats(), disk_reserve());
 }
 

@@ -1,7 +1,9 @@
 // A running node's use of memory and disk: when inserts must pause, and a thread that frees the space of erased bodies.
 #pragma once
 
+#include "cluster/replica/admission/insert_allowance.hpp"
 #include "cluster/storage/rocks/rocks_store.hpp"
+#include "node/base/resources/file_guard.hpp"
 #include "node/base/resources/memory_guard.hpp"
 #include "node/base/resources/resource_metrics.hpp"
 #include "node/base/resources/sizing.hpp"
@@ -24,8 +26,8 @@ class node_resources {
   node_resources& operator=(const node_resources&) = delete;
 
   [[nodiscard]] const node_sizing& sizes() const { return sizes_; }
-  /// Returns whether the store is stalled or memory is short. Only the log writer calls this.
-  [[nodiscard]] bool check_pressure();
+  /// Only the log writer calls this.
+  [[nodiscard]] insert_pressure check_pressure();
   /// The free space below which inserts are refused. Any thread.
   [[nodiscard]] std::uint64_t disk_reserve() const;
   void wait_for_memory() { memory_.wait_for_room(); }
@@ -41,8 +43,9 @@ class node_resources {
   const node_sizing sizes_;
   const std::shared_ptr<rocks_store> store_;
   memory_guard memory_;
+  file_guard files_;
   resource_metrics metrics_;
-  memory_guard::clock::time_point warned_at_;
+  memory_guard::clock::time_point stall_warned_at_, exhaustion_warned_at_;
   std::mutex mutex_;
   std::condition_variable wake_;
   std::atomic<bool> stopping_{false};

@@ -47,10 +47,14 @@ resource_metrics::resource_metrics(std::shared_ptr<prometheus::Registry> registr
   thread_cpu_->Add({{"thread", "log-writer"}});
   cores_ = &gauges("burrow_resources_cores", "Number of cores that the node is sized for.")->Add({});
   memory_ = &gauges("burrow_resources_memory_bytes", "Memory that the node is sized for.")->Add({});
-  auto* const paused =
-      gauges("burrow_inserts_paused", "1 while inserts are refused because the store is behind or memory is short.");
+  auto* const paused = gauges("burrow_inserts_paused", "1 while inserts are refused: those of busy accounts if the "
+                                                       "store is behind, and all if memory or files are short.");
   paused_by_store_ = &paused->Add({{"reason", "store"}});
   paused_by_memory_ = &paused->Add({{"reason", "memory"}});
+  paused_by_files_ = &paused->Add({{"reason", "files"}});
+  files_ = &gauges("burrow_store_files", "Number of tables and blob files.")->Add({});
+  files_max_ =
+      &gauges("burrow_store_files_max", "Number of tables and blob files at which inserts are refused.")->Add({});
   reserve_ = &gauges("burrow_disk_reserve_bytes", "Free disk space below which inserts are refused.")->Add({});
   blob_bytes_ = &gauges("burrow_store_blob_bytes", "Size of the files that hold bodies of 512 bytes or more.")->Add({});
   blob_garbage_ =
@@ -63,7 +67,13 @@ void resource_metrics::sized_for(std::uint64_t cores, std::uint64_t memory_bytes
   memory_->Set(static_cast<double>(memory_bytes));
 }
 
-void resource_metrics::inserts_paused(bool by_store, bool by_memory) {
+void resource_metrics::files_counted(std::uint64_t files, std::uint64_t files_max) {
+  files_->Set(static_cast<double>(files));
+  files_max_->Set(static_cast<double>(files_max));
+}
+
+void resource_metrics::inserts_paused(bool by_store, bool by_memory, bool by_files) {
+  paused_by_files_->Set(by_files ? 1 : 0);
   paused_by_store_->Set(by_store ? 1 : 0);
   paused_by_memory_->Set(by_memory ? 1 : 0);
 }
