@@ -18,6 +18,7 @@ struct pull_request {
   family where = family::queue;
   std::string from;  ///< without shard and generation; empty = from the start
   bool done = false; ///< nothing more is wanted, and the session may end
+  std::uint32_t window_bytes = 0; ///< further chunks may follow unasked, until this much is in flight from `from` on
   bool operator==(const pull_request&) const = default;
 };
 

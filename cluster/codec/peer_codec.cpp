@@ -104,6 +104,7 @@ struct peer_writer {
     m.set_family(static_cast<std::uint32_t>(in.where));
     m.set_from(in.from);
     m.set_done(in.done);
+    m.set_window_bytes(in.window_bytes);
   }
   void operator()(const pull_chunk& in) const {
     auto& m = *out.mutable_pull_chunk();
@@ -228,7 +229,8 @@ result<shard_message> decode_peer(std::string_view bytes) {
   }
   if (in.has_pull_request()) {
     const auto& m = in.pull_request();
-    bulk_message bulk{from, to, pull_request{{m.session()}, static_cast<family>(m.family()), m.from(), m.done()}};
+    bulk_message bulk{
+        from, to, pull_request{{m.session()}, static_cast<family>(m.family()), m.from(), m.done(), m.window_bytes()}};
     const bool sound = m.family() <= 0xFF && is_sound(std::get<pull_request>(bulk.what));
     if (!sound) return error{errc::malformed, "pull request"};
     out.what = std::move(bulk);

@@ -37,7 +37,8 @@ inline constexpr duration tick = 50ms;
 inline constexpr std::size_t catch_up_read_bytes = 256 * kib;   ///< of entries with bodies at a time, or one entry
 inline constexpr std::size_t catch_up_node_bytes_max = 4 * mib; ///< by all followers of a node's shards together
 inline constexpr std::size_t install_chunk_bytes = 256 * kib;   ///< or one pair
-inline constexpr std::size_t install_bytes_per_s = 64 * mib;    ///< of one install, so that it starves nobody
+inline constexpr std::size_t install_window_bytes = 6 * mib;    ///< in flight or unwritten: the full rate up to 45 ms
+inline constexpr std::size_t install_bytes_per_s = 128 * mib;   ///< of one install, so that it starves nobody
 inline constexpr std::size_t install_sessions_max = 2;          ///< of a shard at a time
 inline constexpr duration install_silence_max = 10s;
 

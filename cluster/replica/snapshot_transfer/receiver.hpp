@@ -7,6 +7,7 @@
 #include "cluster/replica/state/state_sums.hpp"
 #include "cluster/replica/log/writes.hpp"
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -41,7 +42,7 @@ class snapshot_receiver {
   [[nodiscard]] received_state finish();
 
   /// The batch of this turn leaves. True if it carries a chunk; then written() is to be told.
-  [[nodiscard]] bool end_batch() { return pull_ && std::exchange(pull_->in_batch, false); }
+  [[nodiscard]] bool end_batch();
   void written();
   /// When the next chunk is to be asked for.
   [[nodiscard]] std::optional<duration> wake() const;
@@ -56,9 +57,16 @@ class snapshot_receiver {
     state_sums sums;
     std::optional<codec::applied_record> applied;
     bool asked = false, complete = false, gaps = false;
-    bool in_batch = false, writing = false; ///< a chunk is on its way to the disk
-    duration heard{0}, asked_at{0}, ask_from{0};
+    std::optional<std::size_t> in_batch;                   ///< bytes of the chunks in this turn's batch
+    std::deque<std::size_t> writing;                       ///< likewise for each earlier batch that is not written yet
+    std::deque<std::pair<duration, std::size_t>> arrivals; ///< time and bytes of the latest chunks
+    duration heard{0}, asked_at{0};
+    std::chrono::microseconds ask_from{0}; ///< enforces the rate limit
   };
+  void note_arrival(std::size_t bytes);
+  [[nodiscard]] bool is_writing() const { return pull_->in_batch || !pull_->writing.empty(); }
+  [[nodiscard]] std::size_t free_window() const;
+  [[nodiscard]] bool has_room() const { return !is_writing() || free_window() > 0; }
   void ask();
   void send_done();
   [[nodiscard]] bool take_chunk(pull_chunk& m);

@@ -97,7 +97,7 @@ bool snapshot_sender::advance(catch_up& one) {
 void snapshot_sender::close_late() {
   if (!in_.leads) return close_all();
   for (auto i = sessions_.size(); i-- > 0;) {
-    const auto one = sessions_[i];
+    const auto& one = sessions_[i];
     const auto progress = follower(one.to);
     const bool installed = one.at.value > 0 && progress && progress->match >= one.at; // its `done` was lost
     if (installed)
@@ -133,16 +133,29 @@ void snapshot_sender::received(const raft::member& from, const pull_request& m) 
   }
   if (m.done) return finish(session(*at));
   at->used = in_.now.steady;
+  at->window.requested(m);
+  read_next(*at, from);
+}
+
+std::uint64_t snapshot_sender::copied_bytes(node_id node) const {
+  const auto copy = std::ranges::find(sessions_, node, &session::to);
+  return copy == sessions_.end() ? 0 : copy->window.acknowledged_bytes();
+}
+
+void snapshot_sender::read_next(session& copy, const raft::member& to) {
+  const auto next = copy.window.begin_read();
+  if (!next) return;
+  const auto& m = *next;
   const auto shard = in_.options.shard;
   const auto g = in_.record.generation;
   scan_request request;
   request.from = keys::queue(shard, g, m.from);
   // Bodies of later entries lie there already; their messages do not.
-  request.to = m.where == family::body ? keys::body(shard, g, {at->at.value + 1}, 0)
+  request.to = m.where == family::body ? keys::body(shard, g, {copy.at.value + 1}, 0)
                                        : keys::after_prefix(keys::prefix(shard, g));
   request.items_max = ~std::size_t{0};
   request.bytes_max = in_.options.bounds.chunk_bytes;
-  session_load load{m.session, bulk_message{from, in_.self(), m}};
+  session_load load{m.session, bulk_message{to, in_.self(), m}};
   in_.loads.start({{m.where, std::move(request)}}, std::move(load), m.session);
 }
 
@@ -176,7 +189,8 @@ result<void> snapshot_sender::loaded(const session_load& load, std::vector<loade
   chunk.complete = page.complete;
   chunk.items = std::move(page.items);
   for (auto& item : chunk.items) item.first.erase(0, keys::prefix_bytes);
-  send(load.ask->from, std::move(chunk));
+  if (at->window.finish_read(chunk)) send(load.ask->from, std::move(chunk));
+  read_next(*at, load.ask->from);
   return {};
 }
 

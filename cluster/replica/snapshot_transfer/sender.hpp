@@ -4,6 +4,7 @@
 #pragma once
 
 #include "cluster/replica/context.hpp"
+#include "cluster/replica/snapshot_transfer/send_window.hpp"
 
 #include <optional>
 #include <vector>
@@ -26,6 +27,8 @@ class snapshot_sender {
   void close_all();
   /// The log must be kept above this index: for a running copy, or for a follower that is catching up after one.
   [[nodiscard]] std::optional<log_index> lowest() const;
+  /// How much of its snapshot this follower has acknowledged; 0 if it is not copying one.
+  [[nodiscard]] std::uint64_t copied_bytes(node_id node) const;
 
  private:
   struct session {
@@ -34,6 +37,7 @@ class snapshot_sender {
     log_index at;      ///< 0 = not known yet
     bool gaps = false; ///< pull_chunk::gaps
     duration used{0};
+    send_window window{};
   };
   /// A follower that has its copy and now needs the entries that were written meanwhile.
   struct catch_up {
@@ -42,6 +46,7 @@ class snapshot_sender {
     std::uint64_t lag_max = 0; ///< entries; beyond this it is losing ground and will not catch up
     duration advanced{0};
   };
+  void read_next(session& copy, const raft::member& to);
   void finish(const session& done);
   /// Notes the follower's progress. False: the log need not be kept for it any longer.
   [[nodiscard]] bool advance(catch_up& one);

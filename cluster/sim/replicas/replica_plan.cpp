@@ -96,7 +96,7 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
   b.cut_interval = spread(chance, 5, 500);
   b.log_bytes_max = spread(chance, 100, 1 << 20);
   b.chunk_bytes = chance.chance(300) ? 1 : spread(chance, 64, 1 << 16);
-  b.install_bytes_per_s = chance.chance(200) ? 10'000 : std::size_t{1} << 30;
+  b.install_bytes_per_s = chance.chance(200) ? 200'000 : std::size_t{1} << 30;
   b.hash_every = spread(chance, 1, 100);
   p.moving = chance.chance(500) ? 0 : chance.between(100, 700);
   if (p.moving > 0 && p.shards == 1 && chance.chance(700)) p.shards = chance.between(2, 4);

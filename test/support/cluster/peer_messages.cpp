@@ -98,7 +98,8 @@ peer_content random_peer_message(random& chance) {
   case 11: return raft::peer_message{from, to, t, raft::wake{}};
   case 12: {
     const auto where = yes() ? family::queue : family::body;
-    return bulk_message{from, to, pull_request{{n() | 1}, where, bytes_of(chance, 30), yes()}};
+    return bulk_message{from, to,
+                        pull_request{{n() | 1}, where, bytes_of(chance, 30), yes(), static_cast<std::uint32_t>(n())}};
   }
   default: return bulk_message{from, to, chunk_of(chance)};
   }
