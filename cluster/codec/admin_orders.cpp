@@ -39,8 +39,8 @@ result<shard_seen> read(const proto::seen_shard& in) {
                  {in.configured()}, in.changing(), {}, in.bytes()};
   if (!sound(out.config)) return bad_order("report has an invalid membership");
   for (const auto& m : in.members()) {
-    member_seen seen{codec::read(m.who()), m.heard(), m.caught_up(), {m.caught_up_since_ms()},
-                     m.lag(),              m.damaged(), m.installing()};
+    member_seen seen{codec::read(m.who()), m.heard(),      m.caught_up(),   {m.caught_up_since_ms()}, m.lag(),
+                     m.damaged(),          m.installing(), m.copied_bytes()};
     const bool twice = std::ranges::find(out.members, seen.who, &member_seen::who) != out.members.end();
     if (twice || !is_member(out.config, seen.who)) return bad_order("report lists a duplicate replica or a non-member");
     out.members.push_back(seen);
@@ -79,6 +79,7 @@ void write_order(proto::report_order& out, const report_order& in) {
       seen.set_lag(m.lag);
       seen.set_damaged(m.damaged);
       seen.set_installing(m.installing);
+      seen.set_copied_bytes(m.copied_bytes);
     }
     for (const auto& v : s.votes) {
       auto& votes = *shard.add_votes();

@@ -102,12 +102,16 @@ shard_seen group_watch::see(const group_told& told, instant now) {
       const auto match = at == told.followers.end() ? 0 : at->match.value;
       m.lag = told.committed.value - std::min(match, told.committed.value);
       m.installing = at != told.followers.end() && at->installing;
+      if (m.installing) m.copied_bytes = at->copied_bytes;
     }
-    // Few entries may be many bytes, so for a newcomer it takes more; a busy voter may be read back for now and then.
-    const bool level = votes || (at != told.followers.end() && at->from_memory);
-    m.caught_up = m.heard && !m.damaged && !m.installing && level && m.lag <= limits::log_entries_kept;
     const auto known = std::ranges::find_if(
       seen_, [&](const seen& s) { return s.shard == told.shard && s.who == who; });
+    // A thousand entries can be a gigabyte, so a replica that is new or was away must first reach the end of the log.
+    // After that, a busy voter may need entries from the disk now and then.
+    constexpr std::uint64_t in_flight_entries = 16;
+    const bool level = (votes && (known != seen_.end() || m.lag <= in_flight_entries)) ||
+                       (at != told.followers.end() && at->from_memory);
+    m.caught_up = m.heard && !m.damaged && !m.installing && level && m.lag <= limits::log_entries_kept;
     if (m.caught_up) {
       m.caught_up_since = known == seen_.end() ? now : known->since;
       if (known == seen_.end()) seen_.push_back({told.shard, who, now});

@@ -35,7 +35,8 @@ std::string sickness(const view_index& seen, const node_entry& e) {
 
 bool all_go_on(const view_index& seen, const std::function<bool(node_id)>& struck) {
   for (std::size_t n = 0; n < seen.view.map.shards.size(); ++n) {
-    if (!goes_on(seen, n, struck)) return false;
+    if (!has_majority(seen, n, [&](const raft::member& v) { return seen.ready(n, v) && !struck(v.node); }))
+      return false;
   }
   return true;
 }
@@ -157,6 +158,30 @@ loss can_lose(const cluster_view& view) {
   out.text = out.any_zone ? "1 zone, or any 1 node" : out.any_node ? "any 1 node" : "nothing";
   out.hint = hint_of(seen, out);
   out.said = sentence(seen, out);
+  return out;
+}
+
+std::vector<catch_up_progress> nodes_catching_up(const cluster_view& view) {
+  const view_index seen(view);
+  std::map<node_id, catch_up_progress> by_node;
+  for (std::size_t n = 0; n < view.map.shards.size(); ++n) {
+    const auto* const report = seen.report(n);
+    if (report == nullptr) continue;
+    for (const auto& member : report->members) {
+      if (!seen.answers(n, member.who) || seen.ready(n, member.who)) continue;
+      auto& progress = by_node[member.who.node];
+      ++progress.shards;
+      progress.copied_bytes += member.copied_bytes;
+      if (member.installing)
+        progress.stored_bytes += report->bytes;
+      else
+        progress.entries += member.lag;
+    }
+  }
+  std::vector<catch_up_progress> out;
+  for (const auto& entry : view.nodes)
+    if (const auto found = by_node.find(entry.node); found != by_node.end())
+      out.emplace_back(found->second).node = entry.name;
   return out;
 }
 

@@ -18,7 +18,18 @@ struct loss {
   std::string hint;                   ///< "add a third node"; may be empty
   std::string said;                   ///< the text; for "nothing" a sentence: "no node may fail: zone a is down"
 };
+/// Only voters that have caught up count as survivors, because a shard commits nothing until a majority has.
 [[nodiscard]] loss can_lose(const cluster_view& view);
+
+/// The replicas of one node that respond but are behind their leaders.
+struct catch_up_progress {
+  std::string node;
+  std::size_t shards = 0;
+  std::uint64_t entries = 0;      ///< that are missing from those which follow the log
+  std::uint64_t copied_bytes = 0; ///< received by those which need a snapshot, uncompressed
+  std::uint64_t stored_bytes = 0; ///< the size of the latter on their leaders' disks
+};
+[[nodiscard]] std::vector<catch_up_progress> nodes_catching_up(const cluster_view& view);
 
 /// Why the replicas of this node cannot replace those of another yet. Empty: it has caught up.
 [[nodiscard]] std::vector<std::string> why_not_caught_up(const cluster_view& view, node_id node);

@@ -23,12 +23,13 @@ struct node_seen {
 struct member_seen {
   raft::member who;
   bool heard = false;      ///< answers (the leader itself always)
-  /// Within limits::log_entries_kept of the leader's commit index; one that does not vote yet is read back nothing for.
+  /// It has reached the end of the leader's log, and has stayed within limits::log_entries_kept of the commit index.
   bool caught_up = false;
   instant caught_up_since; ///< while it is
   std::uint64_t lag = 0;   ///< entries
   bool damaged = false;    ///< its log or state is not what it acknowledged: it never votes again
   bool installing = false;
+  std::uint64_t copied_bytes = 0; ///< of the snapshot that it is installing
   bool operator==(const member_seen&) const = default;
 };
 

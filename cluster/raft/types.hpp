@@ -244,6 +244,7 @@ struct follower_progress {
   bool active = false; ///< heard from since the last check of the quorum, or in the period before it
   bool installing = false;
   bool from_memory = false; ///< what it lacks, if anything, was proposed a moment ago: nothing is read back for it
+  std::uint64_t copied_bytes = 0; ///< of its snapshot; set by the replica, which sends that
 };
 
 struct raft_output {

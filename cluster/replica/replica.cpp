@@ -196,7 +196,12 @@ result<void> replica::transfer(clock_reading now, node_id to) {
 
 raft::raft_status replica::group() const { return impl_->core.status(); }
 const raft::configuration& replica::members() const { return impl_->core.config(); }
-std::vector<raft::follower_progress> replica::followers() const { return impl_->core.followers(); }
+std::vector<raft::follower_progress> replica::followers() const {
+  auto all = impl_->core.followers();
+  for (auto& follower : all)
+    if (follower.installing) follower.copied_bytes = impl_->sender.copied_bytes(follower.who.node);
+  return all;
+}
 
 void replica::drain(clock_reading now) {
   impl_->advance_time(now);

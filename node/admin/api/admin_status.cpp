@@ -117,6 +117,13 @@ void describe_cluster(const admin_context& admin, json& out) {
   out["cluster"] = {{"nodes", nodes}, {"up", up}, {"zones", zones.size()}, {"epoch", seen->view.map.epoch},
                     {"shards", seen->view.map.shards.size()}, {"without_leader", seen->whole ? json(without) : json()},
                     {"short_of_replicas", seen->whole ? json(short_of) : json()}};
+  auto& catching_up = out["cluster"]["catching_up"] = json::array();
+  for (const auto& one : placement::nodes_catching_up(seen->view))
+    catching_up.push_back({{"node", one.node},
+                           {"shards", one.shards},
+                           {"entries", one.entries},
+                           {"copied_bytes", one.copied_bytes},
+                           {"stored_bytes", one.stored_bytes}});
 }
 
 } // namespace

@@ -23,6 +23,18 @@ void print_shards(const cli_json& shards) {
                  one.value("seconds", 0.0));
 }
 
+void print_catching_up(const cli_json& cluster) {
+  for (const auto& node : cluster.value("catching_up", cli_json::array())) {
+    const auto count = [&](const char* key) { return node.value(key, std::uint64_t{0}); };
+    fmt::print("copying   {} is behind on {}", node.value("node", "?"), human_count(count("shards"), "shard"));
+    if (count("stored_bytes") > 0)
+      fmt::print("   {} received, {} on the leaders' disks", human_size(count("copied_bytes")),
+                 human_size(count("stored_bytes")));
+    if (count("entries") > 0) fmt::print("   log entries to go: {}", human_count(count("entries")));
+    fmt::print("\n");
+  }
+}
+
 void print_status(const cli_json& s) {
   const auto free = number(s, "disk", "free"), total = number(s, "disk", "total");
   fmt::print("node      {}   zone {}   {}   up {}   version {}\n", s.value("node", "?"), s.value("zone", "?"),
@@ -40,6 +52,7 @@ void print_status(const cli_json& s) {
     fmt::print("cluster   {} of {} nodes respond, {} zones   {} shards, {} without leader, {} short of replicas\n",
                known("up"), known("nodes"), known("zones"), known("shards"), known("without_leader"),
                known("short_of_replicas"));
+    print_catching_up(*c);
   }
   const auto& traffic = s.at("traffic");
   fmt::print("traffic   {:.1f} changes/s over the last {}   {} in total\n", traffic.value("commands_per_s", 0.0),

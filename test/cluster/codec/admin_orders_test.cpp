@@ -20,6 +20,7 @@ shard_seen seen_shard() {
   m.who = three;
   m.lag = 8;
   m.damaged = m.installing = true;
+  m.copied_bytes = 12345;
   out.members.push_back(m);
   out.votes = {{"a", 120, 3, 0, true}, {"b", 4, 0, 61, false}};
   return out;

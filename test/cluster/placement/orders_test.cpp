@@ -171,3 +171,10 @@ TEST_CASE("a cluster of one is founded when every shard was reported, alone on t
   CHECK_FALSE(founding_map(first_member.node, 2, reported));
   CHECK_FALSE(founding_map(second_member.node, 2, {alone(0, 1), alone(1, 1), alone(2, 1)}));
 }
+
+TEST_CASE("a returning voter must reach the end of the log, and may lag a little afterwards") {
+  group_watch watch;
+  CHECK_FALSE(watch.see(told({1}, {900}, {10}), {100}).members[1].caught_up);
+  CHECK(watch.see(told({1}, {900}, {900}), {200}).members[1].caught_up);
+  CHECK(watch.see(told({1}, {1400}, {900}), {300}).members[1].caught_up);
+}

@@ -95,6 +95,26 @@ TEST_CASE("what the cluster can lose counts only replicas that can write") {
   CHECK(placement::can_lose(world.view()).stopped.size() == world.groups.size());
 }
 
+TEST_CASE("what the cluster can lose counts only replicas that have caught up") {
+  three world;
+  auto view = world.view();
+  CHECK(placement::nodes_catching_up(view).empty());
+  for (auto& replica : view.shards.back().members) {
+    if (replica.who.node != world.b) continue;
+    replica.caught_up = false;
+    replica.lag = 5000;
+  }
+  const auto loss = placement::can_lose(view);
+  CHECK(loss.said == "no node may fail: replicas are being copied");
+  CHECK(loss.needed_nodes == std::vector{world.a, world.c});
+  CHECK(loss.stopped.empty());
+  const auto progress = placement::nodes_catching_up(view);
+  REQUIRE(progress.size() == 1);
+  CHECK(progress[0].node == "n2");
+  CHECK(progress[0].shards == 1);
+  CHECK(progress[0].entries == 5000);
+}
+
 TEST_CASE("only the sick node is safe to stop") {
   three world;
   for (const auto node : {world.a, world.b, world.c}) CHECK(may_stop(world, node));
