@@ -1,9 +1,11 @@
 #include "node/cli/bench/bench_requests.hpp"
 
+#include "cluster/base/random.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>
 
+#include <cstring>
 #include <iterator>
 
 namespace burrow::bench {
@@ -41,7 +43,17 @@ void append_request(std::string& out, const workload& what, std::string_view met
 
 void append_body(std::string& out, std::uint64_t n, std::size_t size) {
   fmt::format_to(std::back_inserter(out), "{:016}", n);
-  if (size > digits) out.append(size - digits, 'x');
+  if (size <= digits) return;
+  // Random characters from '#' to 'B': JSON needs no escape for them, and LZ4 finds nothing to remove.
+  constexpr std::uint64_t each_byte = 0x0101010101010101;
+  random generator(n);
+  const auto begin = out.size(), end = begin + size - digits;
+  out.resize(end + sizeof(std::uint64_t));
+  for (auto at = begin; at < end; at += sizeof(std::uint64_t)) {
+    const std::uint64_t characters = (generator.next() & 31 * each_byte) + std::uint64_t{'#'} * each_byte;
+    std::memcpy(&out[at], &characters, sizeof characters);
+  }
+  out.resize(end);
 }
 
 bool none_failed(std::string_view json) {
