@@ -10,12 +10,20 @@ namespace burrow {
 
 /// The last `digits` digits of a number.
 inline void append_hex(std::string& out, std::uint64_t value, int digits) {
-  for (int shift = 4 * (digits - 1); shift >= 0; shift -= 4) out += "0123456789abcdef"[value >> shift & 15];
+  const auto begin = out.size();
+  out.append(static_cast<std::size_t>(digits), '0');
+  char* const first = out.data() + begin;
+  for (int i = digits - 1; i >= 0; --i, value >>= 4) first[i] = "0123456789abcdef"[value & 15];
 }
 
 inline void append_hex(std::string& out, std::span<const unsigned char> bytes) {
-  out.reserve(out.size() + 2 * bytes.size());
-  for (const auto byte : bytes) append_hex(out, byte, 2);
+  const auto begin = out.size();
+  out.append(2 * bytes.size(), '0');
+  char* next = out.data() + begin;
+  for (const auto byte : bytes) {
+    *next++ = "0123456789abcdef"[byte >> 4];
+    *next++ = "0123456789abcdef"[byte & 15];
+  }
 }
 
 } // namespace burrow

@@ -3,6 +3,7 @@
 #include "actors/text/ascii.hpp"
 #include "actors/text/base64.hpp"
 #include "actors/text/json_members.hpp"
+#include "actors/text/json_plain.hpp"
 #include "actors/text/json_write.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 
@@ -177,13 +178,11 @@ std::size_t bytes_of(const typed_value* x) { return x->name.size() + x->type.siz
 } // namespace
 
 bool is_text(std::string_view body) {
-  const auto refused = [](char c) {
-    const auto byte = static_cast<unsigned char>(c);
-    return byte < 0x20 && c != '\t' && c != '\n' && c != '\r';
-  };
+  const char* const end = body.data() + body.size();
+  for (const char* at = body.data(); (at = find_control_byte(at, end)) != end; ++at)
+    if (*at != '\t' && *at != '\n' && *at != '\r') return false;
   // U+FFFE and U+FFFF are the only others that UTF-8 has and that are not allowed.
-  return std::ranges::none_of(body, refused) && body.find("\xEF\xBF\xBE") == body.npos &&
-         body.find("\xEF\xBF\xBF") == body.npos && utf8_is_valid(body);
+  return body.find("\xEF\xBF\xBE") == body.npos && body.find("\xEF\xBF\xBF") == body.npos && utf8_is_valid(body);
 }
 
 std::string check_and_sort(std::vector<typed_value>& attributes, attribute_rules rules) {

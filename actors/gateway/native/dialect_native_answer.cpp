@@ -332,6 +332,7 @@ http_response native_dialect::one(const http_request& request, const plan& made,
     if (code != errc::ok) return problem_response(request, {problem_of(code), entry_refusal_detail(made, code), {}});
     const auto& item = reply->items[0];
     http_response out;
+    out.fields.reserve(6);
     if (reply->replayed) add_replayed(out);
     if (reply->dropped > 0) out.fields.emplace_back("Burrow-Dropped", std::to_string(reply->dropped));
     if (item.status == queue::insert_status::duplicate) {
@@ -345,9 +346,11 @@ http_response native_dialect::one(const http_request& request, const plan& made,
       const std::string id = item.name.empty() ? item.id.text26() : item.name;
       out.status = 201;
       out.fields.emplace_back("Content-Type", "application/json");
-      out.body = "{\"id\": \"" + id + "\"}";
-      const auto path = request.public_path();
-      out.fields.emplace_back("Location", path.substr(0, path.rfind('/') + 1) + id);
+      out.body.reserve(id.size() + 10);
+      out.body.append(R"({"id": ")").append(id).append("\"}");
+      auto& location = out.fields.emplace_back("Location", request.forwarded.prefix).second;
+      location.reserve(location.size() + request.path.size() + id.size());
+      location.append(request.path.substr(0, request.path.rfind('/') + 1)).append(id);
     } else if (out.status == 201) {
       out.fields.emplace_back("Location", request.public_path());
     }

@@ -579,7 +579,7 @@ const native_route& route_of(place_kind kind) {
 
 place_kind place_of_tail(std::string_view tail) {
   for (const auto& r : routes) {
-    if (r.path.substr(r.path.rfind('/') + 1) == tail) return r.kind;
+    if (r.path.ends_with(tail) && r.path.substr(r.path.rfind('/') + 1) == tail) return r.kind;
   }
   return place_kind::nowhere;
 }

@@ -13,6 +13,10 @@ constexpr std::size_t signed_parameters_max = 2000;
 
 /// Runs of blanks count as one.
 void append_value(std::string& out, std::string_view value) {
+  if (value.find(' ') == std::string_view::npos && value.find('\t') == std::string_view::npos) {
+    out += value;
+    return;
+  }
   bool blank = false;
   for (const char c : trimmed(value)) {
     const bool is_blank = c == ' ' || c == '\t';
