@@ -77,6 +77,39 @@ class postgres_sender final : public postgres_dialect {
   std::uint64_t committed_ = 0;
 };
 
+/// Inserts `batch` messages per transaction with a binary COPY. Each call of ask() appends one row.
+class postgres_copier final : public postgres_dialect {
+ public:
+  postgres_copier(const std::string& table, std::size_t size, std::size_t batch)
+      : begin_(message('Q', "COPY " + table + " (body) FROM STDIN (FORMAT binary)" + '\0') +
+               message('d', std::string{"PGCOPY\n\xFF\r\n"} + '\0' + int32(0) + int32(0)))
+      , row_(message('d', int16(1) + int32(size) + std::string(size, 'x')))
+      , batch_(batch) {}
+  void greet(greeting& with) override { log_in(with, ""); }
+  void ask(std::string& out, std::uint64_t number) override {
+    if ((number - 1) % batch_ == 0) out += begin_;
+    out += row_;
+    is_last_ = number % batch_ == 0;
+  }
+  void finish(std::string& out) override {
+    if (is_last_) out += message('d', "\xFF\xFF") + message('c');
+  }
+  std::size_t hear(std::string_view in, std::string&, const std::function<void(answer)>& each) override {
+    std::size_t taken = 0;
+    while (const auto size = message_size(in.substr(taken))) {
+      if (in[taken] == 'Z') each({++committed_ * batch_, true, true});
+      taken += size;
+    }
+    return taken;
+  }
+
+ private:
+  std::string begin_, row_;
+  std::size_t batch_;
+  bool is_last_ = false;
+  std::uint64_t committed_ = 0;
+};
+
 /// Deletes the oldest rows that no other worker has locked, and acknowledges them by committing. This is cheaper than
 /// a lease, which would write each row again. A table has no long poll, so a worker that finds nothing pauses.
 class postgres_worker final : public postgres_dialect {

@@ -112,6 +112,34 @@ class http_dialect : public dialect {
   std::uint64_t answered_ = 0;
 };
 
+/// Sends `batch` messages per request. Each call of ask() appends one entry of it.
+class http_batch_dialect final : public http_dialect {
+ public:
+  http_batch_dialect(std::string queue, std::size_t size, std::size_t batch)
+      : http_dialect(std::move(queue), size, 0)
+      , batch_(batch) {}
+  void ask(std::string& out, std::uint64_t number) override {
+    constexpr std::string_view envelope = R"({"messages":[)", entry = R"({"body":")";
+    if ((number - 1) % batch_ == 0) {
+      const auto length = envelope.size() + batch_ * (entry.size() + body().size() + 3) + 1;
+      out += "POST " + path() + "/~messages HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n";
+      out.append("Content-Length: " + std::to_string(length) + "\r\n\r\n").append(envelope);
+    }
+    out.append(entry).append(body());
+    is_last_ = number % batch_ == 0;
+  }
+  void finish(std::string& out) override { out += is_last_ ? "\"}]}" : "\"},"; }
+  std::size_t hear(std::string_view in, std::string& out, const std::function<void(answer)>& each) override {
+    return http_dialect::hear(in, out, [&](answer response) { each({response.number * batch_, all_stored_, true}); });
+  }
+
+ private:
+  void came(std::string_view response) override { all_stored_ = response.starts_with("{\"failed\": 0"); }
+
+  std::size_t batch_;
+  bool is_last_ = false, all_stored_ = false;
+};
+
 /// Persistent messages to a quorum queue through the default exchange, publisher confirms on.
 class amqp_dialect : public dialect {
  public:

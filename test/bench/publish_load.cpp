@@ -7,6 +7,8 @@
 //   from a queue that has enough. sns publishes to the ARN of a topic.
 //   CONNECTIONS are spread over the ports of 127.0.0.1, WINDOW requests in flight on each (take: 1).
 //   messages=N     ends after so many
+//   batch=N        messages per request (http) or COPY (postgres); WINDOW and messages must be multiples of it
+//   step=N         reports in "steps" the seconds that had passed after every N messages
 //   rate=N         sends so many a second, evenly
 //   queues=N       spreads them over so many queues (http)
 //   workers=N      more connections, which take them (not sqs or sns); times are then from sending to delivery
@@ -59,11 +61,13 @@ struct options {
   std::vector<int> ports;
   std::size_t connections = 64, window = 1, size = 1024;
   std::size_t messages = no_bound, undelivered = no_bound, rate = 0, queues = 1, workers = 0;
-  std::size_t limit = 10, separate = 0, random = 0, partial = 0, handshake = 0;
+  std::size_t limit = 10, separate = 0, random = 0, partial = 0, handshake = 0, batch = 1, step = no_bound;
   double seconds = 5;
 };
 
 std::unique_ptr<dialect> make_dialect(const options& o, std::size_t who) {
+  if (o.kind == "http" && o.batch > 1) return std::make_unique<http_batch_dialect>(o.target, o.size, o.batch);
+  if (o.kind == "postgres" && o.batch > 1) return std::make_unique<postgres_copier>(o.target, o.size, o.batch);
   if (o.kind == "http") return std::make_unique<http_dialect>(o.target, o.size, who, o.queues);
   if (o.kind == "redis") return std::make_unique<redis_dialect>(o.target, o.size);
   if (o.kind == "amqp") return std::make_unique<amqp_dialect>(o.target, o.size);
@@ -179,9 +183,9 @@ class load {
     const double took = std::chrono::duration<double>(ended_ - begun_).count();
     const auto count = static_cast<double>(micros_.size());
     std::printf("{\"messages\": %zu, \"errors\": %zu, \"seconds\": %.3f, \"rate\": %.1f, \"client_cpu_us\": %.2f, "
-                "\"p50\": %.0f, \"p99\": %.0f, \"p999\": %.0f, \"max\": %.0f}\n",
+                "\"p50\": %.0f, \"p99\": %.0f, \"p999\": %.0f, \"max\": %.0f, \"steps\": [%s]}\n",
                 micros_.size(), errors_, took, count / took, (micros(used.ru_utime) + micros(used.ru_stime)) / count,
-                at(0.5), at(0.99), at(0.999), at(1));
+                at(0.5), at(0.99), at(0.999), at(1), steps_.c_str());
   }
   [[nodiscard]] bool sound() const { return errors_ == 0 && !micros_.empty(); }
 
@@ -262,6 +266,8 @@ private:
   void note_time(steady::time_point since) {
     ended_ = last_;
     micros_.push_back(std::chrono::duration<float, std::micro>(last_ - since).count());
+    if (micros_.size() % o_.step == 0)
+      steps_ += (steps_.empty() ? "" : ", ") + std::to_string(std::chrono::duration<double>(last_ - begun_).count());
   }
 
   [[nodiscard]] double at(double share) const {
@@ -277,6 +283,7 @@ private:
   std::set<std::size_t> paused_; ///< senders with room in their window
   deliveries got_;
   std::vector<float> micros_;
+  std::string steps_;
   std::vector<char> buffer_ = std::vector<char>(std::size_t{256} << 10);
   steady::time_point begun_, until_, last_;
   steady::time_point ended_; ///< of the last message that counts
@@ -300,7 +307,7 @@ options read_options(char** argv) {
   const std::map<std::string_view, std::size_t*> named{
       {"messages", &o.messages}, {"undelivered", &o.undelivered}, {"rate", &o.rate},     {"queues", &o.queues},
       {"limit", &o.limit},       {"separate", &o.separate},       {"random", &o.random}, {"workers", &o.workers},
-      {"partial", &o.partial},   {"handshake", &o.handshake}};
+      {"partial", &o.partial},   {"handshake", &o.handshake},     {"batch", &o.batch},   {"step", &o.step}};
   for (char** word = argv + 8; *word != nullptr; ++word) {
     const char* const value = std::strchr(*word, '=');
     const auto found = value == nullptr ? named.end() : named.find({*word, value});
@@ -310,6 +317,8 @@ options read_options(char** argv) {
   if (o.size < deliveries::stamp_bytes) throw std::runtime_error("a message has 24 bytes at least");
   if (o.ports.empty() || o.connections + o.workers == 0 || o.window == 0 || !(o.seconds > 0))
     throw std::runtime_error("a number is missing");
+  if (o.step == 0 || o.batch == 0 || o.window % o.batch != 0 || (o.messages != no_bound && o.messages % o.batch != 0))
+    throw std::runtime_error("step and batch must be positive, and batch must divide WINDOW and messages");
   return o;
 }
 
