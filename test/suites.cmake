@@ -106,6 +106,7 @@ if(codename STREQUAL "bookworm")
   # Elsewhere it would report that no suite runs the two scripts above.
   burrow_test(registered PART lint COST 2 COMMAND test/lint/registered.py ${PROJECT_BINARY_DIR})
 endif()
+burrow_test(site PART lint COST 5 COMMAND deploy/site ${PROJECT_BINARY_DIR}/site)
 burrow_test(dashboard_types PART lint COMMAND tsc -p node/dashboard)
 burrow_test(javascript_client PART lint COST 3 COMMAND test/lint/javascript_client.sh)
 burrow_test(generated_types PART lint COMMAND test/lint/fresh_types.sh)
