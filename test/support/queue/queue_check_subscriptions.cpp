@@ -51,8 +51,10 @@ subscriptions_check check_subscriptions(const map_view& state) {
     if (!x) return {"undecodable subscription\n", {}};
     const subscription& record = x->record;
     out.tenants.push_back(x->source.tenant);
+    const message_id id = message_id::parse26(record.id).value();
     wanted[x->source].subscribers.push_back(
-        {message_id::parse26(record.id).value(), record.expires, record.options.controls.copies_arrivals});
+        x->is_closed ? subscriber{id, instant{1}}
+                     : subscriber{id, record.expires, record.options.controls.copies_arrivals});
     queue_fanout& delivery = wanted[x->delivery_queue()];
     delivery.is_delivery = true;
     delivery.upkeep.max_backlog = record.options.controls.max_backlog;

@@ -34,20 +34,29 @@ struct fanout_model {
   /// A queue on the other shard stands for what is on its way there.
   std::map<std::string, std::vector<item>> queues;
   std::map<std::pair<std::string, std::uint64_t>, subscription> subscriptions; ///< by source and kind
+  /// From version 7, the backlog for a queue still moves after its subscription has ended, unless that was paused.
+  bool drains = false;
+  std::vector<std::pair<std::string, std::uint64_t>> closed;
 
   template <class Which>
   void unsubscribe(Which which) {
     std::erase_if(subscriptions, [&](const auto& one) {
-      if (which(one)) queues.erase(delivery_of(one.first.first, one.first.second));
-      return which(one);
+      if (!which(one)) return false;
+      if (drains && one.first.second >= near_kind && !one.second.paused)
+        closed.push_back(one.first);
+      else
+        queues.erase(delivery_of(one.first.first, one.first.second));
+      return true;
     });
   }
   void expire(instant now) {
     unsubscribe([&](const auto& one) { return one.second.expires != no_instant && one.second.expires <= now; });
   }
   void forward() {
-    for (const auto& [which, one] : subscriptions) {
-      if (which.second < near_kind || one.paused) continue;
+    auto moving = std::exchange(closed, {});
+    for (const auto& [which, one] : subscriptions)
+      if (which.second >= near_kind && !one.paused) moving.push_back(which);
+    for (const auto& which : moving) {
       for (const auto& copy : std::exchange(queues[delivery_of(which.first, which.second)], {}))
         queues[target_of(which.first, which.second)].push_back(copy);
     }
@@ -68,7 +77,8 @@ struct fanout_model {
     const std::pair which{source, message_id::parse26(what.id).value().low};
     const bool exists = subscriptions.contains(which), creates = what.action == queue::subscribe_action::create;
     if (exists == creates) return exists ? errc::subscription_exists : errc::subscription_not_found;
-    if (creates && is_name_taken) return errc::already_exists;
+    if (creates && (is_name_taken || !queues[delivery_of(source, which.second)].empty())) return errc::already_exists;
+    std::erase(closed, which);
     if (what.action == queue::subscribe_action::erase) {
       unsubscribe([&](const auto& one) { return one.first == which; });
       return errc::ok;
@@ -92,6 +102,7 @@ class fanout_run : subscriptions_fixture {
       : chance_(seed)
       , version_(version) {
     enable_version();
+    model_.drains = version >= queue::version_0_4;
     state.vary_pages.emplace(seed);
   }
 
