@@ -26,8 +26,9 @@ constexpr scraped_metric scraped_metric_rows[] = {
     {"burrow_queue_rate_wait_seconds", "account, queue, partition",
      "Time until the rate of a queue allows the next take. Only while the rate is used up."},
     {"burrow_queue_discarded_messages_total", "account, queue, partition, source, subscription, reason",
-     "Messages that a queue has discarded: expired, dropped, given_up, subscription_expired or subscription_deleted. The series starts with "
-     "the first one, and remains while the queue is empty. Only a delivery queue has source and subscription."},
+     "Messages that a queue has discarded: expired, dropped, given_up, subscription_expired or subscription_deleted. "
+     "The series starts with the first one, and remains while the queue is empty. "
+     "Only a delivery queue has source and subscription."},
     {"burrow_queue_unexpected_discard_age_seconds", "account, queue, partition, source, subscription",
      "Time since a queue last discarded a message. Discards do not count while the queue has overflow = drop_oldest "
      "or only feeds subscriptions."},

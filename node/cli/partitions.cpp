@@ -33,7 +33,7 @@ void note_unkeyed_partitions(const cli_json& stats) {
   const auto layout = layout_in(stats);
   if (layout.keyed >= layout.partitions()) return;
   fmt::print(stderr,
-             "note: messages with a group, id, producer or idempotency key use {0} of the {1} partitions. To use all, "
+             "note: messages with a group, id or producer use {0} of the {1} partitions. To use all, "
              "pause inserts, let the queue drain and its remembered keys expire, and set partitions={1} again\n",
              unsigned{layout.keyed}, layout.partitions());
 }

@@ -28,12 +28,12 @@ std::vector<finding> diagnose_partitions(const std::vector<partitioned_queue>& q
       continue;
     }
     const auto name = one.name.tenant + '/' + one.name.queue;
-    out.push_back({severity::warn, "partitions", name,
-                   fmt::format("messages with a group, id, producer or idempotency key use {} of its {} partitions",
-                               one.keyed, one.partitions),
-                   fmt::format("to use all, pause inserts, let the queue drain and its remembered keys expire, and run "
-                               "burrow queue settings {} partitions={}",
-                               name, one.partitions)});
+    out.push_back(
+        {severity::warn, "partitions", name,
+         fmt::format("messages with a group, id or producer use {} of its {} partitions", one.keyed, one.partitions),
+         fmt::format("to use all, pause inserts, let the queue drain and its remembered keys expire, and run "
+                     "burrow queue settings {} partitions={}",
+                     name, one.partitions)});
   }
   if (unnamed > 0)
     out.push_back({severity::warn, "partitions", "queues", fmt::format("the same applies to {} more", unnamed),

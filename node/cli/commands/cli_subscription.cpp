@@ -468,7 +468,7 @@ std::vector<cli_command> subscription_commands() {
        subscription_pause_flags, 0, 2, resume_subscription},
       {"subscription delete",
        "burrow subscription delete ACCOUNT/QUEUE ID",
-       "Delete a subscription and its undelivered messages.",
+       "Delete a subscription and its undelivered messages. Copies on their way to a queue still arrive.",
        subscription_example("delete"),
        {},
        2,

@@ -42,7 +42,7 @@ export function partitions(at: Place) {
     advice.hidden = keyed >= all.length;
     say(
       advice,
-      `Messages with a group, id, producer or idempotency key use ${keyed} of the ${all.length} partitions. To use ` +
+      `Messages with a group, id or producer use ${keyed} of the ${all.length} partitions. To use ` +
         "all, pause inserts, let the queue drain and its remembered keys expire, and set the number again with " +
         "burrow queue settings.",
     );
