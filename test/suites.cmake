@@ -109,7 +109,6 @@ endif()
 burrow_test(site PART lint COST 5 COMMAND deploy/site ${PROJECT_BINARY_DIR}/site)
 burrow_test(dashboard_types PART lint COMMAND tsc -p node/dashboard)
 burrow_test(javascript_client PART lint COST 3 COMMAND test/lint/javascript_client.sh)
-burrow_test(generated_types PART lint COMMAND test/lint/fresh_types.sh)
 
 # burrow_world(name world first count [option...]): the default check runs the first third of the seeds, and `sim` runs all.
 function(burrow_world name world first count)
@@ -167,6 +166,7 @@ foreach(suite ${node_suites})
 endforeach()
 burrow_test(crash_loop PART suites COST 30 COMMAND test/python test/node/crash_loop.py --rounds 10 --seed 1)
 burrow_test(dashboard PART node COST 90 HEAVY COMMAND test/dashboard/browser_test.py)
+burrow_test(generated_types PART node COST 1 COMMAND test/lint/fresh_types.sh)
 burrow_test(generated_settings PART node COST 1 COMMAND test/lint/fresh_settings.sh)
 
 # The corners of test/support/matrix.py. The default check runs the conformance suites in the plain corner. CI runs them,

@@ -1,22 +1,20 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """The types of node/dashboard/src/api.ts say what the schemas of the two OpenAPI documents say.
 
 usage: api_types.py [--write]     exit 1 if the file is old
+Needs build/dev/burrow, or the program that BURROW_BINARY names.
 """
 import difflib
 import glob
 import json
 import os
-import re
 import sys
+
+from lint.reference_pages import native_schemas
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 ADMIN_SCHEMAS = 'node/admin/api/schemas/*.json'
-NATIVE_SCHEMAS = 'actors/gateway/native/openapi/openapi_schemas.cpp'
-# Schemas that the program generates. fresh_settings.sh keeps these copies up to date.
-GENERATED = {'SettingsValues': 'node/dashboard/src/queue_settings.json'}
 TARGET = 'node/dashboard/src/api.ts'
-SCHEMA = re.compile(r'\{"(\w+)",\s*R"\((.*?)\)"\}', re.S)
 HEAD = '// Types of the answers of /admin/v1 and of the native API. Generated: test/lint/fresh_types.sh --write.\n'
 
 
@@ -55,18 +53,9 @@ def admin_schemas():
             yield from json.load(f).items()
 
 
-def native_schemas():
-    with open(os.path.join(ROOT, NATIVE_SCHEMAS), encoding='utf-8') as f:
-        for name, text in SCHEMA.findall(f.read()):
-            yield name, json.loads(text)
-    for name, path in GENERATED.items():
-        with open(os.path.join(ROOT, path), encoding='utf-8') as f:
-            yield name, json.load(f)
-
-
 def types():
     out = HEAD
-    for space, schemas in (('admin', admin_schemas()), ('native', native_schemas())):
+    for space, schemas in (('admin', admin_schemas()), ('native', native_schemas().items())):
         out += f'\nexport namespace {space} {{\n'
         for name, schema in schemas:
             out += f'  export type {name} = {type_of(schema)};\n'
