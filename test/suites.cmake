@@ -251,6 +251,7 @@ burrow_test(schedule_zones PART scenarios COST 30 COMMAND test/python test/node/
 burrow_test(schedules PART timing COST 260 ALONE
   COMMAND test/python test/node/schedule_cluster_test.py --timing failover midnight)
 burrow_test(cron_parser PART clients COST 30 COMMAND test/python test/node/schedule_cluster_test.py cron_parser)
+burrow_test(spread_keys PART scenarios COST 15 COMMAND test/python test/node/spread_keys_test.py --full)
 burrow_test(warnings PART scenarios COST 15 COMMAND test/python test/node/warnings_test.py --full)
 burrow_test(webhook_progress PART scenarios COST 120 COMMAND test/python test/node/webhook_progress_test.py --full)
 burrow_test(webhook_receivers PART scenarios COST 120 COMMAND test/python test/node/webhook_receivers_test.py --full)

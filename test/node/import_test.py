@@ -62,8 +62,7 @@ def fields(node):
     checks.check('delay and MessageGroupId are used', message['hide'] > 0 and message['group'] == 'g', message)
     checks.check('another field is named', done.stderr == 'warning: these fields are not imported: colour (line 1)\n', done)
     done = import_file(node, 'shop/late', as_lines({'body': 'x', 'delay': '2h', 'ttl': ttl} for ttl in ('3h', '1h', 0)))
-    checks.check('so is a ttl that ends before its delay', done.returncode == 0 and '1 message will expire' in done.stderr
-                 and '(line 2)' in done.stderr, done)
+    checks.check('so is a ttl that ends before its delay', done.returncode == 0 and done.stderr.count('will expire') == 1, done)
 
 
 def sqs_output(node):

@@ -22,6 +22,11 @@ REQUESTS: list[tuple[Any, ...]] = [
     ('unknown-field', 'POST', 'plain/~messages', {'messages': [{'id': 'a'}], '\r\nX: \u00e9' * 999: 1}),
     ('unknown-field', 'POST', 'plain/~ack?take=true&hide=5', {'messages': [{'id': 'a', 'outcome': 'retry'}]}),
     (None, 'POST', 'plain/~messages', {'messages': [{'body': 1, 'hide': 5, 'claims': 3, 'priority': 0}]}),
+    ('ignored-parameter', 'PUT', 'plain/b?wait=5', b'x'),
+    ('ignored-parameter', 'GET', 'plain?' + '%0D%0AX:%FF' * 99 + '=1'),
+    ('ignored-parameter', 'GET', 'plain/~schedules?limt=1'),
+    ('ignored-parameter', 'POST', 'plain/~ack?hide=5', {'messages': [{'id': 'b'}]}),
+    (None, 'POST', 'plain/~ack?take=true&hide=5&limit=1', {'messages': []}),
     ('priority-lowered', 'PUT', 'plain/urgent?priority=1', b'x'),
     (None, 'PUT', 'ranked/~settings', {'priorities': 3}),
     (None, 'PUT', 'ranked/a?priority=2', b'x'),
@@ -79,9 +84,9 @@ def policies(node: Node) -> None:
     send(code, 'CreateQueue', {'QueueName': 'locked', 'Attribute.1.Name': 'Policy', 'Attribute.1.Value': deny,
                                'Attribute.2.Name': 'MessageRetentionPeriod', 'Attribute.2.Value': '600'})
     send(code, 'CreateTopic', {'Name': 'news', 'Attributes.entry.1.key': 'Policy', 'Attributes.entry.1.value': deny})
-    send('expires-before-due', 'SendMessage', {'QueueUrl': 'locked', 'MessageBody': 'x', 'DelaySeconds': '900'})
     set_policies(code, json.dumps({'Statement': {'Effect': 'Deny'}}))
-    checks.check('doctor reports both', eventually(lambda: 'applies to 1 more' in cli(node, 'doctor').stdout, 60))
+    checks.check('doctor reports both, without any message', eventually(lambda: 'applies to 1 more' in cli(node, 'doctor').stdout, 60))
+    send('expires-before-due', 'SendMessage', {'QueueUrl': 'locked', 'MessageBody': 'x', 'DelaySeconds': '900'})
     set_policies(None, json.dumps({'Statement': [{'Sid': 'Deny', 'Effect': 'Allow'}]}))
     checks.check('until they are corrected', eventually(lambda: 'Deny' not in cli(node, 'doctor').stdout, 60))
 
