@@ -2,22 +2,12 @@
 
 #include "actors/gateway/aws/common/sigv4.hpp"
 #include "actors/gateway/aws/common/sigv4_canonical.hpp"
-#include "actors/text/json_document.hpp"
 #include "actors/text/json_scan.hpp"
 
 #include <algorithm>
 
 namespace burrow::sns {
 namespace {
-
-/// The order of the fields of an object does not count. parse_json() limits the depth.
-bool is_same_json(const nlohmann::ordered_json& a, const nlohmann::ordered_json& b) {
-  if (!a.is_structured() || a.type() != b.type() || a.size() != b.size()) return a == b;
-  if (a.is_array()) return std::equal(a.begin(), a.end(), b.begin(), is_same_json);
-  for (const auto& field : a.items())
-    if (!b.contains(field.key()) || !is_same_json(field.value(), b.at(field.key()))) return false;
-  return true;
-}
 
 /// arn:PARTITION:SERVICE:REGION:ACCOUNT:RESOURCE. Any partition and region will do, as for SQS.
 struct arn_parts {
@@ -139,14 +129,6 @@ refusal refusal_of_subscribe(const request& r, const queue::subscription_reply& 
 
 bool has_signature(const http_request& head) {
   return !head.field("authorization").empty() || head.query.find("X-Amz-Signature=") != std::string_view::npos;
-}
-
-bool is_json_object(std::string_view text) { return json_scan{text}.take('{') && json_is_valid(text); }
-
-bool is_same_value(std::string_view a, std::string_view b) {
-  if (a == b) return true;
-  if (!is_json_object(a) || !is_json_object(b)) return false;
-  return json_compact(a) == json_compact(b) || is_same_json(parse_json(a), parse_json(b));
 }
 
 bool is_no_policy(std::string_view value) { return value.empty() || is_same_value(value, "{}"); }

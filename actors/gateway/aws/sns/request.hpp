@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/gateway/api/step.hpp"
+#include "actors/gateway/aws/common/same_value.hpp"
 #include "actors/gateway/aws/sqs/request.hpp"
 #include "actors/gateway/aws/sns/parameters.hpp"
 #include "actors/gateway/aws/sns/refusal.hpp"
@@ -64,10 +65,9 @@ struct subscription_name {
 /// Whether the request claims to be signed. The signature may be wrong.
 [[nodiscard]] bool has_signature(const http_request& head);
 
-/// Whether two values of an attribute are the same, apart from the white space of JSON.
-[[nodiscard]] bool is_same_value(std::string_view a, std::string_view b);
+using aws::is_same_value;
 /// Whether a value removes a policy, or leaves it unset.
 [[nodiscard]] bool is_no_policy(std::string_view value);
-[[nodiscard]] bool is_json_object(std::string_view text);
+using aws::is_json_object;
 
 } // namespace burrow::sns

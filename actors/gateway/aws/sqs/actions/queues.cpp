@@ -1,4 +1,5 @@
 // Creating, reading, changing and deleting queues (proto/api/sqs.md section 4).
+#include "actors/gateway/aws/common/same_value.hpp"
 #include "actors/gateway/aws/sqs/actions/actions.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
 #include "actors/gateway/aws/sqs/permissions.hpp"
@@ -23,7 +24,8 @@ http_response edit_response(const request& r) {
 step compare_with_existing(const request& r, const queue::settings& current, const queue::settings_change& change) {
   const auto wanted = after_change(current, change);
   for (const auto& [name, value] : r.in.attributes)
-    if (value_of(name, wanted, r.by.names) != value_of(name, current, r.by.names))
+    if (!aws::is_same_value(value_of(name, wanted, r.by.names).value_or(""),
+                            value_of(name, current, r.by.names).value_or("")))
       return refusal{fault::queue_exists,
                      "A queue already exists with the same name and a different value for attribute " + name};
   return edit_response(r);
