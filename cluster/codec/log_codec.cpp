@@ -49,6 +49,7 @@ void write(proto::condition& out, const queue::condition& in) {
   out.set_if_match_any(in.if_match_any);
   out.set_if_none_match(in.if_none_match);
   out.set_held(in.held);
+  out.set_accepts_earlier_claim(in.accepts_earlier_claim);
 }
 
 void write(proto::insert_item& out, const queue::insert_item& in) {
@@ -102,6 +103,8 @@ void write(proto::command& out, const queue::take& in) {
   c.set_step(in.step);
   c.set_attempt(in.attempt);
   c.set_named(in.named);
+  c.set_batching(static_cast<std::uint32_t>(in.batching));
+  c.set_outlives_ttl(in.outlives_ttl);
   c.set_grace_ms(ms(in.grace));
 }
 
@@ -155,6 +158,7 @@ void write(proto::command& out, const queue::purge& in) {
   }
 }
 void write(proto::command& out, const queue::unclaim& in) { write(*out.mutable_unclaim(), in); }
+void write(proto::command& out, const queue::retry_jobs&) { out.mutable_retry_jobs(); }
 void write(proto::command& out, const queue::clock&) { out.mutable_clock(); }
 void write(proto::command& out, const queue::registry_put& in) {
   auto& c = *out.mutable_registry_put();

@@ -47,6 +47,7 @@ queue::condition read(const proto::condition& in) {
   out.if_match_any = in.if_match_any();
   out.if_none_match = in.if_none_match();
   out.held = in.held();
+  out.accepts_earlier_claim = in.accepts_earlier_claim();
   return out;
 }
 
@@ -113,6 +114,8 @@ queue::action read(reader& r, const proto::take& in) {
   out.step = in.step();
   out.attempt = in.attempt();
   out.named = in.named();
+  out.batching = r.one_of(in.batching(), queue::group_batching::by_group);
+  out.outlives_ttl = in.outlives_ttl();
   out.grace = r.time(in.grace_ms());
   return out;
 }
@@ -251,6 +254,7 @@ queue::action read_action(reader& r, const proto::command& in) {
   case proto::command::kChange: return read(r, in.change());
   case proto::command::kRemove: return queue::remove{read_targets(in.remove()), in.remove().gives_up()};
   case proto::command::kSettle: return read(r, in.settle());
+  case proto::command::kRetryJobs: return queue::retry_jobs{};
   case proto::command::kRenew:
     return queue::renew{{in.renew().claim()}, r.time(in.renew().hide_ms()), r.time(in.renew().grace_ms())};
   case proto::command::kPurge: return read(in.purge());

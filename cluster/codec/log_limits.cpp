@@ -177,6 +177,7 @@ bool fits(const queue::hold_arrivals& c) { return c.length >= duration{0} && c.l
 bool fits(const queue::purge& c) {
   return !c.overflow || (c.overflow->count >= 1 && c.overflow->count <= limits::entry_messages_max);
 }
+bool fits(const queue::retry_jobs&) { return true; }
 bool fits(const queue::clock&) { return true; }
 bool fits(const queue::set_version&) { return true; }
 

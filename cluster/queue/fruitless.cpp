@@ -128,6 +128,10 @@ answer_if_idle try_it(work& txn, queue_state& queue, const change_schedule& comm
   return outcome.problem != errc::ok ? answer_if_idle{std::move(outcome)} : std::nullopt;
 }
 
+answer_if_idle try_it(work& txn, queue_state& queue, const retry_jobs&) {
+  return queue.exists() || txn.version() < version_job_progress ? std::nullopt : answer_if_idle{done_reply{}};
+}
+
 answer_if_idle refused(task_reply made) {
   const bool idle = made.problem != errc::ok && made.problem != errc::busy;
   return idle ? answer_if_idle{std::move(made)} : std::nullopt;

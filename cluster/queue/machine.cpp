@@ -60,7 +60,7 @@ struct refusal {
     r.problem = problem;
     return r;
   }
-  reply operator()(const one_of<unclaim, change_schedule> auto&) const {
+  reply operator()(const one_of<unclaim, change_schedule, retry_jobs> auto&) const {
     return done_reply{.problem = problem, .changed = false, .value = {}};
   }
 

@@ -11,8 +11,8 @@ constexpr std::size_t ttl_restart_page = 500;
 
 /// Returns the expiry that the message has from then on. `records_start` is false in a state that cannot store it.
 instant move_ttl_start(message& item, instant start, bool records_start) {
-  if (item.expires == no_instant || item.ttl_start() > start) return item.expires;
-  const instant expires = start + (item.expires - item.ttl_start());
+  if (item.expires == no_instant || item.ttl_start() > start) return item.ttl_end();
+  const instant expires = start + (item.ttl_end() - item.ttl_start());
   if (records_start) item.ttl_restarted = start;
   return expires;
 }

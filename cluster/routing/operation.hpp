@@ -59,7 +59,7 @@ using operation_body =
                                queue::list_messages, queue::get_message, queue::queue_stats, queue::get_settings,
                                queue::list_queues, queue::list_tenants, delete_queues, delete_tenants, read_limits,
                                queue::renew, queue::get_claim, queue::subscribe, queue::list_subscriptions, queue::look,
-                               queue::settle, queue::change_schedule, queue::list_schedules>>;
+                               queue::settle, queue::change_schedule, queue::list_schedules, queue::retry_jobs>>;
 
 struct operation {
   queue_ref queue;

@@ -21,7 +21,7 @@ operation postponement(const queue_ref& queue, queue::schedule_run run, std::str
                                                           .result = std::string(result)});
 }
 
-operation insert_of_run(const queue::schedule& item, queue::schedule_run run) {
+operation insert_of_run(const queue::schedule& item, queue::schedule_run run, instant time) {
   const queue::schedule_message& message = item.message.value();
   queue::insert insert;
   queue::insert_item& entry = insert.items.emplace_back();
@@ -30,7 +30,7 @@ operation insert_of_run(const queue::schedule& item, queue::schedule_run run) {
   if (message.ttl_s) entry.ttl = std::chrono::seconds(*message.ttl_s);
   entry.attributes = message.attributes;
   entry.attributes.meta[std::string(name_meta)] = item.name;
-  entry.attributes.meta[std::string(time_meta)] = format_due_time(run.due);
+  entry.attributes.meta[std::string(time_meta)] = format_due_time(time);
   insert.scheduled = std::move(run);
   operation out = schedule_operation(item.queue, std::move(insert));
   out.bodies.emplace_back(std::string(message.body));
@@ -83,7 +83,11 @@ operation plan_run(const queue::schedule& item, instant now, const zone_finder& 
   if (!times) return postponement(item.queue, std::move(run), unknown_zone_result);
   if (run.next == no_instant) return postponement(item.queue, std::move(run), "out-of-range");
   if (run.due > now || run.next <= now) return postponement(item.queue, std::move(run), {});
-  return insert_of_run(item, std::move(run));
+  return insert_of_run(item, run, run.due);
+}
+
+operation plan_manual_run(const queue::schedule& item, instant now) {
+  return insert_of_run(item, {.name = item.name, .revision = item.revision}, now);
 }
 
 const queue::schedule_run& run_of(const operation& planned) {

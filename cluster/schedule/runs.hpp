@@ -36,6 +36,8 @@ class timetable {
 
 /// An insert if a run is due, and otherwise a `postpone`. `item` must have its message, and must not be paused.
 [[nodiscard]] operation plan_run(const queue::schedule& item, instant now, const zone_finder& find_zone);
+/// An insert that sends the message now, and leaves the due times as they are.
+[[nodiscard]] operation plan_manual_run(const queue::schedule& item, instant now);
 /// The run of an operation from plan_run() or report_refusal().
 [[nodiscard]] const queue::schedule_run& run_of(const operation& planned);
 /// Records why the insert of a run did not happen. With an empty reason, the run is skipped.

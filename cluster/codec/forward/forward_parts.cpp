@@ -95,6 +95,7 @@ void write(proto::message_view& out, const queue::message& in) {
   if (in.dead_letter) write(*out.mutable_dead_letter(), *in.dead_letter);
   if (in.last_error) write(*out.mutable_last_error(), *in.last_error);
   out.set_rerun_at_ms(in.rerun_at.ms);
+  out.set_expired_claims(in.expired_claims);
 }
 queue::message read(reader& r, const proto::message_view& in) {
   queue::message out;
@@ -118,6 +119,7 @@ queue::message read(reader& r, const proto::message_view& in) {
   if (in.has_dead_letter()) out.dead_letter = read(r, in.dead_letter());
   if (in.has_last_error()) out.last_error = read(in.last_error());
   out.rerun_at = {in.rerun_at_ms()};
+  out.expired_claims = r.narrow<std::uint8_t>(in.expired_claims());
   if (!within_limits(out)) r.ok = false;
   return out;
 }

@@ -158,6 +158,7 @@ void write(proto::reply& out, const queue::settings_reply& in) {
   auto& m = *out.mutable_settings();
   m.set_problem(code(in.problem));
   m.set_created(in.created);
+  m.set_extends_ttls(in.extends_ttls);
   write(*m.mutable_value(), in.value);
   m.set_revision(in.revision);
   if (in.layout.revision != 0) write(*m.mutable_layout(), in.layout);
@@ -215,8 +216,8 @@ queue::reply read(reader& r, const proto::reply& in) {
   }
   case proto::reply::kSettings: {
     const auto& m = in.settings();
-    return queue::settings_reply{read_code(r, m.problem()), m.created(), read(r, m.value()), m.revision(),
-                                 read(r, m.layout())};
+    return queue::settings_reply{read_code(r, m.problem()), m.created(),     read(r, m.value()), m.revision(),
+                                 read(r, m.layout()),       m.extends_ttls()};
   }
   case proto::reply::kTask: return queue::task_reply{read_code(r, in.task().problem()), read(r, in.task().task())};
   case proto::reply::kArrive: return read(r, in.arrive());

@@ -39,7 +39,8 @@ struct key_collector {
   void operator()(const take& request) const { add_queue(!request.idempotency_key.empty() || request.named); }
   void operator()(const redrive& request) const { add_queue(!request.idempotency_key.empty()); }
   void operator()(const renew&) const { add_queue(true); }
-  void operator()(const one_of<change, remove, settle, purge, subscribe, cancel_task, redrive_step> auto&) const {
+  void operator()(
+      const one_of<change, remove, settle, purge, retry_jobs, subscribe, cancel_task, redrive_step> auto&) const {
     add_queue(false);
   }
   void operator()(const change_schedule& command) const {
@@ -105,9 +106,8 @@ class prefetcher {
     load_messages(queue, places);
   }
   void add(const queue_ref& ref, const unclaim& request) { load_messages(txn_.open(ref), request.places); }
-  void
-  add(const queue_ref& ref,
-      const one_of<renew, purge, configure, subscribe, change_schedule, redrive, cancel_task, redrive_step> auto&) {
+  void add(const queue_ref& ref, const one_of<renew, purge, retry_jobs, configure, subscribe, change_schedule, redrive,
+                                              cancel_task, redrive_step> auto&) {
     static_cast<void>(txn_.open(ref));
   }
   void add(const queue_ref&, const arrive& batch) {
@@ -218,14 +218,16 @@ class prefetcher {
                                          .order = direction::ascending,
                                          .items_max = std::clamp<std::size_t>(total, 1, limits::entry_messages_max)});
     if (line.items.empty()) return;
+    const group_mode mode = queue.record.rules.grouping();
     const std::size_t turns = 1 + (total - 1) / line.items.size(); // of each group, if it has as many messages
     for (const auto& [key, name] : line.items) {
       if (name.empty()) {
         const auto loaded = read(txn_, queue, {key::last_number(key)});
         if (loaded) load_group_of(queue, loaded->item(), std::max(turns, largest), turns);
-      } else if (const auto group = load_group(queue, group_mode::fair, name)) {
+      } else if (const auto group = load_group(queue, mode, name)) {
         load(key::message(number, group->next));
-        load_followers(queue, group_mode::fair, name, *group, turns, turns - 1);
+        load_followers(queue, mode, name, *group, mode == group_mode::fifo ? std::max(turns, largest) : turns,
+                       turns - 1);
       }
     }
   }

@@ -109,7 +109,7 @@ answer read_queue(work& w, queue_state& q, const list_messages& what) {
       a.more = true;
       return a;
     }
-    a.last = m.place;
+    a.last = messages.last();
     a.last_priority = messages.last_priority();
     if (!wanted) continue;
     bytes += m.body.size;

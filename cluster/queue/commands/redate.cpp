@@ -1,6 +1,7 @@
 #include "cluster/queue/commands/redate.hpp"
 
 #include "cluster/queue/commands/schedules/schedules.hpp"
+#include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
 
 #include <algorithm>
@@ -33,6 +34,7 @@ void redate_message(work& txn, queue_state& queue, held& loaded) {
     item.ttl_restarted = due;
   }
   set_hide(txn, queue, loaded, due > txn.now() ? due : no_instant, false);
+  mark_postponed(txn, loaded);
   item.due_date = due > txn.now() ? date : no_instant;
   queue.altered = true;
   save(txn, queue, loaded);

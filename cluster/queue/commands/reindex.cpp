@@ -95,21 +95,49 @@ bool regroup_listed(work& txn, const draft::pair& listed, std::size_t floor) {
   return true;
 }
 
+/// `change` gives the new retention and its options.
+void start_retention_change(work& txn, queue_state& queue, std::uint32_t previous_s, retention_change change) {
+  if (!queue.exists()) return;
+  queue_record& record = queue.record;
+  // A running change has marked the messages that it reached. The others still have the ttl from before it.
+  change.previous_s = record.retention.is_running() ? record.retention.previous_s : previous_s;
+  change.spares_delays = txn.version() >= version_ttl_after_delay;
+  change.next = record.ttl_from = record.first;
+  change.end = {txn.number()};
+  record.retention = change;
+  record.ttl_due = record.ttl_last = no_instant;
+  continue_retention(txn, queue, txn.budget() - std::min(txn.budget(), limits::entry_due_max));
+}
+
+/// 0 means never.
+bool is_longer_retention(std::uint32_t ttl_s, std::uint32_t other_s) {
+  return other_s != 0 && (ttl_s == 0 || ttl_s > other_s);
+}
+
 } // namespace
 
 void begin_retention(work& txn, queue_state& queue, const queue_rules& before, duration fallback, bool only_extends) {
-  if (!queue.exists()) return;
-  queue_record& record = queue.record;
-  retention_change& change = record.retention;
-  // A running change has marked the messages that it reached. The others still have the ttl from before it.
-  if (!change.is_running()) change.previous_s = retention_seconds(before, fallback);
-  change.ttl_s = retention_seconds(record.rules, fallback);
-  change.spares_delays = txn.version() >= version_ttl_after_delay;
+  retention_change change;
+  change.ttl_s = retention_seconds(queue.record.rules, fallback);
   change.only_extends = only_extends;
-  change.next = record.ttl_from = record.first;
-  change.end = {txn.number()};
-  record.ttl_due = record.ttl_last = no_instant;
-  continue_retention(txn, queue, txn.budget() - std::min(txn.budget(), limits::entry_due_max));
+  start_retention_change(txn, queue, retention_seconds(before, fallback), change);
+}
+
+bool extend_retention(work& txn, queue_state& queue, const queue_rules& before, duration fallback) {
+  const queue_record& record = queue.record;
+  if (txn.version() < version_job_progress || !record.rules.default_ttl_s) return false;
+  const std::uint32_t previous_s = retention_seconds(before, fallback);
+  retention_change change;
+  change.ttl_s = retention_seconds(record.rules, fallback);
+  if (!is_longer_retention(change.ttl_s, previous_s)) return false;
+  change.only_extends = true;
+  change.began = txn.now();
+  if (const retention_change& running = record.retention; running.is_running()) { // what it has saved stays saved
+    change.began = running.began;
+    if (is_longer_retention(running.ttl_s, change.ttl_s)) change.ttl_s = running.ttl_s;
+  }
+  start_retention_change(txn, queue, previous_s, change);
+  return true;
 }
 
 bool continue_retention(work& txn, queue_state& queue, std::size_t floor) {

@@ -1,6 +1,7 @@
 #include "cluster/queue/commands/reschedule.hpp"
 
 #include "cluster/queue/commands/redate.hpp"
+#include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/types/retention.hpp"
 
 #include <algorithm>
@@ -31,6 +32,7 @@ errc reschedule(work& txn, queue_state& queue, held& loaded, instant due, const 
   if (ttl) item.ttl_from = ttl_source::own;
   set_expiry(txn, queue, loaded, length.count() == 0 ? no_instant : start + length);
   set_hide(txn, queue, loaded, start > txn.now() ? start : no_instant, false);
+  mark_postponed(txn, loaded);
   item.due_date = due_date_for(txn, start);
   ++item.revision;
   loaded.now.changed = true;

@@ -4,6 +4,7 @@
 #include "cluster/queue/commands/retries/deduplication.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/size_limits.hpp"
+#include "cluster/queue/commands/subscriptions/upkeep.hpp"
 #include "cluster/queue/commands/sweep.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/commands/takes/named_claims.hpp"
@@ -46,6 +47,9 @@ targets_reply each(work& w, queue_state& q, const std::vector<Target>& targets, 
     auto h = locate(w, q, t);
     if (!w.ok()) return out;
     result.problem = check(t.guard, h ? &h->item() : nullptr);
+    if (h && result.problem == errc::receipt_stale && t.guard.accepts_earlier_claim &&
+        is_claim_of_body(t.guard, h->now))
+      result.problem = errc::ok;
     if (result.problem == errc::ok && !h) result.problem = errc::message_not_found;
     const bool is_held = h && h->item().claimed && h->item().hidden_until > w.now();
     if (result.problem == errc::ok && t.guard.held && !is_held) result.problem = errc::receipt_stale;
@@ -67,7 +71,7 @@ targets_reply each(work& w, queue_state& q, const std::vector<Target>& targets, 
 /// A worker chooses its ttl for the body that it claimed, so it must not shorten the life of a waiting replacement.
 bool would_shorten_replacement(const message& item, const target& one, const ttl_choice& ttl, instant now) {
   if (!is_replaced(item) || !one.guard.receipt || !ttl || ttl->count() == 0) return false;
-  return item.expires == no_instant || item.expires > now + bounded_ttl(ttl, {});
+  return item.expires == no_instant || item.ttl_end() > now + bounded_ttl(ttl, {});
 }
 
 } // namespace
@@ -107,6 +111,11 @@ targets_reply run(work& txn, queue_state& queue, const settle& command) {
     if (rules.dead_letter && !dead_letter_behavior_of(rules, txn.version()).needs_target) result.move.reset();
     return problem;
   });
+}
+
+done_reply run(work& txn, queue_state& queue, const retry_jobs&) {
+  if (queue.exists()) retry_backlog(txn, queue);
+  return {};
 }
 
 bool is_spared(work& w, const queue_state& q, const purge& what) {

@@ -382,8 +382,10 @@ void set_hide(work& txn, queue_state& queue, held& loaded, instant until, bool b
   item.due_date = no_instant;
   item.claimed = claimed;
   queue.record.retrying += retrying_count(item);
-  item.rejected = false;
+  item.rejected = loaded.now.postponed = false;
+  if (item.lateness == late_retry::given_up) item.lateness = late_retry::none;
   index_state(txn, queue, loaded.now);
+  if (item.outlives_ttl) set_expiry(txn, queue, loaded, item.ttl_end());
   queue.changed = true;
   const bool becomes_visible = !was_visible && until == no_instant;
   if (!is_grouped(queue.record, item)) {
@@ -398,9 +400,10 @@ void set_hide(work& txn, queue_state& queue, held& loaded, instant until, bool b
 }
 
 void set_expiry(work& txn, queue_state& queue, held& loaded, instant expires) {
-  if (loaded.item().expires == expires) return;
-  loaded.old_expiry = loaded.indexed_expiry();
-  loaded.item().expires = expires;
+  const instant before = loaded.item().expires, indexed = loaded.indexed_expiry();
+  set_ttl_end(loaded.item(), expires);
+  if (loaded.item().expires == before) return;
+  loaded.old_expiry = indexed;
   reindex_expiry(txn, queue, loaded, false);
 }
 
@@ -417,6 +420,8 @@ void set_priority(work& txn, queue_state& queue, held& loaded, std::uint8_t prio
 void reset_claims(message& item) {
   item.claim = {};
   item.claims = item.claims_total = 0;
+  item.expired_claims = 0;
+  item.lateness = late_retry::unknown;
   item.first_claimed = item.rerun_at = no_instant;
 }
 
@@ -442,12 +447,14 @@ void replace_message(work& txn, queue_state& queue, held& loaded, message&& inco
   if (record.has_groups() && item.attributes.group != incoming.attributes.group) {
     remove_message(txn, queue, loaded, removal_reason::replaced);
     replace_contents(item, incoming);
+    forget_attempts(item);
     item.expires = incoming.expires;
     item.hidden_until = incoming.hidden_until;
     item.due_date = incoming.due_date;
     item.claimed = false;
     return append_moved(txn, queue, item, loaded);
   }
+  if (txn.version() >= version_job_progress) loaded.now.first_valid_claim = {txn.next_place().value};
   txn.body_gone(item.body);
   set_priority(txn, queue, loaded, incoming.attributes.priority);
   count_message(record, loaded.now, -1);

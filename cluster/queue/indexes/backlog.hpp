@@ -46,8 +46,12 @@ void readmit(work& txn, queue_state& queue, stored_message stored);
 
 /// Hides the message by a claim or a delay. no_instant makes it visible.
 void set_hide(work& txn, queue_state& queue, held& loaded, instant until, bool by_claim);
-/// no_instant = never.
+/// Sets the end of its ttl, which a claim may outlive. no_instant = never.
 void set_expiry(work& txn, queue_state& queue, held& loaded, instant expires);
+inline void set_outlives_ttl(work& txn, queue_state& queue, held& loaded, bool outlives) {
+  loaded.item().outlives_ttl = outlives;
+  set_expiry(txn, queue, loaded, loaded.item().ttl_end());
+}
 void set_priority(work& txn, queue_state& queue, held& loaded, std::uint8_t priority);
 /// Makes the message one that was never claimed. The caller also sets its hide.
 void reset_claims(message& item);

@@ -38,12 +38,12 @@ class opened_group {
       BURROW_ASSERT(overtaken);
       add_follower(record.next);
       if (is_shown(overtaken->item())) {
-        erase_ready_key(record.next.value);
+        erase_next_key();
         ++behind_;
       }
     }
     record.next = item.place;
-    if (is_shown(item)) put_ready_key(item.place.value);
+    if (is_shown(item)) put_next_key();
   }
 
   void remove_in_order(const message& item) {
@@ -52,11 +52,11 @@ class opened_group {
       behind_ -= is_shown(item) ? 1 : 0;
       return;
     }
-    if (is_shown(item)) erase_ready_key(item.place.value);
+    if (is_shown(item)) erase_next_key();
     if (!advance(item.place)) return;
     const auto next = read(txn_, queue_, record.next);
     if (!next || !is_shown(next->item())) return;
-    put_ready_key(record.next.value);
+    put_next_key();
     --behind_;
   }
 
@@ -65,9 +65,9 @@ class opened_group {
     if (item.place != record.next)
       behind_ = was_visible ? behind_ - 1 : behind_ + 1;
     else if (was_visible)
-      erase_ready_key(item.place.value);
+      erase_next_key();
     else
-      put_ready_key(item.place.value);
+      put_next_key();
   }
 
   /// Up to `count` followers after this place, and at least one if there is any.
@@ -166,6 +166,19 @@ class opened_group {
     record.followers = page.items.size() == count;
   }
 
+  /// Puts a `fifo` group in line.
+  void put_next_key() {
+    if (record.passes == 0) return put_ready_key(record.next.value);
+    record.turn = txn_.number();
+    put_ready_key(record.turn, name_);
+  }
+
+  void erase_next_key() {
+    if (record.turn == 0) return erase_ready_key(record.next.value);
+    erase_ready_key(record.turn, name_);
+    record.turn = 0;
+  }
+
   /// `at` is the place of a message, or a turn if `name` is given.
   void put_ready_key(std::uint64_t at, std::string_view name = {}) {
     queue_record& queue = queue_.record;
@@ -244,7 +257,15 @@ void offer_turn(work& txn, queue_state& queue, const std::string& name) {
 
 bool is_next_of_group(work& txn, queue_state& queue, const message& item) {
   if (mode_of(queue.record, item) != group_mode::fifo) return true;
-  return opened_group(txn, queue, group_mode::fifo, item.attributes.group).record.next == item.place;
+  return next_of_group(txn, queue, item.attributes.group) == item.place;
+}
+
+place next_of_group(work& txn, queue_state& queue, const std::string& name) {
+  return opened_group(txn, queue, group_mode::fifo, name).record.next;
+}
+
+void set_takes_turns(work& txn, queue_state& queue, const std::string& name, bool takes_turns) {
+  opened_group(txn, queue, group_mode::fifo, name).record.passes = takes_turns ? 1 : 0;
 }
 
 bool may_be_taken(work& txn, queue_state& queue, const message& item) {

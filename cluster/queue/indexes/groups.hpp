@@ -1,7 +1,8 @@
 // The index of message groups. The ready keys of a queue form its line, which takes serve from the front. A message
 // without a group has its own key there. A group has one key, however many messages it has, and none while it cannot
 // deliver. In `fifo` that key is at the place of its oldest message, while that is visible. In `fair` it is at the
-// group's turn, while it has a visible message and is below max_group_claimed.
+// group's turn, while it has a visible message and is below max_group_claimed. A `fifo` group also gets a turn, at the
+// end of the line, if its last claim had group_batching::by_group.
 //
 // This file writes only the records and keys of groups. It never changes a message.
 #pragma once
@@ -36,6 +37,10 @@ void offer_turn(work& txn, queue_state& queue, const std::string& name);
 [[nodiscard]] bool may_be_taken(work& txn, queue_state& queue, const message& item);
 /// False if an older message of its `fifo` group remains.
 [[nodiscard]] bool is_next_of_group(work& txn, queue_state& queue, const message& item);
+/// The oldest message of a `fifo` group.
+[[nodiscard]] place next_of_group(work& txn, queue_state& queue, const std::string& name);
+/// Decides where a `fifo` group stands when it next gets in line.
+void set_takes_turns(work& txn, queue_state& queue, const std::string& name, bool takes_turns);
 /// The next message of the `fair` group at the front of the line. Nothing if the group gives up its turn, because it is
 /// at its limit or has far more claimed messages than the others.
 [[nodiscard]] std::optional<place> take_turn(work& txn, queue_state& queue, const std::string& name);

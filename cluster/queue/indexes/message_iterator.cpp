@@ -1,6 +1,7 @@
 #include "cluster/queue/indexes/message_iterator.hpp"
 
 #include "cluster/base/assert.hpp"
+#include "cluster/queue/indexes/groups.hpp"
 
 #include <algorithm>
 
@@ -142,8 +143,9 @@ message_iterator::stream* message_iterator::ahead() {
 }
 
 std::optional<held> message_iterator::load(const segment& s, draft::pair& pair) {
-  const place at{key::last_number(pair.first)};
-  const bool is_record = s.what == kind::records;
+  const bool is_record = s.what == kind::records, is_turn = !is_record && !pair.second.empty();
+  const place at = is_turn ? next_of_group(w_, q_, pair.second) : place{key::last_number(pair.first)};
+  if (!w_.ok()) return std::nullopt;
   auto h = is_record             ? hold(q_.record, at, std::move(pair.second))
            : at < request_.below ? read(w_, q_, at)
                                  : std::nullopt;

@@ -56,9 +56,9 @@ class few_places {
 struct group_record {
   bool followers = false;    ///< there may be keys of followers: a search that finds none takes it back
   place next;                ///< in `fifo` the oldest message, in `fair` the oldest visible one; 0 = none
-  std::uint64_t turn = 0;    ///< in `fair`: where the group stands in line; 0 = nowhere, as the next two in `fifo`
-  std::uint64_t claimed = 0; ///< messages in flight
-  std::uint64_t passes = 0;  ///< how often it has let others pass since its last message
+  std::uint64_t turn = 0;    ///< where the group stands in line; 0 = nowhere, or in `fifo` at the place of `next`
+  std::uint64_t claimed = 0; ///< in `fair`: messages in flight
+  std::uint64_t passes = 0;  ///< in `fair`: turns skipped since its last message. In `fifo`: 1 if it takes turns
   few_places ahead;          ///< the first that follow `next`, ascending; all with a key lie behind them
   bool operator==(const group_record&) const = default;
 };

@@ -29,7 +29,14 @@ instant visible_from(const queue_record& record, const message& item) {
   const instant end = item.hidden_until;
   if (is_replaced(item)) return std::max(end, item.rerun_at);
   if (!record.rules.has_back_off() || !item.claimed || is_doomed(record, item)) return end;
-  return end + cut_to_ttl(back_off(record.rules, item), item, end);
+  const duration delay = back_off(record.rules, item);
+  if (item.lateness != late_retry::unknown) {
+    if (fits_ttl(delay, item, end)) return end + delay;
+    // The sweep makes it a dead letter.
+    if (record.rules.dead_letter && may_be_dead_lettered(item)) return std::max(end + delay, item.expires);
+    if (item.lateness != late_retry::none) return end + delay;
+  }
+  return end + cut_to_ttl(delay, item, end);
 }
 
 void apply_retention(const retention_change& change, stored_message& stored) {
@@ -38,6 +45,7 @@ void apply_retention(const retention_change& change, stored_message& stored) {
   const bool replaced_since = item.body.index.value > change.end.value >> index_shift;
   // An unnamed message has expired, and another may have its name by now.
   if (item.place < change.next || item.place >= change.end || replaced_since || stored.unnamed) return;
+  if (change.began != no_instant && item.is_gone(change.began)) return;
   item.ttl_from = source_of_ttl(item, std::chrono::seconds(change.previous_s));
   if (!follows_retention(item.ttl_from)) return;
   const duration retention = std::chrono::seconds(change.ttl_s);
@@ -45,8 +53,8 @@ void apply_retention(const retention_change& change, stored_message& stored) {
   if (change.spares_delays && is_delayed && is_long_delay(item.hidden_until - item.ttl_start(), retention))
     item.ttl_restarted = item.hidden_until;
   const instant expires = expiry_under(item, retention);
-  const bool shortens = expires != no_instant && (item.expires == no_instant || expires < item.expires);
-  if (!shortens || !change.only_extends) item.expires = expires;
+  const bool shortens = expires != no_instant && (item.expires == no_instant || expires < item.ttl_end());
+  if (!shortens || !change.only_extends) set_ttl_end(item, expires);
 }
 
 } // namespace burrow::queue

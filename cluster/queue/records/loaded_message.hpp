@@ -32,10 +32,11 @@ void apply_retention(const retention_change& change, stored_message& stored);
 }
 /// Whether the message was replaced under its claim, and starts again when that ends.
 [[nodiscard]] inline bool is_replaced(const message& item) { return item.rerun_at != no_instant; }
-/// Whether the message is under the last claim that the queue's dead-letter rule allows, or was rejected.
+/// Whether the message is under the last claim that the queue's dead-letter rule allows, or was given up.
 [[nodiscard]] inline bool is_doomed(const queue_record& record, const message& item) {
   const auto& rule = record.rules.dead_letter;
-  return rule && item.claimed && (item.claims >= rule->max_claims || item.rejected) && may_be_dead_lettered(item) &&
+  const bool is_given_up = item.rejected || item.lateness == late_retry::given_up;
+  return rule && item.claimed && (item.claims >= rule->max_claims || is_given_up) && may_be_dead_lettered(item) &&
          !is_replaced(item);
 }
 /// When a hidden message can be taken if its hide runs out: then, after its back-off, or when its replacement is due.

@@ -47,6 +47,11 @@ constexpr std::uint64_t rejected_flag = std::uint64_t{1} << 35; // no field foll
 constexpr std::uint64_t job_flags = last_error_flag | rerun_flag | rejected_flag;
 constexpr std::uint64_t copied_flag = std::uint64_t{1} << 40, topic_flag_bit = std::uint64_t{1} << 41;
 constexpr std::uint64_t due_date_flag = std::uint64_t{1} << 48;
+constexpr std::uint64_t expired_claims_flag = std::uint64_t{1} << 49, overrun_flag = std::uint64_t{1} << 50;
+constexpr std::uint64_t valid_claim_flag = std::uint64_t{1} << 51;
+// No field follows these.
+constexpr std::uint64_t outlives_ttl_flag = std::uint64_t{1} << 52, postponed_flag = std::uint64_t{1} << 53;
+constexpr unsigned lateness_shift = 54; // two bits
 
 std::int64_t made_ms(const message_id& id) { return static_cast<std::int64_t>(id.high >> 16); }
 
@@ -152,6 +157,26 @@ void read_job_fields(byte_reader& in, message& m, std::uint64_t flags) {
   m.rejected = (flags & rejected_flag) != 0;
 }
 
+std::uint64_t progress_flags_of(const stored_message& stored) {
+  const message& item = stored.item;
+  return (item.expired_claims == 0 ? 0 : expired_claims_flag) | (item.overrun_from == no_instant ? 0 : overrun_flag) |
+         (stored.first_valid_claim.value == 0 ? 0 : valid_claim_flag) | (item.outlives_ttl ? outlives_ttl_flag : 0) |
+         (stored.postponed ? postponed_flag : 0) | (static_cast<std::uint64_t>(item.lateness) << lateness_shift);
+}
+void write_progress_fields(byte_writer& out, const stored_message& stored) {
+  if (stored.item.expired_claims != 0) out.u8(stored.item.expired_claims);
+  if (stored.item.overrun_from != no_instant) out.varint(ms(stored.item.overrun_from));
+  if (stored.first_valid_claim.value != 0) out.varint(stored.first_valid_claim.value);
+}
+void read_progress_fields(byte_reader& in, stored_message& stored, std::uint64_t flags) {
+  if (flags & expired_claims_flag) stored.item.expired_claims = in.u8();
+  if (flags & overrun_flag) stored.item.overrun_from = read_instant(in);
+  if (flags & valid_claim_flag) stored.first_valid_claim = {in.varint()};
+  stored.item.outlives_ttl = (flags & outlives_ttl_flag) != 0;
+  stored.postponed = (flags & postponed_flag) != 0;
+  stored.item.lateness = static_cast<late_retry>((flags >> lateness_shift) & 3U);
+}
+
 void write_topic_origin(byte_writer& out, const topic_origin& origin) {
   out.sized(origin.topic);
   for (const message_id& id : {origin.subscription, origin.publish}) {
@@ -182,7 +207,7 @@ std::string encode(const stored_message& x) {
   const bool is_copied = m.attributes.copy_hops > 0 || !m.attributes.original_id.empty();
   out.varint(flags | job_flags_of(m) | (is_copied ? copied_flag : 0) |
              (x.visible_since == no_instant ? 0 : visible_since_flag) | (m.attributes.topic ? topic_flag_bit : 0) |
-             (m.due_date == no_instant ? 0 : due_date_flag));
+             (m.due_date == no_instant ? 0 : due_date_flag) | progress_flags_of(x));
   out.u64(m.id.high);
   if (flags & own_number) out.u64(m.id.low);
   if (flags & named) out.sized(m.name);
@@ -216,6 +241,7 @@ std::string encode(const stored_message& x) {
   }
   if (m.attributes.topic) write_topic_origin(out, *m.attributes.topic);
   if (m.due_date != no_instant) out.varint(ms(m.due_date));
+  write_progress_fields(out, x);
   return bytes;
 }
 
@@ -272,6 +298,7 @@ bool decode_message(place at, std::string_view bytes, stored_message& x) {
   }
   if (all_flags & topic_flag_bit) read_topic_origin(in, m.attributes.topic.emplace());
   if (all_flags & due_date_flag) m.due_date = read_instant(in);
+  read_progress_fields(in, x, all_flags);
   x.reprieved = (flags & reprieved) != 0;
   return in.done() && m.attributes.trailer_bytes <= m.body.size;
 }

@@ -107,6 +107,7 @@ struct retention_change {
   std::uint32_t previous_s = 0; ///< the retention under which those messages were stored
   bool spares_delays = false;   ///< it began under version_ttl_after_delay
   bool only_extends = false;    ///< no message expires earlier because of it (version_webhook_controls)
+  instant began{};              ///< if set, a message that had expired by then stays expired (version_job_progress)
   bool operator==(const retention_change&) const = default;
   [[nodiscard]] bool is_running() const { return end != place{}; }
 };
@@ -149,7 +150,7 @@ struct forward_target {
   bool operator==(const forward_target&) const = default;
 };
 
-/// Work on the backlog of a subscription that can take many entries (commands/subscriptions/upkeep.hpp).
+/// Work on a backlog that can take many entries (commands/subscriptions/upkeep.hpp). Any queue can have a retry.
 struct delivery_upkeep {
   std::uint64_t max_backlog = 0; ///< 0 = no limit
   place retry_next, retry_end;   ///< messages in [next, end) that wait for a retry are still to be made visible
@@ -308,6 +309,9 @@ struct stored_message {
   bool reprieved = false;       ///< its dead-letter queue did not exist, so the next claim gets it
   std::uint32_t surcharge = 0;  ///< counted in its queue's record (stored_size.hpp)
   instant visible_since{};      ///< of a visible one that was hidden or moved before; otherwise no_instant
+  // From version_job_progress.
+  bool postponed = false;       ///< it has had attempts, but its delay is no back-off
+  claim_id first_valid_claim{}; ///< if it was replaced: lower claims were those of another body
   bool operator==(const stored_message&) const = default;
 };
 

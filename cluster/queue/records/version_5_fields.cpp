@@ -130,6 +130,31 @@ bool read_topic_counts(byte_reader& in, topic_counts& counts) {
   return counts != topic_counts{};
 }
 
+constexpr std::uint8_t upkeep_marker = 0x88, ttl_raise_marker = 0x89;
+
+void write_plain_upkeep(byte_writer& out, const delivery_upkeep& upkeep) {
+  out.u8(upkeep_marker);
+  for (const std::uint64_t n : {upkeep.retry_next.value, upkeep.retry_end.value, ms(upkeep.due)}) out.varint(n);
+}
+
+bool read_plain_upkeep(byte_reader& in, delivery_upkeep& upkeep) {
+  static_cast<void>(in.u8());
+  for (auto* n : {&upkeep.retry_next.value, &upkeep.retry_end.value}) *n = in.varint();
+  upkeep.due = read_instant(in);
+  return upkeep.due != no_instant;
+}
+
+void write_ttl_raise(byte_writer& out, const retention_change& change) {
+  out.u8(ttl_raise_marker);
+  out.varint(ms(change.began));
+}
+
+bool read_ttl_raise(byte_reader& in, retention_change& change) {
+  static_cast<void>(in.u8());
+  change.began = read_instant(in);
+  return change.began != no_instant && change.is_running();
+}
+
 /// Takes the reader by value, to look ahead.
 bool is_next(byte_reader in, std::uint8_t marker) { return in.ok() && in.left() > 0 && in.u8() == marker; }
 
@@ -184,6 +209,8 @@ void write_version_5_fields(byte_writer& out, const queue_record& x) {
   if (x.schedules.count > 0) write_schedule_counts(out, x.schedules);
   if (x.retrying > 0) write_retrying(out, x.retrying);
   if (x.incarnation.topic != topic_counts{}) write_topic_counts(out, x.incarnation.topic);
+  if (has_plain_upkeep(x)) write_plain_upkeep(out, x.fanout.upkeep);
+  if (x.retention.began != no_instant) write_ttl_raise(out, x.retention);
   if (x.fanout.is_used()) write_fanout(out, x.fanout);
 }
 
@@ -197,6 +224,8 @@ bool read_version_5_fields(byte_reader& in, queue_record& x) {
   if (is_next(in, schedules_marker) && !read_schedule_counts(in, x.schedules)) return false;
   if (is_next(in, retrying_marker) && !read_retrying(in, x.retrying)) return false;
   if (is_next(in, topic_marker) && !read_topic_counts(in, x.incarnation.topic)) return false;
+  if (is_next(in, upkeep_marker) && !read_plain_upkeep(in, x.fanout.upkeep)) return false;
+  if (is_next(in, ttl_raise_marker) && !read_ttl_raise(in, x.retention)) return false;
   return !in.ok() || in.left() == 0 || read_fanout(in, x.fanout);
 }
 

@@ -19,7 +19,12 @@ duration back_off(const queue_rules& rules, const message& item) {
 
 duration cut_to_ttl(duration delay, const message& item, instant start) {
   if (item.expires == no_instant) return delay;
-  return std::min(delay, std::max(item.expires - start, duration{0}) / 2);
+  return std::min(delay, std::max(item.ttl_end() - start, duration{0}) / 2);
+}
+
+bool fits_ttl(duration delay, const message& item, instant start) {
+  constexpr duration claim_time{1000};
+  return item.expires == no_instant || delay == duration{0} || start + delay + claim_time <= item.ttl_end();
 }
 
 } // namespace burrow::queue

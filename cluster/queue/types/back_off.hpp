@@ -13,4 +13,7 @@ namespace burrow::queue {
 /// Limits a delay that begins at `start` to half of the remaining ttl, so that waiting cannot make the message expire.
 [[nodiscard]] duration cut_to_ttl(duration delay, const message& item, instant start);
 
+/// Whether a delay that begins at `start` leaves a worker a second to claim the message before it expires.
+[[nodiscard]] bool fits_ttl(duration delay, const message& item, instant start);
+
 } // namespace burrow::queue

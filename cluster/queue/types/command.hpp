@@ -47,6 +47,8 @@ struct condition {
   bool if_none_match = false;                    ///< If-None-Match: *
   bool held = false;                             ///< the receipt's claim still hides the message
   std::optional<shard_id> receipt_shard{};       ///< for routing only, and never encoded; nothing = the home
+  /// The receipt of an earlier claim is valid too, unless the message was replaced since (version_job_progress).
+  bool accepts_earlier_claim = false;
   bool operator==(const condition&) const = default;
 };
 
@@ -107,6 +109,13 @@ enum class take_action : std::uint8_t {
 };
 enum class take_order : std::uint8_t { queue_default = 0, fifo = 1, lifo = 2 };
 
+/// Which messages of `fifo` groups one claim gets. Part of the log format: never renumber.
+enum class group_batching : std::uint8_t {
+  by_place = 0,      ///< the oldest ones
+  one_per_group = 1, ///< only the first of each group
+  by_group = 2,      ///< all of one group before the next. That group then waits behind the others
+};
+
 /// Where a list or take goes on. At most one of the two is set.
 struct position {
   std::optional<burrow::place> after; ///< from a cursor: only places beyond it in the direction of travel
@@ -140,6 +149,8 @@ struct take {
   /// `bounds.keys_max`; beyond that the problem is dedupe_full. `limit` is at most named_claim_messages_max.
   bool named = false;
   duration grace{0}; ///< if named: a message that would expire during the claim expires this long after it
+  group_batching batching = group_batching::by_place; ///< from version_job_progress, as the next
+  bool outlives_ttl = false;                          ///< sets message::outlives_ttl
   bool operator==(const take&) const = default;
 };
 
@@ -201,6 +212,12 @@ struct settle_target {
 struct settle {
   std::vector<settle_target> targets; ///< each stands alone
   bool operator==(const settle&) const = default;
+};
+
+/// ~retry: ends the back-off of the queue's messages (version_job_progress). Later entries do the work. Reply:
+/// done_reply.
+struct retry_jobs {
+  bool operator==(const retry_jobs&) const = default;
 };
 
 /// The oldest messages of a partition, which `drop_oldest` discards because the whole queue is over its limit.
@@ -357,9 +374,10 @@ struct hold_arrivals {
 template <class Type, class... Alternatives>
 concept one_of = (std::same_as<Type, Alternatives> || ...);
 
-using action = large_variant<std::variant<insert, take, change, remove, purge, unclaim, clock, registry_put,
-                                          set_version, configure, redrive, cancel_task, redrive_step, arrive, left,
-                                          begin_life, hold_arrivals, renew, subscribe, settle, change_schedule>>;
+using action =
+    large_variant<std::variant<insert, take, change, remove, purge, unclaim, clock, registry_put, set_version,
+                               configure, redrive, cancel_task, redrive_step, arrive, left, begin_life, hold_arrivals,
+                               renew, subscribe, settle, change_schedule, retry_jobs>>;
 
 struct command {
   queue_ref queue; ///< both empty for commands of the whole shard
@@ -463,6 +481,7 @@ struct settings_reply {
   settings value;             ///< now
   std::uint64_t revision = 0; ///< 0 = there are none
   queue::layout layout{};     ///< now
+  bool extends_ttls = false;  ///< it has raised default_ttl for the stored messages too. Not kept for a retry
 };
 
 struct task_reply {

@@ -25,7 +25,7 @@ struct layout {
   // What a copy needs besides the settings.
   std::uint64_t created = 0;            ///< the first revision of the settings (settings_guard.hpp)
   std::uint64_t retention_revision = 0; ///< the last one that applied its default_ttl to stored messages
-  duration retention_fallback{0};       ///< the server's default ttl at that revision
+  duration retention_fallback{0};       ///< the server's default ttl when default_ttl was last applied
   /// From version 7, an insert whose only key is its idempotency key can use more than `keyed` partitions. Bit n - 1 is
   /// set if such inserts have been spread over n partitions. The highest bit is in force, and none is ever cleared.
   std::uint64_t spreads = 0;

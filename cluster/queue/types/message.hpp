@@ -95,6 +95,14 @@ enum class ttl_source : std::uint8_t {
   own = 3,      ///< a request set it
 };
 
+/// What has become of retries that did not fit into a message's ttl. Part of the disk format: never renumber.
+enum class late_retry : std::uint8_t {
+  unknown = 0,   ///< it has had no back-off under version_job_progress
+  none = 1,      ///< all have fitted
+  shortened = 2, ///< one has run early, so no other will
+  given_up = 3,  ///< it waits for room to move to the dead-letter queue
+};
+
 struct message {
   message_id id;
   burrow::place place; ///< its position; shard-wide ascending, kept when replaced
@@ -119,11 +127,17 @@ struct message {
   instant rerun_at{};
   bool rejected = false; ///< a worker rejected it, and it waits for room to move to the dead-letter queue
   instant due_date{};    ///< the date that its delay stands for, if it was given as one (commands/redate.hpp)
+  // From version_job_progress. A move or a replacement resets them.
+  std::uint8_t expired_claims = 0; ///< earlier claims that ran out, since a worker last reported a failure
+  late_retry lateness = late_retry::unknown;
+  bool outlives_ttl = false; ///< its last claim postpones `expires` while it lasts (retention.hpp)
+  instant overrun_from{};    ///< the end of its ttl if `expires` is postponed; otherwise no_instant
   bool operator==(const message&) const = default;
 
   [[nodiscard]] bool is_gone(instant now) const { return expires != no_instant && expires <= now; }
   [[nodiscard]] bool is_visible(instant now) const { return !is_gone(now) && hidden_until <= now; }
   [[nodiscard]] instant ttl_start() const { return ttl_restarted == no_instant ? created : ttl_restarted; }
+  [[nodiscard]] instant ttl_end() const { return overrun_from == no_instant ? expires : overrun_from; }
   [[nodiscard]] std::uint64_t version() const { return version_of(place, revision); }
   /// The body as the client sent it: the stored bytes, which `body` describes, without the trailer.
   [[nodiscard]] std::string_view client_body(std::string_view stored) const {

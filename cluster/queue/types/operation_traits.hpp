@@ -86,6 +86,7 @@ BURROW_OPERATION(change,        writes, on_queue,   refused_last,  deduplicated,
 BURROW_OPERATION(remove,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target,  version_of);
 BURROW_OPERATION(settle,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target,  version_of);
 BURROW_OPERATION(renew,         writes, on_queue,   refused_last,  deduplicated, no_growth, work_of,     version_of);
+BURROW_OPERATION(retry_jobs,    writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
 BURROW_OPERATION(purge,         writes, on_queue,   refused_next,  deduplicated, no_growth, work_of,     version_of);
 BURROW_OPERATION(unclaim,       writes, on_queue,   refused_last,  deduplicated, no_growth, work_of,     any_version);
 BURROW_OPERATION(configure,     writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);

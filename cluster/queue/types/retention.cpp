@@ -37,6 +37,19 @@ instant expiry_under(const message& item, duration retention) {
   return item.expires == no_instant ? no_instant : std::max(item.expires, expires);
 }
 
+void set_ttl_end(message& item, instant end) {
+  const bool overruns = item.outlives_ttl && item.claimed && end != no_instant && item.hidden_until > end;
+  item.overrun_from = overruns ? end : no_instant;
+  item.expires = overruns ? std::min(item.hidden_until, end + overrun_max) : end;
+}
+
+void forget_attempts(message& item) {
+  item.expired_claims = 0;
+  item.lateness = late_retry::unknown;
+  item.outlives_ttl = false;
+  set_ttl_end(item, item.ttl_end());
+}
+
 duration delay_of(const queue_rules& rules, const insert_item& item, const defaults& fallback) {
   const auto own = rules.default_hide_s;
   return bounded_hide(item.hide, own ? duration(std::chrono::seconds(*own)) : fallback.hide);

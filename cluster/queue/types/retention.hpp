@@ -31,6 +31,17 @@ namespace burrow::queue {
 /// When a message that follows this retention expires.
 [[nodiscard]] instant expiry_under(const message& item, duration retention);
 
+inline constexpr duration overrun_max = std::chrono::hours(12);
+/// Sets `expires` and `overrun_from`. Under a claim that outlives the ttl, the message expires when that claim runs
+/// out, but at most overrun_max after `end`.
+void set_ttl_end(message& item, instant end);
+/// Whether its ttl is over, so that only its claim keeps it.
+[[nodiscard]] inline bool is_overrunning(const message& item, instant now) {
+  return item.overrun_from != no_instant && item.overrun_from <= now;
+}
+/// For a message that leaves its queue.
+void forget_attempts(message& item);
+
 /// A message does not enter a queue expired, because expiring it could start another move, and so on.
 [[nodiscard]] constexpr instant not_yet_due(instant expires, instant now) {
   return expires == no_instant || expires > now ? expires : now + duration{1};

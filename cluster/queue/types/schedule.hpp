@@ -66,6 +66,9 @@ struct schedule_run {
   instant next{};           ///< the one after it; no_instant = unknown
   std::uint64_t missed = 0; ///< due times before `due` that are not settled
   bool operator==(const schedule_run&) const = default;
+
+  /// A client has asked for it (version_job_progress). It settles no due time, and ignores a pause.
+  [[nodiscard]] bool is_manual() const { return due == no_instant; }
 };
 
 /// Part of the log format: never renumber.

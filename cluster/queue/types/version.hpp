@@ -74,6 +74,9 @@ inline constexpr std::uint16_t version_schedules = 6;
 inline constexpr std::uint16_t version_topics = 6;
 /// The version of 0.4.0, which is not released yet and may still change.
 inline constexpr std::uint16_t version_0_4 = 7;
+/// Claims choose how they serve groups and can outlive a ttl, retries keep their delay, a raised default_ttl extends
+/// the backlog, and retries and schedules can be run now (commands/takes/README.md).
+inline constexpr std::uint16_t version_job_progress = version_0_4;
 /// The version of 0.1.0. Shards switch up to this one as soon as all nodes support it. A later one waits until the
 /// upgrade is finalized, so that the nodes can go back to the previous release.
 inline constexpr std::uint16_t version_automatic = 4;

@@ -21,6 +21,8 @@ std::uint16_t version_for(const defaults& fallback) {
 }
 
 std::uint16_t version_for(const std::vector<target>& targets) {
+  if (std::ranges::any_of(targets, [](const target& one) { return one.guard.accepts_earlier_claim; }))
+    return version_job_progress;
   return version_if(std::ranges::any_of(targets, [](const target& t) { return t.guard.held; }), version_groups);
 }
 
@@ -59,7 +61,8 @@ std::uint16_t version_of(const insert& command) {
   if (command.only_replays) version = std::max(version, version_0_4);
   if (command.waits_for_claim) version = std::max(version, version_jobs);
   if (command.audience) version = std::max(version, version_topics);
-  if (command.scheduled) version = std::max(version, version_schedules);
+  if (command.scheduled)
+    version = std::max(version, command.scheduled->is_manual() ? version_job_progress : version_schedules);
   for (const auto& item : command.items) {
     if (item.last_error) version = std::max(version, version_jobs);
     if (item.due || item.hide > std::chrono::seconds(limits::hide_s_max))
@@ -91,6 +94,7 @@ std::uint16_t version_of(const configure& command) {
   return std::max(version_needed(command.to), version_if(has_layout, version_partitions));
 }
 std::uint16_t version_of(const take& command) {
+  if (command.batching != group_batching::by_place || command.outlives_ttl) return version_job_progress;
   const bool names = command.named || command.grace != duration{0};
   return std::max({version_if(command.attempt, version_groups), version_if(names, version_named_claims),
                    version_for(command.fallback)});
@@ -119,6 +123,7 @@ std::uint16_t version_of(const list_messages& read) {
 std::uint16_t version_of(const change& command) {
   return command.due ? version_long_delays : version_for(command.targets);
 }
+std::uint16_t version_of(const retry_jobs&) { return version_job_progress; }
 std::uint16_t version_of(const settle&) { return version_jobs; }
 std::uint16_t version_of(const remove& command) { return version_for(command.targets); }
 std::uint16_t version_of(const purge& command) {

@@ -27,6 +27,7 @@ inline constexpr std::uint16_t version_trailers = 5, version_properties = 5;
 [[nodiscard]] std::uint16_t version_of(const settle& command);
 [[nodiscard]] std::uint16_t version_of(const purge& command);
 [[nodiscard]] std::uint16_t version_of(const renew& command);
+[[nodiscard]] std::uint16_t version_of(const retry_jobs& command);
 [[nodiscard]] std::uint16_t version_of(const subscribe& command);
 [[nodiscard]] std::uint16_t version_of(const redrive& command);
 [[nodiscard]] std::uint16_t version_of(const redrive_step& command);

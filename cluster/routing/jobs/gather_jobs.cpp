@@ -1,4 +1,4 @@
-// Requests that run once on each partition: statistics, purge, and the search for one message.
+// Requests that run once on each partition: statistics, purge, retry, and the search for one message.
 #include "cluster/base/assert.hpp"
 #include "cluster/routing/inserts/keys.hpp"
 #include "cluster/routing/jobs/jobs.hpp"
@@ -110,6 +110,16 @@ class purge_job final : public gather_job {
   }
 };
 
+/// It can be repeated, so any failure is that of the whole request.
+class retry_job final : public gather_job {
+  [[nodiscard]] result_ptr join(const queue::layout& layout) const override {
+    for (const shard_id shard : layout.shards)
+      if (!std::holds_alternative<queue::done_reply>(result_of(shard)->what))
+        return failure(error_of(*result_of(shard)));
+    return result_of(layout.shards.front());
+  }
+};
+
 /// Asks the partition that the id points to, and all others if the message is not there.
 class get_message_job final : public gather_job {
   [[nodiscard]] static bool has_message(const operation_result& outcome) {
@@ -152,6 +162,8 @@ class get_message_job final : public gather_job {
 job_ptr make_get_message_job() { return std::make_shared<get_message_job>(); }
 
 job_ptr make_stats_job() { return std::make_shared<stats_job>(); }
+
+job_ptr make_retry_job() { return std::make_shared<retry_job>(); }
 
 job_ptr make_purge_job() { return std::make_shared<purge_job>(); }
 

@@ -44,6 +44,7 @@ std::optional<dead_letter_cause> reason_to_move(work& w, const queue_state& q, c
   const message& m = h.item();
   const auto& rule = q.record.rules.dead_letter;
   if (m.rejected && can_send_off(w, q, m)) return dead_letter_cause::rejected;
+  if (m.lateness == late_retry::given_up && can_send_off(w, q, m)) return dead_letter_cause::expired;
   const bool timed_out = h.now.ended || m.hidden_until <= m.expires;
   // Even if its dead-letter queue refused it earlier: that queue may exist by now.
   if (rule && timed_out && follows_retention(source_under_rule(q.record.rules, *rule, m)) && is_over_limit(w, q, m))
@@ -72,6 +73,10 @@ moved_message as_dead_letter(work& w, const queue_state& q, const dead_letter_ru
   moved_message out;
   out.to = {q.ref.tenant, rule.queue};
   out.what = m;
+  if (m.lateness == late_retry::given_up) {
+    why = dead_letter_cause::expired; // also if it has waited to move since
+    out.needs_queue = dead_letter_behavior_of(q.record.rules, w.version()).needs_target;
+  }
   // One whose ttl ran out would be gone on arrival.
   if (rule.resets_ttl || why == dead_letter_cause::expired) {
     restart_ttl(out, std::chrono::seconds(rule.fallback_ttl_s));
@@ -155,6 +160,7 @@ void restart_ttl(moved_message& m, duration fallback) {
 
 std::optional<move_key> move_on(work& txn, queue_state& source, const held& loaded, moved_message moved,
                                 const move_route& route, task_id task) {
+  forget_attempts(moved.what);
   if (route.shard != txn.shard()) {
     remove_message(txn, source, loaded, removal_reason::moved);
     const bool may_return = moved.needs_queue || (task.value != 0 && txn.version() >= version_topics);
@@ -172,6 +178,7 @@ std::optional<move_key> move_on(work& txn, queue_state& source, const held& load
 std::optional<move_key> send_off(work& w, queue_state& q, held& h, dead_letter_cause why) {
   const dead_letter_rule rule = *q.record.rules.dead_letter;
   if (why == dead_letter_cause::rejected) h.item().rejected = true;
+  set_outlives_ttl(w, q, h, false);
   // Where messages are in order, one that goes does not overtake those that wait to.
   const bool waits = q.record.rules.grouping() == group_mode::fifo && q.record.moves.lined > 0 && !h.now.lined;
   const move_route route = route_of_dead_letter(w, q, h.item());

@@ -91,10 +91,10 @@ void commit_layout(work& w, queue_state& q, const configure& what, layout next) 
     r.settings_revision = next.revision;
     next.created = r.incarnation.created;
   }
-  if (!next.ending && what.applies_retention) {
-    next.retention_revision = next.revision;
+  if (!next.ending && what.applies_retention) next.retention_revision = next.revision;
+  const bool may_extend = r.rules.default_ttl_s && w.version() >= version_job_progress;
+  if (!next.ending && (what.applies_retention || may_extend))
     next.retention_fallback = bounded_ttl(std::nullopt, what.fallback.ttl);
-  }
   set_layout(w, q, std::move(next), 0);
 }
 
@@ -116,6 +116,8 @@ errc apply_copy(work& w, queue_state& q, const settings& value, const layout& co
   r.settings_revision = copied.revision;
   r.incarnation.created = copied.created;
   if (copied.retention_revision > r.partition.layout.revision) begin_retention(w, q, before, copied.retention_fallback);
+  else
+    extend_retention(w, q, before, copied.retention_fallback);
   if (w.ok()) set_layout(w, q, copied, *index);
   return errc::ok;
 }

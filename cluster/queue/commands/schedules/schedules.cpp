@@ -250,7 +250,9 @@ done_reply run(work& txn, queue_state& queue, const change_schedule& command) {
 errc check_schedule_run(work& txn, queue_state& queue, const schedule_run& planned) {
   const auto stored = load_schedule(txn, queue, planned.name);
   if (!txn.ok()) return errc::not_here;
-  if (!stored || !can_settle_run(stored->item, planned, txn.date())) return errc::etag_mismatch;
+  if (!stored || stored->item.revision != planned.revision) return errc::etag_mismatch;
+  const bool is_manual = planned.is_manual() && txn.version() >= version_job_progress;
+  if (!is_manual && !can_settle_run(stored->item, planned, txn.date())) return errc::etag_mismatch;
   // The queue may have become a FIFO queue since the schedule was stored.
   if (!stored->has_group && requires_scheduled_group(queue)) return errc::group_required;
   if (!stored->item.skips_overlap || stored->last_message.low == 0) return errc::ok;
@@ -263,7 +265,7 @@ void complete_schedule_run(work& txn, queue_state& queue, const schedule_run& pl
   const auto before = load_schedule(txn, queue, planned.name);
   BURROW_ASSERT(before || !txn.ok());
   if (!before) return;
-  stored_schedule after = after_settled_run(*before, planned, txn.date(), "sent");
+  stored_schedule after = planned.is_manual() ? *before : after_settled_run(*before, planned, txn.date(), "sent");
   after.last_message = sent;
   replace_schedule(txn, queue, *before, after);
 }

@@ -11,7 +11,7 @@ void schedule_trim(const work& txn, queue_state& delivery);
 /// The same, but it begins at once, on the entry's allowance for drops. Only for an insert: it creates dead letters, so
 /// calling it for an arrival could nest without limit.
 void trim_backlog(work& txn, queue_state& delivery);
-/// Ends the delay of each message that waits for a retry, and forgets earlier failures.
+/// Ends the delay of each message that waits for a retry, and forgets earlier failures. It works on any queue.
 void retry_backlog(work& txn, queue_state& delivery);
 /// Continues both kinds of work, if they are due, until the budget falls to `floor`. False if it stopped for that
 /// reason.

@@ -64,6 +64,20 @@ errc check(const condition& guard, const message* m) {
   return errc::ok;
 }
 
+void mark_postponed(work& txn, held& loaded) {
+  const message& item = loaded.item();
+  loaded.now.postponed =
+      item.claims > 0 && !item.claimed && item.hidden_until != no_instant && txn.version() >= version_job_progress;
+}
+
+bool is_claim_of_body(const condition& guard, const stored_message& stored) {
+  constexpr unsigned index_shift = 16; // from a claim to the log index that drew it
+  if (!guard.receipt || guard.receipt_place != stored.item.place || stored.item.claims_total == 0) return false;
+  // The index of the body reveals a replacement from before version_job_progress.
+  return guard.receipt->value >= stored.first_valid_claim.value &&
+         guard.receipt->value >> index_shift >= stored.item.body.index.value;
+}
+
 void set_own_ttl(work& w, queue_state& q, held& h, duration ttl) {
   const duration left = bounded_ttl(ttl, {});
   set_expiry(w, q, h, left.count() == 0 ? no_instant : w.now() + left);
@@ -83,6 +97,11 @@ void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide) {
   discount_abandoned_claim(w, q, h);
   message& m = h.item();
   if (is_replaced(m)) reset_claims(m); // this is the first claim of the new body
+  if (w.version() >= version_job_progress) {
+    // Only a claim that has run out, or is taken over, leaves its number behind.
+    if (m.claim.value != 0 && m.expired_claims < UINT8_MAX) ++m.expired_claims;
+    if (q.record.rules.has_back_off() && m.lateness == late_retry::unknown) m.lateness = late_retry::none;
+  }
   m.claim = claim;
   if (m.first_claimed == no_instant && w.version() >= version_first_claim) m.first_claimed = w.now();
   ++m.claims;
@@ -104,13 +123,14 @@ std::optional<move_key> change_attributes(work& w, queue_state& q, held& h, cons
       rerun(w, q, h);
       return std::nullopt;
     }
-    if (left.count() == 0 && leaves_when_released(w, q.record, m)) {
+    if (left.count() == 0 && !is_overrunning(m, w.now()) && leaves_when_released(w, q.record, m)) {
       m.claim = {w.number()}; // its receipt is stale, also while it waits to move
       return release_away(w, q, h, dead_letter_cause::max_claims);
     }
     if (left.count() == 0) m.claim = {};
     reschedule_ttl(w, q, h, left);
     set_hide(w, q, h, left.count() == 0 ? no_instant : w.now() + left, m.claim.value != 0);
+    mark_postponed(w, h);
   }
   ++m.revision;
   h.now.changed = true;

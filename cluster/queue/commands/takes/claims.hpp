@@ -16,6 +16,11 @@ namespace burrow::queue {
 /// already_exists, message_not_found.
 [[nodiscard]] errc check(const condition& guard, const message* m);
 
+/// Whether the receipt is that of any claim of this message since it was last replaced.
+[[nodiscard]] bool is_claim_of_body(const condition& guard, const stored_message& stored);
+
+/// Call it after set_hide() for a delay that is no back-off, so that retry_jobs leaves the message alone.
+void mark_postponed(work& txn, held& loaded);
 /// Gives it a ttl of its own, counted from now (0 = never). The caller saves it.
 void set_own_ttl(work& w, queue_state& q, held& h, duration ttl);
 /// Only for a webhook's delivery queue.

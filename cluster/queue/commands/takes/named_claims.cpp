@@ -66,10 +66,10 @@ bool has_room_for_name(work& w, queue_state& q, const dedupe_bounds& bounds) {
 }
 
 ttl_choice ttl_with_grace(const work& w, const queue_record& q, const message& m, duration hide, duration grace) {
-  if (m.expires == no_instant || m.expires > w.now() + hide) return std::nullopt;
+  if (m.expires == no_instant || m.ttl_end() > w.now() + hide) return std::nullopt;
   duration ttl = hide + bounded_hide(grace, {});
   if (q.rules.too_long(ttl)) ttl = std::chrono::seconds(*q.rules.max_ttl_s);
-  return w.now() + ttl > m.expires ? ttl_choice{ttl} : std::nullopt;
+  return w.now() + ttl > m.ttl_end() ? ttl_choice{ttl} : std::nullopt;
 }
 
 void name_claim(work& w, queue_state& q, const std::vector<message>& taken, duration hide) {

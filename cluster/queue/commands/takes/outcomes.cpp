@@ -13,30 +13,109 @@ void report_delay(const message& item, instant now, target_result& result) {
   if (is_delayed) result.delay = item.hidden_until - now;
 }
 
-/// The receipt becomes stale, so a late heartbeat cannot shorten the delay.
-void end_claim_with_delay(work& txn, queue_state& queue, held& loaded, duration requested, target_result& result) {
-  message& item = loaded.item();
-  const duration delay = cut_to_ttl(requested, item, txn.now());
-  item.claim = {};
-  ++item.revision;
-  loaded.now.changed = true;
-  set_hide(txn, queue, loaded, delay.count() == 0 ? no_instant : txn.now() + delay, false);
-  save(txn, queue, loaded);
-  report_delay(item, txn.now(), result);
-}
+/// Ends a claim with the outcome retry, reject or release.
+class claim_ending {
+ public:
+  claim_ending(work& txn, queue_state& queue, held& loaded, target_result& result)
+      : txn_(txn)
+      , queue_(queue)
+      , loaded_(loaded)
+      , item_(loaded.item())
+      , result_(result) {}
 
-void report_failure(work& txn, queue_state& queue, held& loaded, const settle_target& report, bool is_last,
-                    target_result& result) {
-  const bool rejects = report.outcome == job_outcome::reject;
-  ++(rejects ? queue.did.rejected : queue.did.retried);
-  if (!report.error.empty()) set_last_error(queue, loaded, {report.error, txn.now()});
-  if (!is_last) {
-    const duration delay = report.after ? *report.after : back_off(queue.record.rules, loaded.item());
-    return end_claim_with_delay(txn, queue, loaded, delay, result);
+  void release(duration delay) {
+    if (item_.claims > 0) --item_.claims;
+    restart_default_ttl(delay);
+    // The webhook sender releases what it has not tried.
+    if (!queue_.record.fanout.is_delivery && !is_past_ttl() && lacks_time_for(delay)) return give_up();
+    wait(delay);
+    mark_postponed(txn_, loaded_);
+    save(txn_, queue_, loaded_);
   }
-  loaded.item().claim = {};
-  result.state = settled_state::dead;
-  result.move = release_away(txn, queue, loaded, rejects ? dead_letter_cause::rejected : dead_letter_cause::max_claims);
+
+  void fail(const settle_target& report, bool is_last) {
+    const bool rejects = report.outcome == job_outcome::reject;
+    ++(rejects ? queue_.did.rejected : queue_.did.retried);
+    if (!report.error.empty()) set_last_error(queue_, loaded_, {report.error, txn_.now()});
+    item_.expired_claims = 0;
+    if (is_last) {
+      if (is_past_ttl()) item_.lateness = late_retry::given_up;
+      return dead_letter(rejects ? dead_letter_cause::rejected : dead_letter_cause::max_claims);
+    }
+    const duration delay = report.after ? *report.after : back_off(queue_.record.rules, item_);
+    if (report.after) restart_default_ttl(delay);
+    if (lacks_time_for(delay)) return give_up();
+    wait(delay);
+    save(txn_, queue_, loaded_);
+  }
+
+ private:
+  [[nodiscard]] bool is_past_ttl() const { return is_overrunning(item_, txn_.now()); }
+
+  /// Whether it becomes a dead letter instead of waiting.
+  [[nodiscard]] bool lacks_time_for(duration delay) const {
+    return txn_.version() >= version_job_progress && (is_past_ttl() || !fits_ttl(delay, item_, txn_.now())) &&
+           can_send_off(txn_, queue_, item_);
+  }
+
+  /// As for an insert, a default ttl starts after a long delay. A webhook's ttl is the limit of its retries.
+  void restart_default_ttl(duration delay) {
+    if (txn_.version() < version_job_progress || queue_.record.fanout.is_delivery) return;
+    if (!follows_retention(item_.ttl_from) || item_.expires == no_instant || is_past_ttl()) return;
+    const duration ttl = item_.ttl_end() - item_.ttl_start();
+    if (!is_long_delay(delay, ttl)) return;
+    const queue_rules& rules = queue_.record.rules;
+    duration life = delay + ttl;
+    if (rules.too_long(life)) life = std::chrono::seconds(rules.max_ttl_s.value_or(0));
+    const instant end = txn_.now() + life;
+    if (life <= delay || end <= item_.ttl_end()) return;
+    item_.ttl_restarted = end - ttl;
+    set_expiry(txn_, queue_, loaded_, end);
+  }
+
+  /// The receipt becomes stale, so a late heartbeat cannot shorten the delay.
+  void wait(duration delay) {
+    const instant now = txn_.now();
+    if (txn_.version() < version_job_progress) {
+      delay = cut_to_ttl(delay, item_, now);
+    } else if (!fits_ttl(delay, item_, now) && item_.lateness != late_retry::shortened) {
+      delay = cut_to_ttl(delay, item_, now);
+      item_.lateness = late_retry::shortened;
+    }
+    item_.claim = {};
+    ++item_.revision;
+    loaded_.now.changed = true;
+    set_hide(txn_, queue_, loaded_, delay.count() == 0 ? no_instant : now + delay, false);
+    if (item_.is_gone(now)) { // the sweep reports it
+      result_.state = settled_state::deleted;
+      return;
+    }
+    report_delay(item_, now, result_);
+    if (item_.is_gone(now + delay)) result_.caveats |= caveat::expires_before_due;
+  }
+
+  void give_up() {
+    item_.lateness = late_retry::given_up;
+    dead_letter(dead_letter_cause::expired);
+  }
+
+  void dead_letter(dead_letter_cause why) {
+    item_.claim = {};
+    result_.state = settled_state::dead;
+    result_.move = release_away(txn_, queue_, loaded_, why);
+  }
+
+  work& txn_;
+  queue_state& queue_;
+  held& loaded_;
+  message& item_;
+  target_result& result_;
+};
+
+/// Whether the back-off after a claim that has run out does not fit into the ttl.
+bool is_back_off_late(const queue_record& queue, const message& item) {
+  return item.lateness != late_retry::unknown && item.claimed && queue.rules.has_back_off() &&
+         !is_doomed(queue, item) && !fits_ttl(back_off(queue.rules, item), item, item.hidden_until);
 }
 
 } // namespace
@@ -54,18 +133,17 @@ errc apply_outcome(work& txn, queue_state& queue, held& loaded, const settle_tar
     result.state = settled_state::deleted;
     break;
   case job_outcome::release:
-    if (item.claims > 0) --item.claims;
-    end_claim_with_delay(txn, queue, loaded, report.after.value_or(duration{0}), result);
+    claim_ending(txn, queue, loaded, result).release(report.after.value_or(duration{0}));
     break;
   case job_outcome::retry: {
     const auto& rule = queue.record.rules.dead_letter;
     const bool is_last = rule && item.claims >= rule->max_claims && can_send_off(txn, queue, item);
-    if (txn.ok()) report_failure(txn, queue, loaded, report, is_last, result);
+    if (txn.ok()) claim_ending(txn, queue, loaded, result).fail(report, is_last);
     break;
   }
   case job_outcome::reject:
     if (!can_send_off(txn, queue, item)) return errc::no_dead_letter;
-    report_failure(txn, queue, loaded, report, true, result);
+    claim_ending(txn, queue, loaded, result).fail(report, true);
     break;
   }
   return errc::ok;
@@ -77,6 +155,11 @@ void end_hide(work& txn, queue_state& queue, held& loaded) {
   discount_abandoned_claim(txn, queue, loaded);
   if (leaves_when_released(txn, queue.record, loaded.item()))
     return static_cast<void>(send_off(txn, queue, loaded, dead_letter_cause::max_claims));
+  if (is_back_off_late(queue.record, loaded.item())) {
+    const bool gives_up = can_send_off(txn, queue, loaded.item());
+    loaded.item().lateness = gives_up ? late_retry::given_up : late_retry::shortened;
+    if (gives_up) return static_cast<void>(send_off(txn, queue, loaded, dead_letter_cause::expired));
+  }
   set_hide(txn, queue, loaded, due > txn.now() ? due : no_instant, false);
   if (due > claim_end && due <= txn.now()) loaded.now.visible_since = due; // its back-off is over already
   save(txn, queue, loaded);

@@ -7,6 +7,7 @@
 #include "cluster/queue/types/shares.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace burrow::queue {
 
@@ -118,6 +119,7 @@ void take_only(taking& t, const walk_request& range) {
 } // namespace
 
 message as_seen(const queue_record& q, message&& m, instant now) {
+  if (m.overrun_from != no_instant) m.expires = not_yet_due(std::exchange(m.overrun_from, no_instant), now);
   if (m.hidden_until == no_instant || m.hidden_until > now) return std::move(m);
   if (is_doomed(q, m)) {
     m.hidden_until = now + duration{1};

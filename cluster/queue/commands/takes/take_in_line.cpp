@@ -148,15 +148,16 @@ class line_taker {
     while (t_.out.count < limit_ && t_.has_room(nullptr) && t_.w.ok()) {
       auto* const first = front_.peek();
       if (!t_.w.ok() || front_.stopped()) break;
-      // The lower place goes first, so the answer is in the order of sending.
-      const bool goes_on = !runs_.empty() && (first == nullptr || runs_.begin()->first.value < first->number);
+      // The lower place goes first, so the answer is in the order of sending, unless it goes group by group.
+      const bool goes_on =
+          !runs_.empty() && (first == nullptr || is_by_group() || runs_.begin()->first.value < first->number);
       if (!goes_on && first == nullptr) break;
       const bool is_paid = first != nullptr && first->fresh && (!goes_on || t_.w.version() < version_followers_cost);
       if (!is_paid && !t_.w.spend()) {
         t_.out.more = true;
         return;
       }
-      const bool fits = goes_on ? take_of_run() : first->group.empty() ? take_alone(*first) : take_by_turn(*first);
+      const bool fits = goes_on ? take_of_run() : is_fair_turn(*first) ? take_by_turn(*first) : take_alone(*first);
       if (!fits) return;
     }
     if (!t_.w.ok()) return;
@@ -165,6 +166,11 @@ class line_taker {
   void leave() { front_.leave(); }
 
  private:
+  [[nodiscard]] bool is_by_group() const { return t_.what.batching == group_batching::by_group; }
+  [[nodiscard]] bool is_fair_turn(const line_front::standing& first) const {
+    return !first.group.empty() && t_.q.record.rules.grouping() != group_mode::fifo;
+  }
+
   /// False: the take ends before this message.
   bool hand_out(held& h) {
     const place at = h.item().place;
@@ -179,7 +185,8 @@ class line_taker {
   }
 
   bool take_alone(line_front::standing& first) {
-    const place at{first.number};
+    const place at = first.group.empty() ? place{first.number} : next_of_group(t_.w, t_.q, first.group);
+    if (!t_.w.ok()) return true;
     auto h = first.fresh ? std::move(first.fresh) : read(t_.w, t_.q, at);
     if (!t_.w.ok()) return true;
     BURROW_ASSERT(h);
@@ -193,6 +200,8 @@ class line_taker {
     if (!hand_out(*h)) return false;
     front_.pop();
     if (!in_order) return true;
+    set_takes_turns(t_.w, t_.q, next.group, is_by_group());
+    if (t_.what.batching == group_batching::one_per_group) return true;
     const std::uint64_t most = t_.q.record.rules.max_group_claimed.value_or(0);
     next.left = limit_ - t_.out.count;
     if (most > 0) next.left = std::min<std::size_t>(next.left, most - 1);

@@ -43,6 +43,7 @@ struct taking {
   bool is_rest() const { return what.action == take_action::remove && what.below.has_value(); }
   /// Removes a message that has expired, or that this claim has to dead-letter. False: it is still in the queue.
   bool discard(held& h) {
+    if (claims && is_overrunning(h.item(), w.now())) set_outlives_ttl(w, q, h, false); // no other worker may get it
     if (h.item().is_gone(w.now())) {
       expire(w, q, h);
       return true;
@@ -66,6 +67,7 @@ struct taking {
       if (const auto ttl = named ? ttl_with_grace(w, q.record, h.item(), hide, what.grace) : ttl_choice{})
         set_own_ttl(w, q, h, *ttl);
       grant(w, q, h, claim, hide);
+      set_outlives_ttl(w, q, h, what.outlives_ttl);
       save(w, q, h);
     } else if (const auto move = change_attributes(w, q, h, what.ttl, what.hide)) {
       out.moves.push_back(*move);
