@@ -6,13 +6,29 @@
 #include <utility>
 
 namespace burrow {
+namespace {
+
+/// The allowance for settling is kept like that of another account, under a name that no account can have.
+std::string settling_account(std::string_view account) {
+  std::string name(1, '\x01');
+  const hash128 hash = hash_of(account);
+  return name + std::to_string(hash.high) + '.' + std::to_string(hash.low);
+}
+
+} // namespace
 
 bool rated_request::begin(rate_keeper& rates, std::string account, const identity::rate_bounds& most,
-                          std::uint64_t bytes) {
+                          std::uint64_t bytes, rate_class kind) {
   rates_ = &rates;
-  account_ = std::move(account);
+  account_ = kind == rate_class::settles ? settling_account(account) : std::move(account);
   most_ = most;
   now_ = rates.admit(account_, most, bytes);
+  claim_refusal_.reset();
+  if (now_.refused && kind == rate_class::settles_and_claims) {
+    claim_refusal_ = now_.kind;
+    account_ = settling_account(account_);
+    now_ = rates.admit(account_, most, bytes);
+  }
   paid_ = now_.refused ? 0 : bytes;
   return !now_.refused;
 }

@@ -49,6 +49,7 @@ struct plan {
   std::shared_ptr<const queue::subscription_view> tested{};
   /// If set, the node calls this instead of running `what`. It calls its argument exactly once, on any thread.
   std::function<void(std::function<void(operation_result)>)> node_work{};
+  bool withholds_bodies = false; ///< the response shows none of the bodies that its operations read
 };
 
 /// A piece of an answer that goes on.
@@ -87,6 +88,16 @@ class request_signature {
   identity::refusal why = identity::refusal::none; ///< as far as was looked
 };
 
+/// Which of its account's two allowances a request uses.
+enum class rate_class : std::uint8_t {
+  ordinary,
+  settles,            ///< it only extends or ends claims, and gets no bodies
+  settles_and_claims, ///< ordinary; over that limit it only settles (http_request::is_over_rate)
+};
+
+/// A larger form is an ordinary request, whatever it says.
+inline constexpr std::size_t settling_form_bytes_max = 16'384;
+
 class dialect {
  public:
   virtual ~dialect() = default;
@@ -105,6 +116,8 @@ class dialect {
   /// What the request needs of who sends it. Known as soon as the head is read, as the next is.
   [[nodiscard]] virtual identity::demand demand_of(const http_request& head) const = 0;
   [[nodiscard]] virtual body_rule body_limit(const http_request& head) const = 0;
+  /// Only a signed request may have its body already.
+  [[nodiscard]] virtual rate_class rate_class_of(const http_request&) const { return rate_class::ordinary; }
   /// What to ask when a body is over `bytes_max` and not over `asked_max`. Without an operation: it is too large.
   [[nodiscard]] virtual plan ask_body_limit(const http_request&) const { return {}; }
   /// The bound that the answer names. Errors: why there was none.

@@ -48,6 +48,29 @@ bool may_be_receive(const http_request& request) {
   return says("Action=ReceiveMessage") || !says("Action=");
 }
 
+bool is_settling_action(std::string_view name) {
+  return name == "DeleteMessage" || name == "DeleteMessageBatch" || name == "ChangeMessageVisibility" ||
+         name == "ChangeMessageVisibilityBatch";
+}
+
+bool only_settles(const http_request& request) {
+  if (uses_json(request)) {
+    const auto target = request.field("x-amz-target");
+    return is_settling_action(target.substr(target.find('.') + 1));
+  }
+  const std::string_view body = is_form(request) ? std::string_view{request.body} : std::string_view{};
+  if (is_form(request) && body.empty()) return false; // it may be unread, and name another action
+  constexpr std::string_view handle = "ReceiptHandle=";
+  if (body.size() > settling_form_bytes_max ||
+      (body.find(handle) == body.npos && request.query.find(handle) == body.npos))
+    return false;
+  const auto decoded = decode_form(request.query, body);
+  const auto* const form = std::get_if<pairs>(&decoded);
+  return form != nullptr && std::ranges::all_of(*form, [](const auto& parameter) {
+           return parameter.first != "Action" || is_settling_action(parameter.second);
+         });
+}
+
 /// The access key id of a signature, for show.
 std::string signer_of(const http_request& request) {
   const auto text = request.field("authorization");
@@ -174,6 +197,10 @@ identity::demand dialect_sqs::demand_of(const http_request& head) const {
 
 body_rule dialect_sqs::body_limit(const http_request& head) const {
   return {is_signed(head) ? limits::http_json_bytes_max : limits::kib, problem_type::request_too_large};
+}
+
+rate_class dialect_sqs::rate_class_of(const http_request& request) const {
+  return only_settles(request) ? rate_class::settles : rate_class::ordinary;
 }
 
 caller dialect_sqs::caller_of(const http_request& request) const {

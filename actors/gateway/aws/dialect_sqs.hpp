@@ -30,6 +30,7 @@ class dialect_sqs final : public dialect {
   [[nodiscard]] std::unique_ptr<request_signature> signature_of(const http_request& head) const override;
   [[nodiscard]] identity::demand demand_of(const http_request& head) const override;
   [[nodiscard]] body_rule body_limit(const http_request& head) const override;
+  [[nodiscard]] rate_class rate_class_of(const http_request& request) const override;
   [[nodiscard]] plan begin(http_request& request) const override;
   [[nodiscard]] bool goes_on(const http_request& request, plan& made, operation_result& outcome) const override;
   [[nodiscard]] http_response finish(const http_request& request, const plan& made,

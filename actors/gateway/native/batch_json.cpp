@@ -83,9 +83,9 @@ constexpr std::array<std::string_view, 2> receipt_envelope = {"messages", "hide"
 /// Members that messages are shown with. Whoever sends back what a list has given him means them as they are, so they
 /// are ignored; but not `body_encoding` of a message to be stored, since its body would be kept as Base64.
 bool is_shown(std::string_view name) {
-  constexpr std::array<std::string_view, 14> shown = {
-      "created", "expires", "claims",      "claims_total", "receipt",    "cursor",           "sender",
-      "trace",   "etag",    "dead_letter", "due",          "last_error", "replacement_hide", "topic"};
+  constexpr std::array<std::string_view, 15> shown = {
+      "created", "expires",     "claims", "claims_total", "receipt",          "cursor", "sender",        "trace",
+      "etag",    "dead_letter", "due",    "last_error",   "replacement_hide", "topic",  "expired_claims"};
   return std::ranges::find(shown, name) != shown.end();
 }
 
@@ -357,6 +357,10 @@ std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, u
         const auto value = raw_value(scan);
         if (!value) return false;
         if (member == "id") return has_id = value->front() == '"', string_of(*value, entry.id);
+        if (auto* const field = entry.report.field(member)) {
+          *field = *value == "null" ? std::string_view{} : *value;
+          return true;
+        }
         if (member != "receipt") {
           const bool known = raw_message{}.member(member) != nullptr || is_shown(member) || member == "body_encoding";
           if (strict && !known && entry.unknown.empty()) entry.unknown = unknown_member(member, receipt_members);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/gateway/api/problem.hpp"
+#include "actors/gateway/native/settle_json.hpp"
 #include "cluster/base/bytes.hpp"
 #include "cluster/queue/types/message.hpp"
 
@@ -44,6 +45,7 @@ struct receipt_entry {
   std::string id;
   std::optional<std::string> receipt;
   std::string unknown; ///< what is said of a member that is neither; the entry is refused
+  outcome_fields report{}; ///< views of the request
 };
 struct receipt_batch {
   std::vector<receipt_entry> entries;

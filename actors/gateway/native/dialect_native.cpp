@@ -33,6 +33,7 @@ place_kind place_below_tail(const std::vector<std::string_view>& segments) {
   const auto tail = percent_decoded(segments[3]);
   if (segments.size() == 5 && tail == "~tasks") return place_kind::task;
   if (segments.size() == 5 && tail == "~schedules") return place_kind::schedule;
+  if (segments.size() == 6 && tail == "~schedules" && percent_decoded(segments[5]) == "~run") return place_kind::run;
   if (tail != "~subscriptions") return place_kind::nowhere;
   if (segments.size() == 5) return place_kind::subscription;
   if (segments.size() != 6 || segments[4].empty()) return place_kind::nowhere;
@@ -98,6 +99,15 @@ bool mark_as_publish(const http_request& request, plan& planned) {
   return true;
 }
 
+plan single_operation_plan(const queue_ref& target, operation_body body) {
+  plan out;
+  out.what = std::make_shared<operation>();
+  out.what->queue = target;
+  out.what->what = std::move(body);
+  out.context = std::make_unique<native_context>();
+  return out;
+}
+
 } // namespace
 
 plan plan_of_steps(const http_request& request, step first) {
@@ -140,9 +150,9 @@ native_dialect::target_path native_dialect::target_path::of(std::string_view pat
     return out;
   }
   if (depth > 4) {
-    if (place_below_tail(segments) == place_kind::schedule) {
+    if (const auto below = place_below_tail(segments); below == place_kind::schedule || below == place_kind::run) {
       if (name(4, out.message)) out.bad_name = name_problem(out.message);
-      return out.kind = place_kind::schedule, out;
+      return out.kind = below, out;
     }
     // A malformed id is reported as one that does not exist.
     out.message = percent_decoded(segments[4]).value_or("");
@@ -151,8 +161,8 @@ native_dialect::target_path native_dialect::target_path::of(std::string_view pat
   constexpr place_kind by_depth[] = {place_kind::service, place_kind::account, place_kind::queue, place_kind::message};
   out.kind = by_depth[depth - 1];
   if (last.starts_with('~'))
-    out.kind = last == "~limits" || last == "~rotate" || last == "~retry" || last == "~test" ? place_kind::nowhere
-                                                                                             : place_of_tail(last);
+    out.kind = last == "~limits" || last == "~rotate" || last == "~run" || last == "~test" ? place_kind::nowhere
+                                                                                           : place_of_tail(last);
   out.message = std::move(last);
   return out;
 }
@@ -286,7 +296,6 @@ plan native_dialect::begin_at(http_request& request, const target_path& at) cons
     case place_kind::ack:
     case place_kind::settle: return acknowledge(request, at.queue, at.kind);
     case place_kind::extend: return by_receipts(request, at.queue, true);
-    case place_kind::stats: return stats(request, at.queue);
     case place_kind::limits: return account_limits(request, at.queue.tenant);
     case place_kind::settings: return settings(request, at.queue);
     case place_kind::redrive: return redrive(request, at.queue);
@@ -301,6 +310,17 @@ plan native_dialect::begin_at(http_request& request, const target_path& at) cons
       if (auto p = read_query(request, at.kind, none)) return at_once(request, *p);
       return begin_subscription_request(options_.subscriptions, request, at.kind, at.queue,
                                         at.kind == place_kind::subscriptions ? std::string{} : at.message);
+    }
+    case place_kind::stats:
+    case place_kind::retry_jobs:
+    case place_kind::run: {
+      parameters none;
+      if (auto invalid = read_query(request, at.kind, none)) return at_once(request, *invalid);
+      if (at.kind == place_kind::stats) return single_operation_plan(at.queue, queue::queue_stats{});
+      if (!has_job_progress(options_))
+        return at_once(request, problem_from(queue::upgrade_required(queue::version_job_progress)));
+      return at.kind == place_kind::run ? begin_schedule_run(options_, request, at.queue, at.message)
+                                        : single_operation_plan(at.queue, queue::retry_jobs{});
     }
     case place_kind::schedules:
     case place_kind::schedule: {
@@ -355,17 +375,6 @@ std::optional<problem> native_dialect::read_query(const http_request& request, p
   if (!out.ignored.empty()) ignored_parameter_ = out.ignored;
   if (out.at && queue::is_too_far_ahead(*out.at, request.received)) return bad_parameter("at", due_time_rule);
   return std::nullopt;
-}
-
-plan native_dialect::stats(const http_request& request, const queue_ref& queue) const {
-  parameters none;
-  if (auto p = read_query(request, place_kind::stats, none)) return at_once(request, *p);
-  plan out;
-  out.what = std::make_shared<operation>();
-  out.what->queue = queue;
-  out.what->what = queue::queue_stats{};
-  out.context = std::make_unique<native_context>();
-  return out;
 }
 
 plan native_dialect::list_names(const http_request& request, const target_path& at) const {

@@ -58,6 +58,7 @@ struct native_context : dialect_context {
   bool is_batch = false;     ///< ~messages as JSON, ~ack, ~extend, ~settle
   bool settles = false;      ///< its results have `state` and `hide`
   bool acknowledges = false; ///< a claim of ~ack?take=true; the fields of a batch describe the acknowledgement
+  bool skips_claim = false;  ///< it has take=true, but its account is over a rate
   bool is_claim = false;     ///< receipts are shown
   bool is_change = false;    ///< Burrow-Durability, Burrow-Count
   bool empty_is_ok = false;
@@ -77,6 +78,7 @@ public:
   [[nodiscard]] std::string_view account_of(const http_request& head) const override;
   [[nodiscard]] identity::demand demand_of(const http_request& head) const override;
   [[nodiscard]] body_rule body_limit(const http_request& head) const override;
+  [[nodiscard]] rate_class rate_class_of(const http_request& head) const override;
   [[nodiscard]] plan ask_body_limit(const http_request& head) const override;
   [[nodiscard]] result<std::size_t> body_limit_by(const operation_result& answer) const override;
   [[nodiscard]] plan begin(http_request& request) const override;
@@ -113,7 +115,6 @@ private:
   [[nodiscard]] plan by_receipts(const http_request& request, const queue_ref& queue, bool extends,
                                  bool may_be_empty = false) const;
   [[nodiscard]] http_response service_document(const http_request& request, const target_path& at) const;
-  [[nodiscard]] plan stats(const http_request& request, const queue_ref& queue) const;
   [[nodiscard]] plan account_limits(const http_request& request, const tenant_id& tenant) const;
   [[nodiscard]] plan redrive(const http_request& request, const queue_ref& queue) const;
   [[nodiscard]] plan tasks(const http_request& request, const queue_ref& queue) const;

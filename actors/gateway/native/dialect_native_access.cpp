@@ -25,4 +25,20 @@ identity::demand native_dialect::demand_of(const http_request& head) const {
   return out;
 }
 
+rate_class native_dialect::rate_class_of(const http_request& head) const {
+  if (head.method != http_method::post && head.method != http_method::delete_) return rate_class::ordinary;
+  const place_kind kind = target_path::of(head.path).kind;
+  if (kind == place_kind::extend) return rate_class::settles;
+  if (kind != place_kind::message && kind != place_kind::ack && kind != place_kind::settle) return rate_class::ordinary;
+  parameters query;
+  if (read_parameters(head.query, {kind == place_kind::message ? with_detail : with_take}, query) ||
+      query.detail.value_or(detail_level::none) >= detail_level::body)
+    return rate_class::ordinary;
+  if (!query.take) return rate_class::settles;
+  // A poll with an empty list is only a take.
+  constexpr std::string_view shortest = R"({"messages":[{"id":"a"}]})";
+  const bool is_poll = whole_number(head.field("content-length"), 0, std::ssize(shortest) - 1).has_value();
+  return is_poll ? rate_class::ordinary : rate_class::settles_and_claims;
+}
+
 } // namespace burrow

@@ -223,6 +223,9 @@ http_response native_dialect::finish(const http_request& request, const plan& ma
   } else if (std::holds_alternative<queue::settings_answer>(outcome.what) ||
              std::holds_alternative<queue::settings_reply>(outcome.what)) {
     out = settings_shown(request, made, outcome);
+  } else if (std::holds_alternative<queue::done_reply>(outcome.what)) { // of ~retry
+    out.status = 202;
+    change_fields(out);
   } else if (const auto* purged = std::get_if<queue::purge_reply>(&outcome.what)) {
     out.status = 204;
     if (purged->count > 0 || context.empty_is_ok) change_fields(out);

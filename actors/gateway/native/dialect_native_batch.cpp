@@ -88,6 +88,14 @@ void entry_json(std::string& out, std::string_view id, problem_type type, std::s
   out += "}";
 }
 
+/// Adds the fields of a claim that failed to a complete object.
+void add_take_error(std::string& object, const problem& why) {
+  object.pop_back();
+  object += R"(, "messages": [], "take_error": )";
+  entry_json(object, {}, why.type, why.detail);
+  object += '}';
+}
+
 /// The entries at fault of a batch that was rejected as a whole.
 std::string errors_member(const std::vector<refused_entry>& bad) {
   std::string out = ", \"errors\": [";
@@ -118,6 +126,29 @@ http_response batch_response(std::size_t failed, const std::string& results) {
   out.body += results;
   out.body += "]}";
   return out;
+}
+
+/// Whether an entry of ~ack has an outcome other than the deletion that ~ack means.
+bool keeps_message(const receipt_entry& entry) {
+  return entry.report.kind().value_or(queue::job_outcome::done) != queue::job_outcome::done;
+}
+
+/// The first field of the batch that has no effect; empty if there is none.
+std::string ignored_field(const receipt_batch& batch, bool extends) {
+  for (const auto& entry : batch.entries) {
+    if (!extends && keeps_message(entry)) continue;
+    if (!entry.report.outcome.empty() && (extends || !entry.report.kind())) return "outcome";
+    if (!entry.report.after.empty()) return "after";
+    if (!entry.report.error.empty()) return "error";
+  }
+  return batch.ignored;
+}
+
+/// For take=true over the account's rate.
+plan without_claim(plan settlement) {
+  context_of(settlement).skips_claim = true;
+  if (settlement.answer) settlement.answer = acknowledged(settlement, {});
+  return settlement;
 }
 
 /// Like native_dialect::by_receipts(), for ~settle.
@@ -240,6 +271,7 @@ plan native_dialect::acknowledge(const http_request& request, const queue_ref& q
   given.empty_is_ok = true;
   plan claim = list_or_take(request, queue, std::move(given));
   if (claim.answer) return claim;
+  if (request.is_over_rate) return without_claim(std::move(ack));
   auto& context = context_of(claim);
   context.acknowledges = true;
   context.settles = context_of(ack).settles;
@@ -260,12 +292,16 @@ plan native_dialect::by_receipts(const http_request& request, const queue_ref& q
   auto& batch = std::get<receipt_batch>(read);
   if (extends && !batch.hide)
     return at_once(request, {problem_type::invalid_parameter, "~extend requires `hide`.", {}});
-  auto context = batch_context(batch.entries.size(), batch.ignored);
+  auto context = batch_context(batch.entries.size(), ignored_field(batch, extends));
+  context->settles = !extends && std::ranges::any_of(batch.entries, keeps_message);
+  std::vector<queue::settle_target> reports;
   std::vector<queue::target> targets;
   targets.reserve(batch.entries.size());
   for (std::size_t i = 0; i < batch.entries.size(); ++i) {
     auto& entry = batch.entries[i];
     context->ids.push_back(entry.id);
+    queue::settle_target report;
+    if (!extends && entry.unknown.empty() && keeps_message(entry)) entry.unknown = entry.report.read_into(report);
     if (!entry.unknown.empty()) {
       context->refused.push_back({i, problem_type::invalid_parameter, std::move(entry.unknown)});
       continue;
@@ -279,6 +315,7 @@ plan native_dialect::by_receipts(const http_request& request, const queue_ref& q
       }
       r->add_to(target.guard);
     }
+    if (context->settles) reports.push_back({target.id, target.guard, report.outcome, report.after, report.error});
     targets.push_back(std::move(target));
   }
   plan out;
@@ -291,6 +328,8 @@ plan native_dialect::by_receipts(const http_request& request, const queue_ref& q
   out.what->queue = queue;
   if (extends)
     out.what->what = queue::change{std::move(targets), {}, seconds_of(*batch.hide)};
+  else if (!reports.empty())
+    out.what->what = queue::settle{std::move(reports)};
   else
     out.what->what = queue::remove{std::move(targets)};
   return out;
@@ -368,6 +407,8 @@ http_response acknowledged(const plan& made, const queue::targets_reply& reply) 
     failed += ok ? 0 : 1;
   }
   http_response out = batch_response(failed, results);
+  if (context.skips_claim)
+    add_take_error(out.body, {problem_type::rate_limited, "The account is over a rate, so nothing was claimed.", {}});
   change_fields(out);
   return out;
 }
@@ -377,17 +418,14 @@ http_response acknowledged_and_taken(const plan& made, const operation_result& o
   const auto* const removed =
       made.preceding_outcome ? std::get_if<queue::targets_reply>(&made.preceding_outcome->what) : nullptr;
   http_response results = acknowledged(made, removed != nullptr ? *removed : none);
-  results.body.pop_back(); // reopens the object
-  results.body += ", \"messages\": ";
   const auto* const taken = std::get_if<queue::take_reply>(&outcome.what);
   const auto* const failed = outcome.failed();
   if (failed != nullptr || (taken != nullptr && taken->problem != errc::ok)) {
-    const problem why = problem_from(failed != nullptr ? *failed : error{taken->problem});
-    results.body += "[], \"take_error\": ";
-    entry_json(results.body, {}, why.type, why.detail);
-    results.body += '}';
+    add_take_error(results.body, problem_from(failed != nullptr ? *failed : error{taken->problem}));
     return results;
   }
+  results.body.pop_back(); // reopens the object
+  results.body += ", \"messages\": ";
   claim.body.insert(0, results.body);
   claim.body += '}';
   // A link to the next page would lead back to ~ack.

@@ -94,6 +94,10 @@ void retry_members(std::string& out, const queue::message& item, instant now) {
     out += ", \"replacement_hide\": ";
     append_number(out, seconds_left(item.rerun_at, now));
   }
+  if (item.expired_claims > 0) {
+    out += ", \"expired_claims\": ";
+    append_number(out, std::uint32_t{item.expired_claims});
+  }
   if (!item.last_error) return;
   out += ", \"last_error\": {\"text\": ";
   json_string(out, item.last_error->text);

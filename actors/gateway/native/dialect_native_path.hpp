@@ -63,6 +63,9 @@ struct native_dialect::target_path {
 [[nodiscard]] inline bool can_hold_pauses(const native_options& options) {
   return !options.machine_version || options.machine_version() >= queue::version_held_pauses;
 }
+[[nodiscard]] inline bool has_job_progress(const native_options& options) {
+  return !options.machine_version || options.machine_version() >= queue::version_job_progress;
+}
 inline void add_replayed(http_response& out) { out.fields.emplace_back("Idempotency-Replayed", "true"); }
 [[nodiscard]] inline bool is_json_or_none(const http_request& request) {
   const auto type = request.field("content-type");

@@ -105,6 +105,10 @@ std::shared_ptr<operation> native_dialect::take_of(const http_request& request, 
   take.match_hidden = given.match_hidden;
   if (given.lifo) take.order = *given.lifo ? queue::take_order::lifo : queue::take_order::fifo;
   take.fallback = options_.defaults;
+  if (take.action == queue::take_action::claim && has_job_progress(options_)) {
+    if (has_preference(request, "one-per-group")) take.batching = queue::group_batching::one_per_group;
+    take.outlives_ttl = has_preference(request, "outlive-ttl");
+  }
   out->want_bodies = shows_body(detail);
   out->wait = given.wait;
   out->in_steps = !items;

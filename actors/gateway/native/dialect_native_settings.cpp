@@ -242,6 +242,7 @@ http_response native_dialect::settings_shown(const http_request& request, const 
     value = &reply->value;
     revision = reply->revision;
     warn_of_held_pauses(out, made, *value);
+    if (reply->extends_ttls) out.fields.emplace_back("Burrow-Ttl-Extended", "true");
     if (const auto* const change = std::get_if<queue::configure>(&made.what->what))
       warn_of_idle_settings(out, *change, value->rules);
     if (request.method == http_method::put && reply->created) out.status = 201;

@@ -1,9 +1,5 @@
 #include "actors/gateway/native/native_routes.hpp"
 
-#include "cluster/base/assert.hpp"
-
-#include <algorithm>
-
 namespace burrow {
 namespace {
 
@@ -90,10 +86,10 @@ constexpr native_answer of_limits[] = {
 constexpr native_answer of_settings[] = {{200, "All settings in effect", media::json, "Settings", out_etag},
                                          not_modified};
 constexpr native_answer of_settings_put[] = {
-    {200, "Replaced", media::json, "SettingsValues", out_etag | out_durability},
-    {201, "The settings were created", media::json, "SettingsValues", out_etag | out_durability}};
+    {200, "Replaced", media::json, "SettingsValues", out_etag | out_durability | out_ttl_extended},
+    {201, "The settings were created", media::json, "SettingsValues", out_etag | out_durability | out_ttl_extended}};
 constexpr native_answer of_settings_patch[] = {
-    {200, "All settings in effect", media::json, "SettingsValues", out_etag | out_durability}};
+    {200, "All settings in effect", media::json, "SettingsValues", out_etag | out_durability | out_ttl_extended}};
 constexpr native_answer of_settings_gone[] = {{204, "The defaults were restored", media::none, {}, out_durability}};
 constexpr native_answer of_redrive[] = {
     {200, "With `dry_run`: the number of messages that would be moved", media::json, "RedriveForecast", out_no_store},
@@ -122,6 +118,9 @@ constexpr native_answer of_schedule_set[] = {
 constexpr native_answer of_schedule_paused[] = {
     {200, "The schedule, without its message", media::json, "Schedule", out_durability | out_no_store}};
 constexpr native_answer of_schedule_gone[] = {{204, "Deleted", media::none, {}, out_durability}};
+constexpr native_answer of_schedule_run[] = {{201, "The message was sent", media::json, "Inserted", out_durability}};
+constexpr native_answer of_retry_jobs[] = {
+    {202, "The messages are being made visible", media::none, {}, out_durability}};
 constexpr native_answer of_openapi[] = {{200, "This document", media::json, "Document", out_etag}, not_modified};
 constexpr native_answer of_problem[] = {
     {200, "The meaning of the problem and what to do about it", media::html, "ProblemPage"}};
@@ -202,6 +201,9 @@ constexpr problem_type for_schedule_set[] = {invalid_name,   invalid_parameter, 
                                              quota_exceeded, no_space,          durability_unavailable};
 constexpr problem_type for_schedule_pause[] = {invalid_name, invalid_parameter, invalid_json, unsupported_media_type,
                                                schedule_not_found};
+constexpr problem_type for_schedule_run[] = {invalid_name, invalid_parameter, schedule_not_found,    already_exists,
+                                             queue_paused, queue_full,        quota_exceeded,        no_space,
+                                             ttl_too_long, body_too_large,    durability_unavailable};
 constexpr problem_type for_document[] = {invalid_parameter};
 constexpr problem_type for_openapi[] = {invalid_parameter, etag_mismatch};
 constexpr problem_type for_problem[] = {not_found, not_acceptable, invalid_parameter};
@@ -466,6 +468,12 @@ constexpr native_method at_schedule[] = {
      0, in_prefer, media::merge_patch, "SchedulePause", of_schedule_paused, for_schedule_pause},
     {delete_, right::manage, "deleteSchedule", "Delete a schedule; messages that it has sent stay",
      0, in_prefer, media::none, {}, of_schedule_gone, for_schedule}};
+constexpr native_method at_run[] = {
+    {post, right::manage, "runSchedule", "Send a schedule's message now; its due times stay as they are",
+     0, in_prefer, media::none, {}, of_schedule_run, for_schedule_run}};
+constexpr native_method at_retry_jobs[] = {
+    {post, right::manage, "retryMessages", "Make the messages that wait for a retry visible now",
+     0, in_prefer, media::none, {}, of_retry_jobs, for_queue}};
 // clang-format on
 constexpr native_method at_openapi[] = {{get,
                                          right::open,
@@ -519,6 +527,7 @@ constexpr native_route routes[] = {
     {place_kind::ack, "/v1.0/{account}/{queue}/~ack", "ack", at_ack},
     {place_kind::extend, "/v1.0/{account}/{queue}/~extend", "extend", at_extend},
     {place_kind::settle, "/v1.0/{account}/{queue}/~settle", "settle", at_settle},
+    {place_kind::retry_jobs, "/v1.0/{account}/{queue}/~retry", "retry", at_retry_jobs},
     {place_kind::stats, "/v1.0/{account}/{queue}/~stats", "stats", at_stats},
     {place_kind::settings, "/v1.0/{account}/{queue}/~settings", "settings", at_settings},
     {place_kind::redrive, "/v1.0/{account}/{queue}/~redrive", "redrive", at_redrive},
@@ -532,6 +541,7 @@ constexpr native_route routes[] = {
     {place_kind::test, "/v1.0/{account}/{queue}/~subscriptions/{subscription}/~test", "subscriptions", at_test},
     {place_kind::schedules, "/v1.0/{account}/{queue}/~schedules", "schedules", at_schedules},
     {place_kind::schedule, "/v1.0/{account}/{queue}/~schedules/{schedule}", "schedules", at_schedule},
+    {place_kind::run, "/v1.0/{account}/{queue}/~schedules/{schedule}/~run", "schedules", at_run},
     {place_kind::openapi, "/openapi.json", "document", at_openapi},
     {place_kind::problem, "/problems/{slug}", "document", at_problem},
     {place_kind::live, "/healthz/live", "health", at_live},
@@ -542,52 +552,9 @@ constexpr native_route routes[] = {
 };
 static_assert(std::size(routes) == static_cast<std::size_t>(place_kind::metrics));
 
-std::string_view name_of(http_method method) {
-  switch (method) {
-  case get: return "GET, HEAD";
-  case put: return "PUT";
-  case post: return "POST";
-  case patch: return "PATCH";
-  case delete_: return "DELETE";
-  default: return {};
-  }
-}
-
 } // namespace
 
-const native_method* native_route::find(http_method method) const {
-  const auto wanted = method == head ? get : method;
-  const auto at = std::find_if(methods.begin(), methods.end(), [&](const auto& m) { return m.method == wanted; });
-  return at == methods.end() ? nullptr : &*at;
-}
-
-std::string native_route::allowed() const {
-  std::string out;
-  for (const auto& m : methods) {
-    if (!out.empty()) out += ", ";
-    out += name_of(m.method);
-  }
-  return out;
-}
-
 std::span<const native_route> native_routes() { return routes; }
-
-const native_route& route_of(place_kind kind) {
-  BURROW_ASSERT(kind != place_kind::nowhere);
-  return routes[static_cast<std::size_t>(kind) - 1];
-}
-
-place_kind place_of_tail(std::string_view tail) {
-  for (const auto& r : routes) {
-    if (r.path.ends_with(tail) && r.path.substr(r.path.rfind('/') + 1) == tail) return r.kind;
-  }
-  return place_kind::nowhere;
-}
-
-std::uint32_t parameters_at(place_kind kind, http_method method) {
-  const auto* found = route_of(kind).find(method);
-  return found == nullptr ? 0 : found->parameters;
-}
 
 std::span<const problem_type> common_problems() { return of_any; }
 std::span<const problem_type> change_problems() { return of_change; }

@@ -27,6 +27,7 @@ enum class place_kind : std::uint8_t {
   ack,
   extend,
   settle,
+  retry_jobs,
   stats,
   settings,
   redrive,
@@ -39,6 +40,7 @@ enum class place_kind : std::uint8_t {
   test,
   schedules,
   schedule,
+  run,
   openapi,
   problem,
   live,
@@ -79,6 +81,7 @@ enum answer_field : std::uint32_t {
   out_rate = 2048, ///< of an account that has a rate
   out_dropped = 4096,
   out_groups = 8192,
+  out_ttl_extended = 1U << 20U,
 };
 
 /// In what form the schema of an answer or of a body comes.

@@ -3,6 +3,7 @@
 #include "actors/gateway/api/step.hpp"
 #include "actors/gateway/native/dialect_native_path.hpp"
 #include "actors/gateway/native/schedule_json.hpp"
+#include "cluster/schedule/runs.hpp"
 
 namespace burrow {
 namespace {
@@ -110,7 +111,39 @@ step store_schedule(const http_request& request, const queue_ref& queue, const q
   });
 }
 
+step respond_to_run(const http_request& request, const queue::insert_reply& reply) {
+  const errc code = reply.problem != errc::ok ? reply.problem : reply.items.at(0).problem;
+  if (code == errc::etag_mismatch)
+    return error{errc::busy, "The schedule has just changed, so nothing was sent. Retry."};
+  if (code == errc::already_exists)
+    return problem_response(request,
+                            {problem_type::already_exists,
+                             "The schedule has overlap = skip, and its previous message is still in the queue.",
+                             {}});
+  if (code == errc::quota_exceeded) return error{code};
+  if (code != errc::ok) return problem_response(request, schedule_refusal(code));
+  http_response out{
+      201, {{"Content-Type", "application/json"}}, R"({"id": ")" + reply.items.at(0).id.text26() + "\"}", false};
+  change_fields(out);
+  return out;
+}
+
 } // namespace
+
+plan begin_schedule_run(const native_options& options, const http_request& request, const queue_ref& queue,
+                        const std::string& name) {
+  const auto send = [&request, fallback = options.defaults](const queue::schedules_answer& page) -> step {
+    if (page.items.empty()) return problem_response(request, {problem_type::schedule_not_found, {}, {}});
+    auto run = std::make_shared<operation>(schedules::plan_manual_run(page.items.front(), page.now));
+    std::get<queue::insert>(run->what).fallback = fallback;
+    return perform<queue::insert_reply>(
+        std::move(run), [&request](const queue::insert_reply& reply) { return respond_to_run(request, reply); });
+  };
+  plan out = plan_of_steps(request, perform<queue::schedules_answer>(
+                                        queue, queue::list_schedules{.name = name, .with_messages = true}, send));
+  out.withholds_bodies = true;
+  return out;
+}
 
 plan begin_schedule_request(const native_options& options, const http_request& request, const parameters& given,
                             const queue_ref& queue, const std::string& name) {

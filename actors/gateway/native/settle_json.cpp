@@ -18,43 +18,23 @@ constexpr std::array<std::string_view, 5> settled_state_names = {"", "deleted", 
 
 /// The JSON text of each field of an entry; empty if it is absent or null.
 struct raw_outcome {
-  std::string_view id, receipt, outcome, after, error;
+  std::string_view id, receipt;
+  outcome_fields report;
 
   std::string_view* field(std::string_view name) {
     if (name == "id") return &id;
-    if (name == "receipt") return &receipt;
-    if (name == "outcome") return &outcome;
-    if (name == "after") return &after;
-    return name == "error" ? &error : nullptr;
+    return name == "receipt" ? &receipt : report.field(name);
   }
 };
 
 /// Returns what is wrong with the entry; empty if nothing is.
 std::string read_outcome(const raw_outcome& raw, settle_entry& entry) {
-  using queue::job_outcome;
   auto& target = entry.target;
   if (!raw.id.starts_with('"') || raw.id.size() == 2) return "Field id is required, and must be a string.";
   if (!raw.receipt.starts_with('"')) return "Field receipt is required, and must be a string.";
   target.id = json_unquoted(raw.id);
   entry.receipt = json_unquoted(raw.receipt);
-  const auto name = raw.outcome.starts_with('"') ? json_unquoted(raw.outcome) : std::string{};
-  const auto* const found = std::ranges::find(outcome_names, name);
-  if (found == outcome_names.end()) return "Field outcome must be done, retry, reject or release.";
-  target.outcome = static_cast<job_outcome>(found - outcome_names.begin());
-  if (!raw.after.empty()) {
-    if (target.outcome != job_outcome::retry && target.outcome != job_outcome::release)
-      return "Field after applies only to the outcomes retry and release.";
-    const auto seconds = json_natural(raw.after);
-    if (!seconds || *seconds > limits::hide_s_max)
-      return "Field after must be a whole number of seconds from 0 to " + std::to_string(limits::hide_s_max) + ".";
-    target.after = std::chrono::seconds(*seconds);
-  }
-  if (raw.error.empty()) return {};
-  if (target.outcome != job_outcome::retry && target.outcome != job_outcome::reject)
-    return "Field error applies only to the outcomes retry and reject.";
-  if (!raw.error.starts_with('"')) return "Field error must be a string.";
-  target.error = cut_error_text(json_unquoted(raw.error));
-  return {};
+  return raw.report.read_into(target);
 }
 
 /// Reads valid JSON. Each function returns false at the first mistake.
@@ -118,6 +98,40 @@ class settle_reader {
 };
 
 } // namespace
+
+std::string_view* outcome_fields::field(std::string_view name) {
+  if (name == "outcome") return &outcome;
+  if (name == "after") return &after;
+  return name == "error" ? &error : nullptr;
+}
+
+std::optional<queue::job_outcome> outcome_fields::kind() const {
+  if (!outcome.starts_with('"')) return std::nullopt;
+  const auto* const found = std::ranges::find(outcome_names, json_unquoted(outcome));
+  if (found == outcome_names.end()) return std::nullopt;
+  return static_cast<queue::job_outcome>(found - outcome_names.begin());
+}
+
+std::string outcome_fields::read_into(queue::settle_target& target) const {
+  using queue::job_outcome;
+  const auto known = kind();
+  if (!known) return "Field outcome must be done, retry, reject or release.";
+  target.outcome = *known;
+  if (!after.empty()) {
+    if (target.outcome != job_outcome::retry && target.outcome != job_outcome::release)
+      return "Field after applies only to the outcomes retry and release.";
+    const auto seconds = json_natural(after);
+    if (!seconds || *seconds > limits::hide_s_max)
+      return "Field after must be a whole number of seconds from 0 to " + std::to_string(limits::hide_s_max) + ".";
+    target.after = std::chrono::seconds(*seconds);
+  }
+  if (error.empty()) return {};
+  if (target.outcome != job_outcome::retry && target.outcome != job_outcome::reject)
+    return "Field error applies only to the outcomes retry and reject.";
+  if (!error.starts_with('"')) return "Field error must be a string.";
+  target.error = cut_error_text(json_unquoted(error));
+  return {};
+}
 
 std::variant<std::vector<settle_entry>, problem> read_settle_batch(std::string_view text, bool may_be_empty) {
   settle_reader reader;

@@ -17,6 +17,18 @@ struct settle_entry {
   std::string receipt;
 };
 
+/// The JSON text of each field; empty if it is absent or null.
+struct outcome_fields {
+  std::string_view outcome, after, error;
+
+  /// Null for any other name.
+  [[nodiscard]] std::string_view* field(std::string_view name);
+  /// Nothing unless `outcome` is the name of one.
+  [[nodiscard]] std::optional<queue::job_outcome> kind() const;
+  /// Returns what is wrong with the fields; empty if nothing is.
+  [[nodiscard]] std::string read_into(queue::settle_target& target) const;
+};
+
 /// Errors: invalid_json, invalid_parameter, batch_too_large.
 [[nodiscard]] std::variant<std::vector<settle_entry>, problem> read_settle_batch(std::string_view text,
                                                                                  bool may_be_empty);

@@ -99,6 +99,14 @@ class dialect_zaqar final : public dialect {
     return {posts ? static_cast<std::size_t>(post_bytes_max) : metadata_bytes_max, problem_type::request_too_large};
   }
 
+  [[nodiscard]] rate_class rate_class_of(const http_request& head) const override {
+    if (head.method != http_method::delete_ && head.method != http_method::patch) return rate_class::ordinary;
+    const auto* const row = match_route(head.method_text, head.path).row;
+    const bool settles =
+        row != nullptr && row->need == identity::right::take && query_string{head.query}.text("pop").empty();
+    return settles ? rate_class::settles : rate_class::ordinary;
+  }
+
   [[nodiscard]] plan begin(http_request& http) const override {
     plan out;
     const auto match = match_route(http.method_text, http.path);

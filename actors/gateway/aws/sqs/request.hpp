@@ -25,6 +25,10 @@ struct tools {
   std::function<std::uint16_t()> machine_version{}; ///< as in dialect_environment
   bool authenticates = false;
   naming::alias_test has_alias{};
+
+  [[nodiscard]] bool runs_version(std::uint16_t version) const {
+    return !machine_version || machine_version() >= version;
+  }
 };
 
 /// What is known of a request beside its parameters.

@@ -61,7 +61,9 @@ constexpr std::string_view settings_detail = R"({"type": "string", "enum": ["all
 
 constexpr std::string_view text_schema = R"({"type": "string"})";
 constexpr named_bit field_rows[] = {
-    {in_prefer, "Prefer", text_schema, "With `handling=strict`, unknown parameters also cause 400 on reads"},
+    {in_prefer, "Prefer", text_schema,
+     "With `handling=strict`, unknown parameters also cause 400 on reads. A claim with `one-per-group` gets "
+     "one message of each fifo group, and one with `outlive-ttl` can last up to 12 hours past the ttl"},
     {in_if_match, "If-Match", text_schema, "Proceed only if the ETag is one of these"},
     {in_if_none_match, "If-None-Match", text_schema, "Return 304 if the ETag is one of these"},
     {in_none_match, "If-None-Match", text_schema,
@@ -108,6 +110,8 @@ constexpr named_bit answer_rows[] = {
      "Of a claim: the queue's `groups` setting. With `fifo`, process the messages of each group in order"},
     {out_groups, "Burrow-Max-Claims", R"({"type": "integer", "minimum": 0})",
      "Of a claim: the number of attempts after which a message becomes a dead letter; 0 if there is no such rule"},
+    {out_ttl_extended, "Burrow-Ttl-Extended", R"({"type": "string", "const": "true"})",
+     "default_ttl was raised, also for the stored messages that have no ttl of their own"},
     {out_dropped, "Burrow-Dropped", R"({"type": "integer", "minimum": 1})",
      "How many of the queue's oldest messages were dropped to make room; pipelined inserts report them once"},
 };

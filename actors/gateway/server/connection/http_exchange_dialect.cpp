@@ -12,6 +12,7 @@ namespace burrow {
 void http_exchange::plan_call() {
   if (call_) return;
   call_ = std::make_shared<client_call>();
+  request_.is_over_rate = access_.rate().claim_refusal().has_value();
   call_->planned = dialect_->begin(request_);
   route_ = call_->planned.route;
 }

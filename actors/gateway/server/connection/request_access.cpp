@@ -107,6 +107,8 @@ std::span<const page_file> request_access::pages() const {
 bool request_access::admit(const dialect& spoken, std::size_t head_bytes) {
   const auto& gate = home_.gate();
   head_bytes_ = head_bytes;
+  dialect_ = &spoken;
+  defers_rates_ = false;
   admitted_ = {};
   owner_.reset();
   url_owner_.reset();
@@ -168,7 +170,11 @@ bool request_access::conclude_admit(const identity::demand& what) {
     owner_ = std::move(owner);
   }
   name_owner();
-  return take_of_rates(what);
+  if (!gate.is_on() && !what.account.empty() && dialect_->is_signed(request_)) {
+    const auto body_bytes = body_bytes_of(request_);
+    defers_rates_ = body_bytes > 0 && body_bytes <= settling_form_bytes_max;
+  }
+  return defers_rates_ || take_of_rates(what);
 }
 
 bool request_access::conclude_url(identity::table::tenant_ptr owner) {
@@ -232,8 +238,12 @@ bool request_access::take_of_rates(const identity::demand& what) {
   auto* const rates = home_.gate().rates();
   if (rates == nullptr) return true;
   auto account = owner_ ? owner_->name : admitted_.who ? std::string{} : what.account;
-  return account.empty() || rate_.begin(*rates, std::move(account), home_.gate().rates_of(owner_.get()),
-                                        head_bytes_ + body_bytes_of(request_));
+  if (account.empty()) return true;
+  if (!rate_.begin(*rates, std::move(account), home_.gate().rates_of(owner_.get()),
+                   head_bytes_ + body_bytes_of(request_), dialect_->rate_class_of(request_)))
+    return false;
+  if (const auto over = rate_.claim_refusal()) home_.shared().metrics.rate_limited(*over);
+  return true;
 }
 
 void request_access::tell_limits(operation& what) const {
@@ -318,6 +328,11 @@ bool request_access::may_be_signed(const dialect& spoken) {
 
 bool request_access::verify_signature() {
   name_owner(); // take_origin() has cleared it
+  if (std::exchange(defers_rates_, false)) {
+    identity::demand anonymous;
+    anonymous.account = dialect_->account_of(request_);
+    return take_of_rates(anonymous);
+  }
   if (!signature_) return true;
   if (is_ec2_signature_) {
     keystone_ = home_.gate().keystone_tokens()->check_signature(*signature_, request_);
@@ -421,7 +436,7 @@ bool request_access::authorize(plan& next) {
     return false;
   }
   // The operation decides, not the method, so that nothing is claimed or deleted unseen.
-  if (reveals_bodies(what) && !home_.gate().shows_bodies_to(who)) {
+  if (reveals_bodies(what) && !next.withholds_bodies && !home_.gate().shows_bodies_to(who)) {
     admitted_.why = identity::refusal::bodies;
     return false;
   }

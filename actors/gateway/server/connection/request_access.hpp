@@ -118,6 +118,8 @@ class request_access {
   signing_secret secret_;                        ///< of the key that the signature names, until it is verified
   bool is_ec2_signature_ = false;                ///< Keystone knows the key that the signature names
   rated_request rate_;
+  const dialect* dialect_ = nullptr; ///< of the request
+  bool defers_rates_ = false;        ///< until the body shows which allowance it uses
 };
 
 /// The value of Content-Length; 0 for a chunked body.

@@ -9,6 +9,7 @@
 #include "actors/text/base64.hpp"
 #include "actors/text/json_scan.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
+#include "cluster/queue/types/version.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -334,6 +335,8 @@ step receive_with(request& r, const queue::settings_answer& settings, settings_f
   take.bytes_max = limits::list_bytes_max;
   take.hide = hide == 0 ? duration{1} : duration{std::chrono::seconds(hide)}; // with 0 it would not count as received
   take.fallback = r.with.defaults;
+  if (settings.value.rules.grouping() == queue::group_mode::fifo && r.with.runs_version(queue::version_job_progress))
+    take.batching = queue::group_batching::by_group;
   take.request_hash = guard_for_settings(settings.revision, is_cached);
   if (!r.in.attempt.empty() && is_fifo(r.name)) {
     if (!is_fifo_id(r.in.attempt))

@@ -2,6 +2,7 @@
 // 5.3).
 #include "actors/gateway/aws/sqs/actions/actions.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
+#include "cluster/queue/types/version.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -113,6 +114,7 @@ step settle_next(const request& r, const std::shared_ptr<handle_progress>& progr
     auto& guard = targets.emplace_back().guard;
     all[i].claim.add_to(guard);
     guard.held = is_fifo(r.name); // after the timeout, another worker may have the group
+    guard.accepts_earlier_claim = is_deletion(r) && !guard.held && r.with.runs_version(queue::version_job_progress);
   }
   auto record = [&r, progress](const queue::targets_reply& results) {
     for (const auto& item : results.items) {
