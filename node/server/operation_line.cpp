@@ -99,6 +99,11 @@ void describe_operation(const operation& what, const operation_result* outcome, 
     describe_subscribe(*subscribe, outcome, line);
   } else if (const auto* const schedule = std::get_if<queue::change_schedule>(&what.what)) {
     describe_schedule(*schedule, line);
+  } else if (const auto* const insert = std::get_if<queue::insert>(&what.what)) {
+    line.event = "schedule-run";
+    if (insert->scheduled) line.facts.emplace_back("schedule", insert->scheduled->name);
+  } else if (std::holds_alternative<queue::retry_jobs>(what.what)) {
+    line.event = "queue-retry";
   } else if (const auto* const queues = std::get_if<delete_queues>(&what.what)) {
     line.event = "account-purge";
     if (!queues->which.prefix.empty()) line.facts.emplace_back("prefix", queues->which.prefix);
@@ -116,6 +121,8 @@ errc problem_of_result(const operation_result* outcome) {
   if (const auto* const reply = std::get_if<queue::settings_reply>(&outcome->what)) return reply->problem;
   if (const auto* const reply = std::get_if<queue::task_reply>(&outcome->what)) return reply->problem;
   if (const auto* const reply = std::get_if<queue::take_reply>(&outcome->what)) return reply->problem;
+  if (const auto* const reply = std::get_if<queue::insert_reply>(&outcome->what))
+    return reply->items.empty() ? reply->problem : reply->items.front().problem;
   if (const auto* const reply = std::get_if<queue::done_reply>(&outcome->what)) return reply->problem;
   if (const auto* const reply = std::get_if<queue::subscription_reply>(&outcome->what)) return reply->problem;
   return errc::ok;

@@ -33,7 +33,7 @@ std::string discard_advice(const surveyed_queue& q) {
   if (counts.of(queue::discard_reason::subscription_expired).last == last)
     return "renew subscriptions before they expire, or create them with a ttl of 0";
   if (q.is_delivery_queue) return "fix the receiver or resume the subscription, or raise this queue's default_ttl";
-  return "add workers, raise the ttl, or set a dead-letter rule with expired = true";
+  return "add workers, raise default_ttl or the messages' own ttl, or set a dead-letter rule with expired = true";
 }
 
 /// Names the first queues, and counts the others. `check` is also their condition in a list of queues.

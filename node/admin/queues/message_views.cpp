@@ -6,6 +6,7 @@
 #include "cluster/routing/summary_sum.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/queues/discard_views.hpp"
+#include "node/admin/queues/error_summary.hpp"
 
 #include <fmt/ranges.h>
 
@@ -403,7 +404,8 @@ json message_views::dead(const survey& all, const dead_letter_choice& what) cons
       const auto from = m.dead_letter.value_or(queue::dead_letter_origin{});
       if ((!what.from.empty() && from.queue != what.from) || (!what.reason.empty() && from.reason != what.reason))
         return true;
-      const auto failure = what.previews && m.last_error ? m.last_error->text : std::string{};
+      const auto failure =
+          what.previews && m.last_error ? std::string{error_summary(m.last_error->text)} : std::string{};
       auto& group = groups[{queue, from.queue, from.reason}][failure];
       const auto at = m.dead_letter ? from.at : m.created;
       if (group.count++ == 0) {

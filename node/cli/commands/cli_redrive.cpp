@@ -212,6 +212,27 @@ constexpr cli_flag redrive_flags[] = {
     {"idempotency-key", "K", "A retry with the same key does not start a second task. Default: none."},
 };
 
+int retry_waiting_jobs(const cli_context& context) {
+  const auto path = queue_path(context.words[0]);
+  if (!path) return exit_usage;
+  int code = exit_done;
+  auto client = cli_client::make(context, code);
+  if (!client) return code;
+  const auto reply = client->call("GET", *path + "/~stats");
+  if (!reply) return client->code();
+  const auto stats = parse_answer(*reply);
+  if (!stats) return exit_failed;
+  if (!client->call("POST", *path + "/~retry")) return client->code();
+  const auto delayed = count_in(*stats, "delayed");
+  if (print_json_list(context, cli_json{{"queue", context.words[0]}, {"delayed", delayed}}) || context.quiet)
+    return exit_done;
+  if (delayed == 0)
+    fmt::print("no job of {} waits for a retry\n", one_line(context.words[0], 511));
+  else
+    fmt::print("retrying the jobs in back-off, among {}\n", human_count(delayed, "delayed message"));
+  return exit_done;
+}
+
 } // namespace
 
 std::vector<cli_command> redrive_commands() {
@@ -224,6 +245,14 @@ std::vector<cli_command> redrive_commands() {
        "  burrow queue redrive demo/jobs-dead --wait\n  burrow queue redrive demo/jobs-dead --to jobs-2 --limit 1000 "
        "--rate 50\n  burrow queue redrive demo/jobs-dead --from jobs --reason max_claims --dry-run\n",
        redrive_flags, 1, 1, redrive},
+      {"queue retry",
+       "burrow queue retry ACCOUNT/QUEUE",
+       "Make the jobs that wait in back-off visible now. Running jobs and other delayed messages stay as they are.",
+       "  burrow queue retry demo/jobs\n",
+       {},
+       1,
+       1,
+       retry_waiting_jobs},
       {"queue tasks",
        "burrow queue tasks ACCOUNT/QUEUE",
        "List the last 50 redrives of a queue, newest first.",

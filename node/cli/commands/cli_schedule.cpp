@@ -249,6 +249,20 @@ int set_schedules_paused(const cli_context& context, bool paused) {
   });
 }
 
+int run_schedule_now(const cli_context& context) {
+  const auto path = schedule_path(context.words[0], context.words[1]);
+  if (!path) return exit_usage;
+  int code = exit_done;
+  auto client = cli_client::make(context, code);
+  if (!client) return code;
+  const auto reply = client->call("POST", *path + "/~run");
+  if (!reply) return client->code();
+  const auto sent = parse_answer(*reply);
+  if (!sent) return exit_failed;
+  if (!print_json_list(context, *sent) && !context.quiet) fmt::print("sent {}\n", text_of(*sent, "id"));
+  return exit_done;
+}
+
 int delete_schedule(const cli_context& context) {
   const auto question = fmt::format("This deletes the schedule {} of {}.", one_line(context.words[1], 255),
                                     one_line(context.words[0], 255));
@@ -322,6 +336,14 @@ std::vector<cli_command> schedule_commands() {
        "Continue with the next due time. --all leaves out the schedules that an operator has paused by name.",
        "  burrow schedule resume shop/reports nightly\n  burrow schedule resume --all     # after a restore\n",
        schedule_pause_flags, 0, 2, [](const cli_context& context) { return set_schedules_paused(context, false); }},
+      {"schedule run",
+       "burrow schedule run ACCOUNT/QUEUE NAME",
+       "Send a schedule's message now, even if it is paused. Its due times stay as they are.",
+       "  burrow schedule run shop/reports nightly\n",
+       {},
+       2,
+       2,
+       run_schedule_now},
       {"schedule delete",
        "burrow schedule delete ACCOUNT/QUEUE NAME",
        "Delete a schedule. Messages that it has sent stay in the queue.",

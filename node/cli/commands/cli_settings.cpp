@@ -90,6 +90,8 @@ int change(const cli_context& context, cli_client& client, const std::string& pa
   const auto done = client.send_json("PATCH", path + "/~settings", patch, patch_fields);
   if (!done) return client.code();
   if (context.quiet) return exit_done;
+  if (!done->field("burrow-ttl-extended").empty())
+    fmt::print(stderr, "the longer default_ttl also extends the stored messages that have no ttl of their own\n");
   const int code = show_settings(context, client, path);
   if (code != exit_done || count_in(patch, "partitions") < 2) return code;
   const auto reply = client.call("GET", path + "/~stats");

@@ -88,7 +88,8 @@ claimed_message read_message(const cli_json& item) {
           .traceparent = string_field(field_of(item, "trace"), "traceparent"),
           .attempt = count_in(item, "claims"),
           .content_encoding = string_field(meta, "content-encoding"),
-          .tracestate = string_field(field_of(item, "trace"), "tracestate")};
+          .tracestate = string_field(field_of(item, "trace"), "tracestate"),
+          .expired_claims = count_in(item, "expired_claims")};
 }
 
 /// Returns false if `document` does not answer `outgoing`.
@@ -110,6 +111,7 @@ bool read_success(const cli_json& document, const request& outgoing, response& o
 
 response exchange(http_client& client, const std::string& path, const request& outgoing) {
   http_client::fields headers{{"Content-Type", "application/json"}};
+  if (outgoing.limit > 0) headers.emplace_back("Prefer", "one-per-group, outlive-ttl");
   if (!outgoing.key.empty()) headers.emplace_back("Idempotency-Key", outgoing.key);
   const auto reply = client.call("POST", request_target(path, outgoing), request_body(outgoing), headers,
                                  std::chrono::duration<double>(outgoing.timeout).count());
@@ -127,6 +129,7 @@ response exchange(http_client& client, const std::string& path, const request& o
   } else if (read_success(document, outgoing, out)) {
     out.status.code = reply->status;
     out.is_fifo = reply->field("burrow-groups") == "fifo";
+    out.max_claims = parse_number(reply->field("burrow-max-claims")).value_or(0);
   } else {
     out.status.text = fmt::format("the response from {} is not that of a Burrow node", client.url());
   }

@@ -21,6 +21,7 @@ struct claimed_message {
   std::string id, receipt, body, content_type, group, meta, traceparent;
   std::uint64_t attempt = 0;
   std::string content_encoding{}, tracestate{};
+  std::uint64_t expired_claims = 0;
 };
 
 enum class outcome : std::uint8_t { done, retry, reject, release };
@@ -80,6 +81,7 @@ struct response {
   std::vector<claimed_message> messages;
   std::optional<request_status> take_error;
   bool is_fifo = false;
+  std::uint64_t max_claims = 0; ///< 0 if there is no limit, or it is unknown
 };
 
 /// The end of a job that ran.

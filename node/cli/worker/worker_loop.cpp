@@ -38,6 +38,11 @@ bool is_from_node(const request_status& status) {
   return status.ok() || (!status.type.empty() && status.code != 404 && status.code != 405);
 }
 
+/// One lost worker is usually a crash of its machine, so it counts only if few attempts are left.
+bool may_kill_worker(const claimed_message& message, std::uint64_t max_claims) {
+  return message.expired_claims >= (max_claims > 0 && message.attempt + 1 >= max_claims ? 1U : 2U);
+}
+
 /// The exit code if no retry can help. 404 is not among these: it comes from a node that is not upgraded yet.
 std::optional<int> fatal_code(const request_status& status) {
   if (status.code == 401 || status.code == 403) return exit_not_allowed;
@@ -190,16 +195,40 @@ void worker_loop::on_claimed(const lane_state& sent, response& reply, instant no
     warnings_.clear();
     actions_.notices.emplace_back("claiming jobs again");
   }
+  const auto first = next_job_;
+  drains_until_ = {};
   for (auto& message : reply.messages) {
     auto& job = jobs_[next_job_++];
     if (reply.is_fifo) job.fifo_group = message.group;
     job.confirmed = sent.first_sent;
     job.message = std::make_shared<const claimed_message>(std::move(message));
   }
+  isolate_suspect(jobs_.lower_bound(first), reply.max_claims, now);
   if (!reply.messages.empty() || !sent.open) return;
   if (options_.exit_when_empty && sent.was_idle && jobs_.empty()) stop({}, now);
   // A node that is shutting down ends its polls early.
   if (sent.open->via == lane::poll) pause_claims(sent.first_sent + back_off_first);
+}
+
+void worker_loop::isolate_suspect(job_map::iterator first, std::uint64_t max_claims, instant now) {
+  std::set<std::string_view> groups;
+  const auto suspect = std::find_if(first, jobs_.end(), [&](const auto& job) {
+    const auto& group = job.second.fifo_group;
+    return (group.empty() || groups.insert(group).second) && may_kill_worker(*job.second.message, max_claims);
+  });
+  if (suspect == jobs_.end()) return;
+  const bool is_busy =
+      std::any_of(jobs_.begin(), first, [](const auto& job) { return job.second.state != phase::finished; });
+  // Another job could kill the worker while this one waits, which must not cost it its last attempt.
+  if (is_busy && max_claims > 0 && suspect->second.message->attempt >= max_claims)
+    drains_until_ = now + options_.hide;
+  else
+    suspect->second.runs_alone = true;
+  for (auto job = first; job != jobs_.end(); ++job) {
+    if (job->second.runs_alone) continue;
+    job->second.state = phase::finished;
+    job->second.result = {.kind = outcome::release};
+  }
 }
 
 void worker_loop::on_take_error(const lane_state& sent, const request_status& status, instant now) {
@@ -216,7 +245,8 @@ void worker_loop::on_take_error(const lane_state& sent, const request_status& st
   if (status.code >= 500) endpoint_ = (endpoint_ + 1) % options_.endpoints;
   pause_claims(now + next_back_off(take_failures_));
   auto& poll = state_of(lane::poll);
-  if (status.code < 500 || grace_ends_ || poll.open) return;
+  const bool is_throttled_retry = status.type == "/problems/rate-limited" && sent.last_sent != sent.first_sent;
+  if ((status.code < 500 && !is_throttled_retry) || grace_ends_ || poll.open) return;
   // The claim may have happened. Its retry must not delay later outcomes, so it becomes the poll.
   poll = sent;
   poll.not_before = claims_paused_until_;
@@ -305,6 +335,7 @@ void worker_loop::start_jobs(instant now) {
     const bool is_first_of_id = ids.insert(job.message->id).second;
     const bool is_first_of_group = job.fifo_group.empty() || groups.insert(job.fifo_group).second;
     if (job.state != phase::waiting || !is_first_of_id || !is_first_of_group) continue;
+    if (job.runs_alone && jobs_.size() > 1) continue;
     if (now >= job.confirmed + options_.hide * 2 / 3) continue; // an extension comes first
     job.state = phase::running;
     job.started = now;
@@ -319,7 +350,8 @@ std::size_t worker_loop::unfinished() const {
 }
 
 std::size_t worker_loop::claimable() const {
-  if (grace_ends_) return 0;
+  const auto is_alone = [](const auto& job) { return job.second.runs_alone && job.second.state != phase::finished; };
+  if (grace_ends_ || std::ranges::any_of(jobs_, is_alone)) return 0;
   const auto free = options_.concurrency - std::min(options_.concurrency, unfinished());
   if (!options_.max_jobs) return free;
   const auto waiting = std::ranges::count(jobs_, phase::waiting, [](const auto& job) { return job.second.state; });
@@ -368,7 +400,8 @@ void worker_loop::plan_settlement(instant now) {
     if (job.state == phase::finished && next.entries.size() < entries_max && await_time(job.report_at, now))
       next.entries.push_back({number, job.message->id, job.message->receipt, job.result});
   // Outcomes that cannot be reported must not pile up.
-  const bool may_claim = !is_polling && jobs_.size() - unfinished() <= entries_max;
+  const bool may_claim = !is_polling && jobs_.size() - unfinished() <= entries_max &&
+                         (unfinished() == 0 || await_time(drains_until_, now));
   if (may_claim && await_time(claims_paused_until_, now)) next.limit = claimable();
   if (!next.entries.empty()) {
     next.via = lane::settle; // without a wait, because the results are needed now

@@ -72,6 +72,7 @@ class worker_loop {
     std::shared_ptr<const claimed_message> message;
     std::string fifo_group; ///< empty if the order does not matter
     phase state = phase::waiting;
+    bool runs_alone = false; ///< it may be what killed its earlier workers
     cancel_reason cancelled = cancel_reason::none;
     instant confirmed; ///< when the last request that claimed or extended it was sent
     instant started;
@@ -102,6 +103,8 @@ class worker_loop {
   void on_claimed(const lane_state& sent, response& reply, instant now);
   void on_take_error(const lane_state& sent, const request_status& status, instant now);
 
+  /// Looks for a job that has to run alone among those from `first` on, which were just claimed.
+  void isolate_suspect(job_map::iterator first, std::uint64_t max_claims, instant now);
   void cancel(std::uint64_t number, held_job& job, cancel_reason reason);
   void lose(job_map::iterator job);
   void release_successors(job_map::iterator job);
@@ -124,6 +127,7 @@ class worker_loop {
   std::array<lane_state, lane_count> lanes_;
   actions actions_;
   instant wake_at_, claims_paused_until_, keyless_until_;
+  instant drains_until_; ///< before that, only an idle worker claims
   std::optional<instant> grace_ends_, give_up_at_;
   int first_signal_ = 0;
   instant first_signal_at_;

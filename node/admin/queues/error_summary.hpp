@@ -1,0 +1,11 @@
+// Finds what names a failure in the output of a job.
+#pragma once
+
+#include <string_view>
+
+namespace burrow {
+
+/// For a Python traceback, whose start may be cut off: the line with its last exception. Any other text is unchanged.
+[[nodiscard]] std::string_view error_summary(std::string_view text);
+
+} // namespace burrow
