@@ -23,7 +23,8 @@ void check_command_rows(std::type_identity<std::variant<Commands...>> /*unused*/
     const bool is_newer = std::holds_alternative<hold_arrivals>(one) || std::holds_alternative<renew>(one) ||
                           std::holds_alternative<subscribe>(one);
     const bool is_of_jobs = std::holds_alternative<settle>(one) || std::holds_alternative<change_schedule>(one);
-    CHECK(version_needed(one) == (is_of_jobs ? version_jobs : is_newer ? 5 : version_first));
+    const int released = is_of_jobs ? version_jobs : is_newer ? 5 : version_first;
+    CHECK(version_needed(one) == (std::holds_alternative<retry_jobs>(one) ? version_job_progress : released));
   }
 }
 

@@ -140,4 +140,25 @@ TEST_CASE_FIXTURE(driven_loop, "worker loop: a refused outcome delays no claim, 
   CHECK(expired.reports[0].result == "lost");
 }
 
+TEST_CASE_FIXTURE(driven_loop, "worker loop: a job that has lost its workers runs alone") {
+  const auto poll = claim({"running"}, 1100).requests.at(0);
+  auto reply = reply_to(poll, {"new", "suspect"});
+  reply.is_fifo = false;
+  reply.messages.back().expired_claims = 2;
+  reply.messages.back().attempt = 3;
+  SUBCASE("with attempts to spare it waits for the running job") { reply.max_claims = 5; }
+  SUBCASE("its last attempt waits in the queue") { reply.max_claims = 3; }
+  const bool is_kept = reply.max_claims == 5;
+  const auto claimed = respond(poll, reply, 1200);
+  CHECK(claimed.starts.empty());
+  const auto& release = claimed.requests.at(0);
+  CHECK(release.entries.size() == (is_kept ? 1U : 2U));
+  CHECK(release.limit == 0);
+  CHECK(respond(release, reply_to(release), 1300).requests.empty());
+  loop.on_result(1, {}, now);
+  const auto done = only_request(1400);
+  CHECK(done.limit == (is_kept ? 0U : 3U));
+  CHECK(respond(done, reply_to(done), 1500).starts.size() == (is_kept ? 1U : 0U));
+}
+
 } // namespace burrow::work

@@ -62,11 +62,15 @@ struct group_checker {
   void in_order(const std::string& group, const members& all) {
     const auto g = record_of(group_mode::fifo, group);
     if (!g) return expect(false, "no record of group " + group);
-    expect(g->next == all.front()->place && g->turn == 0 && g->claimed == 0, "next message of group " + group);
+    expect(g->next == all.front()->place && g->claimed == 0, "next message of group " + group);
     follow(group_mode::fifo, group, *g, {all.begin() + 1, all.end()});
     const auto visible = static_cast<std::uint64_t>(std::count_if(all.begin(), all.end(), is_visible));
     const bool first = is_visible(all.front());
-    if (first) out.alone.insert(key::ready(r.number, 0, all.front()->place));
+    expect((g->turn != 0) == (first && g->passes == 1), "turn of group " + group);
+    if (g->turn != 0)
+      out.turns.emplace(key::ready(r.number, 0, {g->turn}), group);
+    else if (first)
+      out.alone.insert(key::ready(r.number, 0, all.front()->place));
     behind += visible - (first ? 1 : 0);
   }
 

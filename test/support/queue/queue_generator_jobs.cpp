@@ -77,6 +77,9 @@ void use_jobs(queue::command& drawn, const queue_model& model, random& chance) {
     if (received == nullptr || batch->items.empty() || !chance.chance(400)) return;
     batch->items.front().name = received->name;
     if (chance.chance(800)) batch->items.front().attributes.group = received->attributes.group;
+  } else if (auto* const claim = std::get_if<queue::take>(&drawn.what)) {
+    if (model.version >= queue::version_job_progress && chance.chance(400))
+      claim->batching = queue::group_batching::one_per_group;
   } else if (const auto* const removal = std::get_if<queue::remove>(&drawn.what)) {
     if (chance.chance(700)) drawn.what = draw_outcomes(removal->targets, stored, chance);
   } else if (const auto* const extension = std::get_if<queue::change>(&drawn.what)) {

@@ -89,6 +89,7 @@ void fill(message& m, const insert_item& item, const defaults& d, const queue_ru
   m.claimed = false;
   m.claims = m.claims_total = 0;
   m.dead_letter.reset();
+  m.lateness = late_retry::unknown;
   m.last_error.reset();
   m.first_claimed = m.ttl_restarted = m.rerun_at = no_instant;
   if (!item.due) return;

@@ -16,6 +16,16 @@ duration at_most_half_of_ttl(duration delay, const message& item, instant start)
   return item.expires == no_instant ? delay : std::min(delay, (item.expires - start) / 2);
 }
 
+bool is_too_late(duration delay, const message& item, instant start) {
+  return item.expires != no_instant && delay > duration{0} && item.expires - (start + delay) < std::chrono::seconds(1);
+}
+
+duration shortened_once(duration delay, message& item, instant start) {
+  if (!is_too_late(delay, item, start) || item.lateness == late_retry::shortened) return delay;
+  item.lateness = late_retry::shortened;
+  return at_most_half_of_ttl(delay, item, start);
+}
+
 } // namespace
 
 std::int64_t queue_model_state::rate_credit(const queue_ref& ref, instant now) const {
@@ -56,6 +66,7 @@ void queue_model::job_rules::hold_back(turn& t, reply& out) const {
 void queue_model::job_rules::forget_claims(message& item) {
   item.claim = {};
   item.claims = item.claims_total = 0;
+  item.lateness = late_retry::unknown;
   item.first_claimed = item.rerun_at = no_instant;
 }
 
@@ -97,9 +108,27 @@ void queue_model::job_rules::end_hide(const queue_ref& ref, entry& stored, insta
   message& item = stored.m;
   if (item.rerun_at != no_instant) return rerun(ref, stored, now);
   const auto rules = model.rules_of(ref);
-  if (rules.has_back_off() && item.claimed && !model.is_doomed(ref, item))
-    item.hidden_until = item.hidden_until + at_most_half_of_ttl(back_off(rules, item), item, item.hidden_until);
+  if (rules.has_back_off() && item.claimed && !model.is_doomed(ref, item)) {
+    const instant end = item.hidden_until;
+    const duration delay = back_off(rules, item);
+    const bool lacks_target = rules.dead_letter && (!item.dead_letter || item.dead_letter->hops < 8);
+    if (item.lateness == late_retry::unknown) {
+      item.hidden_until = end + at_most_half_of_ttl(delay, item, end);
+    } else if (lacks_target && is_too_late(delay, item, end)) {
+      item.lateness = late_retry::shortened;
+      item.hidden_until = std::max(end + delay, item.expires);
+    } else {
+      item.hidden_until = end + shortened_once(delay, item, end);
+    }
+  }
   delay_until(ref, stored, item.hidden_until, now);
+}
+
+bool queue_model::job_rules::lacks_time(const queue_ref& ref, const message& item) const {
+  const auto rules = model.rules_of(ref);
+  return item.lateness != late_retry::unknown && item.claimed && item.rerun_at == no_instant && rules.has_back_off() &&
+         !model.is_doomed(ref, item) && is_too_late(back_off(rules, item), item, item.hidden_until) &&
+         can_leave(ref, item);
 }
 
 bool queue_model::job_rules::can_leave(const queue_ref& ref, const message& item) const {
@@ -134,8 +163,12 @@ target_result queue_model::job_rules::settle_one(turn& t, messages::iterator at,
   item.claim = {};
   ++item.revision;
   const bool is_last = report.outcome == retry && rules.dead_letter && item.claims >= rules.dead_letter->max_claims;
-  if (report.outcome == reject || (is_last && can_leave(t.ref, item))) {
+  duration delay = report.after.value_or(report.outcome == retry ? back_off(rules, item) : duration{0});
+  if (report.outcome == release && item.claims > 0) --item.claims;
+  const bool is_late = model.version >= 7 && report.outcome != reject && !is_last && is_too_late(delay, item, t.now());
+  if (report.outcome == reject || ((is_last || is_late) && can_leave(t.ref, item))) {
     entry away = *at;
+    if (is_late) away.m.lateness = late_retry::given_up;
     away.m.rejected = report.outcome == reject;
     item.hidden_until = no_instant;
     item.claimed = false;
@@ -144,10 +177,9 @@ target_result queue_model::job_rules::settle_one(turn& t, messages::iterator at,
     model.send_off(t.ref, std::move(away), t.now(), false);
     return dead;
   }
-  const duration delay = report.after.value_or(report.outcome == retry ? back_off(rules, item) : duration{0});
-  if (report.outcome == release && item.claims > 0) --item.claims;
   at->changed = true;
-  delay_until(t.ref, *at, t.now() + at_most_half_of_ttl(delay, item, t.now()), t.now());
+  delay = model.version >= 7 ? shortened_once(delay, item, t.now()) : at_most_half_of_ttl(delay, item, t.now());
+  delay_until(t.ref, *at, t.now() + delay, t.now());
   return staying();
 }
 

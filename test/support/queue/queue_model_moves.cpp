@@ -47,6 +47,7 @@ void queue_model::deliver(const queue_ref& to, entry e, const move_terms& terms,
   message& m = e.m;
   m.hidden_until = m.rerun_at = no_instant;
   m.claimed = m.rejected = false;
+  m.lateness = late_retry::unknown;
   m.claim = {};
   ++m.revision;
   e.changed = e.reprieved = false;
@@ -102,6 +103,10 @@ void queue_model::send_off(const queue_ref& ref, entry e, instant now, bool expi
   const auto rule = *rules_of(ref).dead_letter;
   message& m = e.m;
   move_terms terms;
+  if (m.lateness == late_retry::given_up) {
+    expired = true;
+    if (sqs_rules{*this}.has_sqs_rule(ref)) terms.original = e;
+  }
   if (rule.resets_ttl || expired) {
     terms.ttl = std::chrono::seconds(rule.fallback_ttl_s);
     m.ttl_from = ttl_source::unknown;
@@ -142,8 +147,10 @@ void queue_model::settle_queue(const queue_ref& ref, instant now) {
     const bool gone = e.m.is_gone(now), due = e.m.hidden_until != no_instant && e.m.hidden_until <= now;
     const bool moves = gone ? sqs_rules{*this}.outlives_expiry(ref, e) || (rule && rule->expired && may_go_on(e.m))
                             : due && is_doomed(ref, e.m) && !sqs_rules{*this}.has_sqs_rule(ref);
-    if (moves) away.push_back(e);
-    if (gone || moves) {
+    const bool gives_up = !gone && due && job_rules{*this}.lacks_time(ref, e.m);
+    if (gives_up) e.m.lateness = late_retry::given_up;
+    if (moves || gives_up) away.push_back(e);
+    if (gone || moves || gives_up) {
       at = list.erase(at);
       continue;
     }

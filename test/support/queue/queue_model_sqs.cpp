@@ -90,12 +90,26 @@ void queue_model::sqs_rules::apply_retention(turn& t, const queue_rules& before,
   model.settle_queue(t.ref, t.now());
 }
 
+void queue_model::sqs_rules::extend_retention(turn& t, const queue_rules& before, duration fallback) const {
+  const auto rules = model.rules_of(t.ref);
+  const duration was = model_retention(before, fallback), next = model_retention(rules, fallback);
+  if (model.version < 7 || !rules.default_ttl_s || was == duration{0} || (next != duration{0} && next <= was)) return;
+  for (auto& e : t.list) {
+    message& m = e.m;
+    if (!adopt(m, was)) continue;
+    if (!m.claimed && m.hidden_until != no_instant && model.starts_ttl_late(m.hidden_until - m.ttl_start(), next))
+      m.ttl_restarted = m.hidden_until;
+    m.expires = later_expiry(m.expires, until(m.ttl_start(), next));
+  }
+}
+
 void queue_model::sqs_rules::put_back(const leaving_one& refused, instant now) const {
   const auto rules = model.rules_of(refused.from);
   entry e{refused.original.value().m, false, refused.task == 0};
   message& m = e.m;
   m.hidden_until = m.rerun_at = no_instant;
   m.claimed = m.rejected = false;
+  m.lateness = late_retry::unknown;
   if (rules.grouping() != group_mode::none) m.attributes.priority = 0;
   const instant before = m.expires;
   if (rules.default_ttl_s && (m.ttl_from == ttl_source::queue || m.ttl_from == ttl_source::presumed))

@@ -15,6 +15,8 @@ void queue_model::grant(turn& t, entry& e, const queue::take& what, claim_id cla
   e.m.hidden_until = t.now() + *what.hide;
   e.m.claimed = true;
   e.m.claim = claim;
+  if (version >= 7 && rules_of(t.ref).has_back_off() && e.m.lateness == late_retry::unknown)
+    e.m.lateness = late_retry::none;
   ++e.m.claims;
   ++e.m.claims_total;
   ++e.m.revision;
@@ -87,6 +89,9 @@ void queue_model::take_matches(turn& t, const queue::take& what, const take_repl
     }
     if (!live) continue;
     if (from_line && !what.only.empty() && !may_take(t.ref, t.list, at->m)) continue;
+    if (what.batching == group_batching::one_per_group && claims && rules.grouping() == group_mode::fifo &&
+        !may_take(t.ref, t.list, at->m))
+      continue;
     if (!room(&at->m)) {
       if (!what.only.empty()) continue;
       break;

@@ -40,6 +40,8 @@ struct queue_model::sqs_rules {
   [[nodiscard]] move_terms sqs_terms(const queue_ref& ref, entry& e) const;
   void retain(const queue_ref& to, queue::message& m, const move_terms& terms, instant now) const;
   void apply_retention(turn& t, const queue::queue_rules& before, duration fallback) const;
+  /// Version 7, for a change of settings that does not apply its retention.
+  void extend_retention(turn& t, const queue::queue_rules& before, duration fallback) const;
   void put_back(const leaving_one& refused, instant now) const;
   queue::reply purge(turn& t, const queue::purge& what) const;
   [[nodiscard]] bool is_outdated(const queue::command& c) const;
@@ -63,6 +65,8 @@ struct queue_model::job_rules {
   queue::reply report(turn& t, const queue::settle& command) const;
   queue::target_result settle_one(turn& t, messages::iterator at, const queue::settle_target& report) const;
   [[nodiscard]] bool can_leave(const queue_ref& ref, const queue::message& item) const;
+  /// Whether it becomes a dead letter when its claim runs out, because the back-off does not fit into its ttl.
+  [[nodiscard]] bool lacks_time(const queue_ref& ref, const queue::message& item) const;
   /// Of a message that stays in its queue.
   void end_hide(const queue_ref& ref, entry& stored, instant now) const;
   void rerun(const queue_ref& ref, entry& stored, instant now) const;
