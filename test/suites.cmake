@@ -268,6 +268,7 @@ foreach(release 0.2.0 0.3.0)
     COMMAND test/python test/node/upgrade_from_test.py ${release})
 endforeach()
 burrow_test(declarations PART scenarios COST 30 COMMAND test/node/declarations_test.py --full)
+burrow_test(backlog PART scenarios COST 90 HEAVY COMMAND test/python test/node/backlog_test.py --full)
 burrow_test(disk_reserve PART scenarios COST 200 HEAVY COMMAND test/python test/node/disk_reserve_test.py --full)
 burrow_test(crash_loop PART scenarios COST 300 COMMAND test/python test/node/crash_loop.py --rounds 100 --seconds 1200)
 # Several scenarios need the earlier releases. The first run builds them from git, before any scenario starts.

@@ -82,9 +82,22 @@ class Servers:
         self.processes, self.ports, self.load_options = [], [], {}
 
     def spawn(self, name, command, environment=None, **user):
+        self.spawn_again = lambda: self.spawn(name, command, environment, **user)
         with open(os.path.join(self.directory, name + '.log'), 'ab') as log:
             self.processes.append(subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=self.directory,
                                                    env={**os.environ, **(environment or {})}, start_new_session=True, **user))
+
+    def crash_and_restart(self, seconds: float) -> None:
+        """Kills the server that was started last, with its children."""
+        server = self.processes.pop()
+        family = descendants(server.pid)
+        for pid in family:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
+        server.wait()
+        self.wait(lambda: all((fields_of(pid) or 'Z')[0] == 'Z' for pid in family), 60, 'the server to exit')
+        self.spawn_again()
+        self.wait(lambda: answers(self.ports[0]), seconds, 'the restart')
 
     def queue(self, name):
         """Prepares a queue, and returns the load generator's name for it."""

@@ -2,10 +2,12 @@
 """Compares Burrow with RabbitMQ, Redis, PostgreSQL and NATS, using one load generator and interleaved rounds.
 
 usage: test/bench/side_by_side.py --table [--write] [--rounds 3] [--seconds 1.5] [--backlog 200000] [--system NAME]...
+       test/bench/side_by_side.py --outage [MESSAGES] [--write] [--system NAME]...
        test/bench/side_by_side.py --render [--write]
        test/bench/side_by_side.py [--rounds 3] [--seconds 4] [--only WORKLOAD]... [--system NAME]...
 
 --table measures the table of deploy/manual/performance.md, and saves all values in the file that --results names.
+--outage does the same for deploy/manual/backlogs.md: it fills and drains five million messages.
 --render prints the table from that file. --write also updates the page, its chart, and the figures in README.md.
 Without these options, each workload runs on a new server. --other adds a second Burrow program to either kind of run.
 
@@ -20,6 +22,7 @@ import signal
 import sys
 
 import manual_table
+import outage
 import report
 from cluster import LOAD
 from run import Series, note, try_one
@@ -92,12 +95,13 @@ def run_workloads(systems, options):
 
 
 def publish(results, write):
-    print(report.manual_section(results))
+    pages = outage if 'outage' in results else report
+    print(pages.manual_section(results))
     for failure in results['failures']:
         print(f'\nfailed: {failure}')
     if write:
         try:
-            note('wrote ' + ', '.join(report.write(results, ROOT)))
+            note('wrote ' + ', '.join(pages.write(results, ROOT)))
         except ValueError as error:
             sys.exit(f'nothing was written: {error}')
     return 1 if results['failures'] else 0
@@ -108,6 +112,7 @@ def parse_options():
                                      usage=argparse.SUPPRESS)
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument('--table', action='store_true')
+    mode.add_argument('--outage', type=int, nargs='?', const=5_000_000, metavar='MESSAGES')
     mode.add_argument('--render', action='store_true')
     mode.add_argument('--only', action='append', choices=list(WORKLOADS))
     parser.add_argument('--write', action='store_true')
@@ -119,8 +124,10 @@ def parse_options():
     parser.add_argument('--system', action='append', choices=['Burrow', *RIVALS])
     parser.add_argument('--other', metavar='PROGRAM', help='also with nodes of this program')
     options = parser.parse_args()
-    if options.write and not (options.table or options.render):
-        parser.error('--write needs --table or --render')
+    if options.outage is not None and (options.outage <= 0 or options.outage % 1000):
+        parser.error('--outage needs a multiple of 1000')
+    if options.write and not (options.table or options.outage or options.render):
+        parser.error('--write needs --table, --outage or --render')
     if options.write and (options.system or options.other or options.nodes or options.rounds < report.MIN_ROUNDS):
         parser.error(f'--write needs the whole table, at least {report.MIN_ROUNDS} rounds, and no --other')
     needed = [options.results] if options.render else [BINARY, LOAD, options.other, options.table and SHIM]
@@ -140,6 +147,8 @@ def main():
     systems = {name: system for name, system in {'Burrow': Burrow, **RIVALS}.items() if name in (options.system or [name])}
     if options.other:
         systems['other'] = other_burrow(os.path.abspath(options.other))
+    if options.outage:
+        return publish(outage.measure(systems, options), options.write)
     if options.table:
         return publish(manual_table.measure(systems, options), options.write)
     return run_workloads(systems, options)

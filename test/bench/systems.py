@@ -46,6 +46,12 @@ class Burrow(contextlib.ExitStack):
     def queue(self, name):
         return '/v1.0/bench/' + name
 
+    def crash_and_restart(self, seconds: float) -> None:
+        node, = self.nodes
+        node.kill()
+        node.start(seconds)
+        self.ports, self.processes = [node.http], [node.process]
+
     def cpu_seconds(self):
         return sum(cpu_of_tree(process.pid) for process in self.processes)
 

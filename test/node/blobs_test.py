@@ -113,10 +113,12 @@ def stall():
             pass
         responses = (client.call('PUT', f'{QUEUE}/m{n}', body(n)) for n in range(400))
         refusal = next((response for response in responses if response.status != 201), None)
-        checks.check('while flushes hang, inserts get 503 overloaded',
+        checks.check('while flushes hang, a flood gets 503 overloaded',
                      refusal and refusal.status == 503 and b'overloaded' in refusal.body, refusal and refusal.body)
         checks.check('the metric and the log say why', series(node, 'burrow_inserts_paused')['store'] == 1
                      and 'the disk cannot keep up' in node.log_tail(), node.log_tail())
+        checks.equal('a quiet tenant still inserts', {client.call('PUT', f'/v1.0/quiet/q/m{n}', 'x' * 1024).status
+                                                      for n in range(20)}, {201})
         taken = client.call('POST', f'{QUEUE}?limit=10&hide=60&detail=full').json()
         acknowledged = client.call('POST', f'{QUEUE}/~ack',
                                    {'messages': [{'id': m['id'], 'receipt': m['receipt']} for m in taken]}).json()
