@@ -250,9 +250,10 @@ plan native_dialect::begin(http_request& request) const {
   ignored_parameter_.clear();
   plan out = begin_anywhere(request);
   if (!ignored_parameter_.empty()) warn_of_ignored_parameter(out, ignored_parameter_);
+  if (!out.answer) return out;
   // Strangers are not told where they are: with identity on, what is open to them says nothing of the node.
   const bool of_anybody = options_.identity && demand_of(request).need == identity::right::open;
-  if (out.answer && !of_anybody) out.answer->fields.emplace_back("Burrow-Zone", options_.zone);
+  if (!of_anybody) out.answer->fields.emplace_back("Burrow-Zone", options_.zone);
   return out;
 }
 
