@@ -46,6 +46,12 @@ export function queue(at: Place) {
       Purge…
     </button>
   );
+  const retryJobs = () => order(`${path}/~retry`, { method: "POST", body: {} }, "Retrying the jobs in back-off");
+  const retry = (
+    <button type="button" hidden={true} onClick={() => retryJobs().then(again)}>
+      Retry now
+    </button>
+  );
   const head = (
     <div class="title">
       <h1>
@@ -60,7 +66,7 @@ export function queue(at: Place) {
             Send a message
           </button>
         )}
-        {may("manage") && take}
+        {may("manage") && [retry, take]}
         {may("take") && [may("manage") && <i class="apart" />, purge]}
       </div>
     </div>
@@ -133,6 +139,7 @@ export function queue(at: Place) {
     paused = set.paused.take;
     say(take, paused ? "Resume takes" : "Pause takes");
     say(purge, `Purge ${many(now.visible + now.delayed + now.claimed, "message")}…`);
+    retry.hidden = now.delayed === 0;
     figures.set(now);
     byPartition.set(now);
   });

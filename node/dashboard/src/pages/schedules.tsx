@@ -45,6 +45,8 @@ function row(owner: Owner, first: Schedule, deleted: () => void) {
       { method: "PATCH", body: { paused }, fields: { Prefer: "hold-pause" } },
       `${paused ? "Paused" : "Resumed"} ${s.name}`,
     );
+  const run = () => order(`${pathOf(owner, s)}/~run`, { method: "POST", body: {} }, `Sent the message of ${s.name}`);
+  const running = <button type="button" onClick={() => run().then(again)} />;
   const toggle = <button type="button" onClick={() => setPaused(!s.paused).then(again)} />,
     deleting = <button type="button" class="danger" onClick={() => remove(owner, s).then(done => done && deleted())} />;
   const label = (element: HTMLElement, text: string) => {
@@ -66,7 +68,7 @@ function row(owner: Owner, first: Schedule, deleted: () => void) {
         {lastTime}
       </td>
       {missed}
-      <td>{may("manage") && <div class="actions">{[toggle, deleting]}</div>}</td>
+      <td>{may("manage") && <div class="actions">{[running, toggle, deleting]}</div>}</td>
     </tr>
   );
   const fill = (now: Schedule) => {
@@ -79,6 +81,7 @@ function row(owner: Owner, first: Schedule, deleted: () => void) {
     tone(result, isRefused(s) ? "bad" : "");
     say(lastTime, s.last ? when(s.last.at) : "");
     say(missed, count(s.missed));
+    label(running, "Run now");
     label(toggle, s.paused ? "Resume" : "Pause");
     label(deleting, "Delete…");
   };

@@ -118,6 +118,7 @@ class Consumer {
     exchange.reportsAll = exchange.claims.length === this.claims.held.size;
     exchange.request.path += `?take=true&hide=${this.#options.hide}&limit=${limit}&wait=${exchange.wait}`;
     exchange.request.headers['Idempotency-Key'] = crypto.randomUUID();
+    exchange.request.headers.Prefer = 'one-per-group, outlive-ttl';
     this.#claiming = exchange;
     if (exchange.claims.length) this.#reporting = exchange;
   }
@@ -279,6 +280,9 @@ class Consumer {
       this.#warn(`${error.message}; treating the queue as empty`);
       this.foundEmptyAt = now;
       this.#nextClaimAt = now + 1;
+      this.#end(exchange);
+    } else if (error.type === '/problems/rate-limited' && exchange.claims.length && !exchange.failures) {
+      this.#nextClaimAt = now + 1; // a retry would repeat the outcomes, which uses the allowance of heartbeats
       this.#end(exchange);
     } else if (error.type === '/problems/dedupe-full' && exchange.request.headers['Idempotency-Key']) {
       delete exchange.request.headers['Idempotency-Key'];

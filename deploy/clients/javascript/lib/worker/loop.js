@@ -12,6 +12,7 @@ const { monotonic } = require('../time.js');
 const { RELEASE } = require('./claims.js');
 const { Consumer } = require('./consumer.js');
 const { runHandler } = require('./handlers.js');
+const { Isolation } = require('./isolation.js');
 const { processSignals } = require('./signals.js');
 const { Tasks } = require('./tasks.js');
 
@@ -22,6 +23,7 @@ const SLOT_WAIT_TIME = 1; // a job that gets no slot in this time is released fo
 class Worker {
   #options;
   #consumers; // the one whose turn is next comes first
+  #isolation;
   #tasks = new Tasks();
   #isStopping = false;
   #busyAt = -Infinity; // the last time at which a job was unfinished
@@ -33,6 +35,7 @@ class Worker {
   constructor(sources, options) {
     this.#options = options;
     this.#consumers = sources.map(({ transport, handler }) => new Consumer(transport, handler, options, this.#tasks));
+    this.#isolation = new Isolation(this.#consumers.map(({ claims }) => claims), options.hide);
   }
 
   async run() {
@@ -70,6 +73,7 @@ class Worker {
     if (this.#isStopping) {
       for (const consumer of this.#consumers) consumer.drain(now, grace);
     } else {
+      this.#isolation.advance(now);
       this.#startJobs(now);
       this.#claimJobs(now);
     }
@@ -78,6 +82,7 @@ class Worker {
 
   /** @param {number} now */
   #startJobs(now) {
+    if (this.#isolation.suspect && (!this.#isolation.isAlone() || this.#sum((each) => each.reservedSlots(now)))) return;
     const { concurrency, log } = this.#options;
     let free = concurrency - this.#sum(({ claims }) => claims.running.size);
     for (const { claims, handler } of this.#consumers) {
@@ -98,7 +103,7 @@ class Worker {
   #claimJobs(now) {
     const ready = this.#consumers.filter((consumer) => consumer.canClaim(now) && !this.#isExhausted(consumer));
     const free = this.#options.concurrency - this.#sum(({ claims }) => claims.slotsNeeded());
-    if (!ready.length || free <= 0) return;
+    if (!ready.length || free <= 0 || this.#isolation.pausesClaims(now)) return;
     if (this.#consumers.length === 1) {
       ready[0].claim(now, free, this.#pollTime());
       return;

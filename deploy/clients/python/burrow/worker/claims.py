@@ -24,8 +24,9 @@ log = logging.getLogger('burrow')
 class Claim:
     """A job waits, runs and gets an outcome. The claim ends when a node confirms that outcome, or when it is lost."""
 
-    def __init__(self, job: Job, receipt: str, now: float) -> None:
+    def __init__(self, job: Job, receipt: str, now: float, is_suspect: bool = False) -> None:
         self.job = job
+        self.is_suspect = is_suspect  # it has to run alone
         self.entry = {'id': job.id, 'receipt': receipt}
         self.fifo_group = job._fifo_group
         self.confirmed_at = job._claimed_at  # when the last request that claimed or extended it was sent

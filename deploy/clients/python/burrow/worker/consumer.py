@@ -18,6 +18,7 @@ from ..messages import Job
 from ..transport import Transport, back_off
 from ..values import MAX_BATCH_ENTRIES
 from .claims import RELEASE, Claim, Claims
+from .isolation import may_kill_worker
 from .options import Options
 from .threads import ThreadPool
 
@@ -92,6 +93,7 @@ class Consumer:
         exchange.reports_all = len(exchange.claims) == len(self.claims.held)
         exchange.request.path += f'?take=true&hide={self._options.hide}&limit={limit}&wait={exchange.wait}'
         exchange.request.headers['Idempotency-Key'] = os.urandom(16).hex()
+        exchange.request.headers['Prefer'] = 'one-per-group, outlive-ttl'
         if exchange.claims:
             self._reporting = exchange
 
@@ -205,9 +207,10 @@ class Consumer:
         messages = response.document['messages']
         is_fifo = response.headers['Burrow-Groups'] == 'fifo'
         header = response.headers['Burrow-Max-Claims']
+        max_claims = int(header) if header else None
         for message in messages:
-            job = Job(message, is_fifo, exchange.created_at, max_claims=int(header) if header else None)
-            self.claims.held.append(Claim(job, message['receipt'], now))
+            job = Job(message, is_fifo, exchange.created_at, max_claims=max_claims)
+            self.claims.held.append(Claim(job, message['receipt'], now, may_kill_worker(message, max_claims)))
         self.has_backlog = bool(messages)
         if not messages and exchange.reports_all:
             self.found_empty_at = exchange.created_at
@@ -226,6 +229,9 @@ class Consumer:
             self._warn(f'{error}; treating the queue as empty')
             self.found_empty_at = now
             self._next_claim_at = now + 1
+            self._end(exchange)
+        elif error.type == '/problems/rate-limited' and exchange.claims and not exchange.failures:
+            self._next_claim_at = now + 1  # a retry would repeat the outcomes, which uses the allowance of heartbeats
             self._end(exchange)
         elif error.type == '/problems/dedupe-full' and 'Idempotency-Key' in exchange.request.headers:
             del exchange.request.headers['Idempotency-Key']

@@ -11,6 +11,7 @@ from ..transport import Transport
 from .claims import RELEASE
 from .consumer import Consumer
 from .handlers import Handler, run_handler
+from .isolation import Isolation
 from .options import Options
 from .signals import SignalWatch
 from .threads import ThreadPool
@@ -27,6 +28,7 @@ class Worker:
         self._pool = ThreadPool()
         self._handlers = {Consumer(transport, options, self._pool): handler for transport, handler in handlers.items()}
         self._consumers = list(self._handlers)  # the one whose turn is next comes first
+        self._isolation = Isolation([consumer.claims for consumer in self._consumers], options.hide)
         self._is_stopping = False
         self._busy_at = -math.inf  # the last time at which a job was unfinished
 
@@ -70,12 +72,15 @@ class Worker:
             for consumer in self._consumers:
                 consumer.drain(now, self._grace)
         else:
+            self._isolation.advance(now)
             self._start_jobs(now)
             self._claim_jobs(now)
         for consumer in self._consumers:
             consumer.send_requests(now)
 
     def _start_jobs(self, now: float) -> None:
+        if self._isolation.suspect and (not self._isolation.is_alone() or self._reserved_slots(now)):
+            return
         free = self._options.concurrency - sum(len(consumer.claims.running) for consumer in self._consumers)
         for consumer in self._consumers:
             for claim in consumer.claims.startable(now):
@@ -89,7 +94,7 @@ class Worker:
 
     def _claim_jobs(self, now: float) -> None:
         ready = [each for each in self._consumers if each.can_claim(now) and not self._is_exhausted(each)]
-        if not ready:
+        if not ready or self._isolation.pauses_claims(now):
             return
         free = self._options.concurrency - sum(consumer.claims.slots_needed() for consumer in self._consumers)
         if free <= 0:
@@ -101,7 +106,7 @@ class Worker:
         for consumer in ready:
             if not consumer.has_backlog:
                 consumer.claim(now, 1, self._poll_time())
-        reserved = sum(consumer.reserved_slots(now) for consumer in self._consumers)
+        reserved = self._reserved_slots(now)
         self._share_slots(now, free - reserved, [consumer for consumer in ready if consumer.has_backlog])
 
     def _share_slots(self, now: float, free: int, consumers: list[Consumer]) -> None:
@@ -114,6 +119,9 @@ class Worker:
             consumer.claim(now, share, 0)
             self._consumers.remove(consumer)
             self._consumers.append(consumer)
+
+    def _reserved_slots(self, now: float) -> int:
+        return sum(consumer.reserved_slots(now) for consumer in self._consumers)
 
     def _poll_time(self) -> int:
         if self._options.exit_when_empty:
