@@ -3,9 +3,11 @@ so an interruption can duplicate the messages that were in flight, but loses non
 import dataclasses
 import hashlib
 import sys
+from collections.abc import Callable
 from typing import Any
 
 Message = dict[str, Any]
+OriginFinder = Callable[[str, str], str | None]  # a queue and a DeadLetterQueueSourceArn: that ARN in Burrow
 VISIBILITY_SECONDS = 120
 BATCH_BYTES_MAX = 200_000  # larger messages are sent one by one, so that no batch exceeds the limit of SQS
 REFUSED_MAX = 100
@@ -16,15 +18,16 @@ class SameQueue(Exception):
     """The source delivers what was just sent to the target."""
 
 
-def entry_of(message: Message, is_fifo: bool) -> Message:
+def entry_of(message: Message, is_fifo: bool, origin: str | None) -> Message:
     system = message.get('Attributes', {})
     entry: Message = {'Id': message['Id'], 'MessageBody': message['Body']}
     if attributes := message.get('MessageAttributes'):
         entry['MessageAttributes'] = {
             name: {k: v for k, v in value.items() if k in ('DataType', 'StringValue', 'BinaryValue')}
             for name, value in attributes.items()}
-    if trace := system.get('AWSTraceHeader'):
-        entry['MessageSystemAttributes'] = {'AWSTraceHeader': {'DataType': 'String', 'StringValue': trace}}
+    for name, value in ('AWSTraceHeader', system.get('AWSTraceHeader')), ('DeadLetterQueueSourceArn', origin):
+        if value:
+            entry.setdefault('MessageSystemAttributes', {})[name] = {'DataType': 'String', 'StringValue': value}
     if group := system.get('MessageGroupId'):
         entry['MessageGroupId'] = group
     if is_fifo:
@@ -46,7 +49,9 @@ class Move:
     source: Any
     target: Any
     name: str
+    find_origin: OriginFinder
     moved: int = 0
+    without_origin: int = 0  # of the moved ones
     refused: set[str] = dataclasses.field(default_factory=set)  # ids at the source
     first_sent: set[str] = dataclasses.field(default_factory=set)  # ids at the target
 
@@ -92,9 +97,13 @@ class Move:
                 self.refused.add(message['MessageId'])
         return confirmed
 
+    def origin_of(self, message: Message) -> str | None:
+        return self.find_origin(self.name, message.get('Attributes', {}).get('DeadLetterQueueSourceArn', ''))
+
     def send_batch(self, messages: list[Message]) -> list[Message]:
         by_id = {message['Id']: message for message in messages}
-        outcome = self.target.send_message_batch(QueueUrl=self.name, Entries=[entry_of(m, self.is_fifo) for m in messages])
+        entries = [entry_of(message, self.is_fifo, self.origin_of(message)) for message in messages]
+        outcome = self.target.send_message_batch(QueueUrl=self.name, Entries=entries)
         for failure in outcome.get('Failed', []):
             self.report(by_id[failure['Id']], failure.get('Message') or failure['Code'])
         confirmed = []
@@ -115,6 +124,7 @@ class Move:
         outcome = self.source.delete_message_batch(
             QueueUrl=self.url, Entries=[{'Id': m['Id'], 'ReceiptHandle': m['ReceiptHandle']} for m in messages])
         self.moved += len(messages)
+        self.without_origin += sum(not self.origin_of(message) for message in messages)
         for failure in outcome.get('Failed', []):
             self.report(by_id[failure['Id']], f'it was copied, but not deleted: {failure.get("Message") or failure["Code"]}')
 
@@ -123,11 +133,11 @@ class Move:
         print(f'sqs-import: {self.name}: message {message["MessageId"]} stays at the source: {reason}', file=sys.stderr)
 
 
-def move_messages(source: Any, target: Any, names: list[str], dry_run: bool) -> bool:
+def move_messages(source: Any, target: Any, names: list[str], dry_run: bool, find_origin: OriginFinder) -> bool:
     """Prints one line per queue. Returns whether every source queue is empty afterwards."""
     emptied = True
     for name in names:
-        move = Move(source, target, name)
+        move = Move(source, target, name, find_origin)
         if dry_run:
             print(f'{name}: would move about {move.remaining()} messages')
             continue
@@ -142,4 +152,7 @@ def move_messages(source: Any, target: Any, names: list[str], dry_run: bool) -> 
         emptied = emptied and not remaining and not move.refused
         left = f'; about {remaining} remain at the source (delayed, in flight or refused)' if remaining else ''
         print(f'{name}: moved {move.moved} messages{left}', flush=True)
+        if move.without_origin and target.list_dead_letter_source_queues(QueueUrl=name).get('queueUrls'):
+            print(f'note: {name}: {move.without_origin} messages have no DeadLetterQueueSourceArn, so their redrive needs a '
+                  'destination', file=sys.stderr)
     return emptied
