@@ -279,6 +279,7 @@ set_tests_properties(${scenarios} PROPERTIES DEPENDS scenarios/releases)
 
 burrow_test(keystone PART clients COST 150 COMMAND test/node/keystone_test.py)
 burrow_test(horizon PART clients COST 150 HEAVY COMMAND test/node/horizon_test.py)
+burrow_test(dev_mode PART clients COST 30 COMMAND test/node/dev_mode_test.py --full)
 burrow_test(sqs_move PART clients COST 15 COMMAND test/python test/node/sqs_move_test.py)
 burrow_test(standardwebhooks PART clients COST 10 COMMAND test/python test/node/webhooks_test.py --library)
 burrow_test(job_clients PART clients COST 90 COMMAND test/python test/node/job_clients_test.py --full)

@@ -114,6 +114,9 @@ def queues(b, client):
     b.click('Pause takes', '.bar')
     b.until(lambda: b.again() or 'takes paused' in b.text('table'), 'it to be paused')
     check('a queue is paused from the list', client.call('GET', '/v1.0/shop/orders/~settings').json()['paused']['take'])
+    own = {name: one['value'] for name, one in client.call('GET', '/v1.0/shop/orders/~settings?detail=full').json().items()
+           if one['from'] == 'queue' and name not in ('paused', 'dialect_data')}
+    check('and a declaration does not resume it', client.call('PUT', '/v1.0/shop/orders/~settings', own).json()['paused']['take'])
     b.tick()
     b.click('Resume', '.bar')
     b.until(lambda: not client.call('GET', '/v1.0/shop/orders/~settings').json()['paused']['take'], 'it to be resumed')

@@ -32,6 +32,7 @@ def schedules(b, check, client):
     check('which makes the job visible', client.call('DELETE', '/v1.0/news/digests?limit=1&wait=20').status == 204)
     b.click('Pause', TABLE)
     check('it is paused', b.shows('paused', TABLE) and client.call('GET', schedule_path(name)).json()['paused'])
+    check('as by an operator', client.call('GET', schedule_path(name)).json().get('hold') == 'single')
     b.click('Resume', TABLE)
     check('and resumed', b.shows('29 Feb', TABLE))
     b.click('Delete', TABLE)

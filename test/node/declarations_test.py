@@ -4,6 +4,7 @@
 usage: declarations_test.py [--full] [DRILL...]     --full also runs on three nodes, and moves a tenant in each way"""
 import datetime
 import json
+import os
 import random
 import sys
 import time
@@ -12,7 +13,7 @@ from typing import Any
 import boto3
 from botocore.exceptions import ClientError
 
-from support.backup_drills import as_operator, call, fails, run_drills
+from support.backup_drills import as_operator, call, contents, fails, fill, run_drills
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, Checks, Client, Node
 from support.cli_run import burrow, cli
@@ -24,7 +25,8 @@ from support.waiting import wait
 HEAD = 'burrow_definitions: 1\n'
 AWS = ['--shards', '4', '--sqs', '127.0.0.1:0', '--sqs-account', 'shop']
 EXAMPLE = blocks('deploy/manual/apply-aws.md', 'yaml')[0]
-MOVED = 'dead.fifo', 'steps.fifo', 'large-orders', 'events:topic', 'ranked-dead', 'ranked', 'wide'
+MOVED = 'dead.fifo', 'steps.fifo', 'large-orders', 'events:topic', 'ranked-dead', 'ranked', 'wide', 'stack', 'hooks', 'timed'
+ZAQAR = {'Client-ID': '00000000-0000-4000-8000-000000000001', 'X-Project-Id': 'shop'}
 checks = Checks()
 
 
@@ -57,15 +59,14 @@ def other_apis(node: Node, zaqar: Client) -> None:
     topic = sns.create_topic(Name='news')['TopicArn']
     subscription = sns.subscribe(TopicArn=topic, Protocol='sqs', Endpoint=attributes(sqs, 'inbox')['QueueArn'],
                                  Attributes={'FilterPolicy': '{"a":[1]}'})['SubscriptionArn']
-    headers = {'Client-ID': '00000000-0000-4000-8000-000000000001', 'X-Project-Id': 'shop'}
-    zaqar.call('PUT', '/v2/queues/stack', {'_default_message_ttl': 120}, headers)
+    zaqar.call('PUT', '/v2/queues/stack', {'_default_message_ttl': 120}, ZAQAR)
     call(node, 'PATCH', 'shop/app.fifo/~settings', {'max_messages': 7})
 
     def seen() -> list[Any]:
         return [attributes(sqs, 'app.fifo'), sqs.list_queue_tags(QueueUrl='app.fifo').get('Tags'),
                 sns.get_topic_attributes(TopicArn=topic)['Attributes'],
                 sns.get_subscription_attributes(SubscriptionArn=subscription)['Attributes'],
-                zaqar.call('GET', '/v2/queues/stack', None, headers).json()]
+                zaqar.call('GET', '/v2/queues/stack', None, ZAQAR).json()]
     before = seen()
     applies(node, 'a file with native settings', HEAD + """queues:
       - {queue: shop/app.fifo, settings: {retry_delay: 5}}
@@ -150,7 +151,7 @@ def imports(node: Node) -> None:
 
 
 def restored_topic(node: Node) -> None:
-    target, copy = node.scratch + '/backups', node.scratch + '/copy'
+    target = node.scratch + '/backups'
     call(node, 'PUT', 'shop/alerts/~settings', {'topic': True})
     call(node, 'POST', 'shop/alerts/~subscriptions', {'queue': 'pager', 'rate': 50, 'filter': {'a': [{'exists': False}]}})
     as_operator(node, 'backup', 'create', target, '--incremental')
@@ -165,9 +166,40 @@ def restored_topic(node: Node) -> None:
     wait(lambda: stored(node.http, 'shop', 'pager', 'body') == ['fire'], 'the copy')
     call(node, 'DELETE', 'shop/alerts/~subscriptions/' + restored['id'])
     fails(checks, 'for an existing topic they are named', cli(node, *restore), 0, 'queue pager')
+
+
+def store_copy(node: Node) -> None:
+    copy = node.scratch + '/copy'
+    call(node, 'PUT', 'shop/purged/~schedules/tick', {'every': 3600, 'message': {}})
+    fill(node, 'shop/purged', 150, 5000)
+    call(node, 'DELETE', 'shop/purged?limit=20')
+    before = contents(node, 'shop', 'purged')
     as_operator(node, 'backup', 'create', copy)
+    call(node, 'DELETE', 'shop/purged/~settings?purge=true')
+    restore = ('restore', '--from', copy, '--queue', 'shop/purged')
+    fails(checks, 'a dry run reads a copy of the store', cli(node, *restore, '--dry-run'), 0, 'would restore 130 messages')
+    fails(checks, 'a restore names the missing schedules', cli(node, *restore), 0, '1 schedule of the backup: tick')
+    checks.check('and undoes the purge', contents(node, 'shop', 'purged') == before)
+    checks.check('the copy is unchanged', as_operator(node, 'backup', 'verify', copy)['good'])
     fails(checks, 'a copy of the store is listed', cli(node, 'backup', 'list', copy), 0, 'copy of a store')
     checks.check('a second one gets advice', '--incremental' in cli(node, 'backup', 'create', copy).stderr)
+    with open(copy + '/rocks/CURRENT', 'a') as file:
+        file.write('x')
+    fails(checks, 'a damaged one is refused', cli(node, *restore), 1, 'does not match the manifest')
+    checks.check('and nothing stays behind', not os.path.exists(node.data + '/restore-staging'))
+
+
+def names_and_defaults(node: Node) -> None:
+    call(node, 'PUT', 'shop/old.fifo/~settings', {'max_body': 9})
+    applies(node, 'a file with the suffix .fifo', HEAD + """queues: [{queue: shop/new.fifo}, {queue: shop/old.fifo},
+        {queue: shop/plain.fifo, settings: {groups: null}}, {queue: shop/ranked.fifo, settings: {priorities: 2}}]""")
+    exported = {one['queue']: one['settings'] for one in as_operator(node, 'export')['queues']}
+    checks.equal('it orders only a new queue that allows it',
+                 [exported[f'shop/{name}.fifo']['groups'] for name in ('new', 'old', 'plain', 'ranked')], ['fifo', None, None, None])
+    checks.equal('for SQS too', attributes(aws(node, 'sqs'), 'new.fifo')['FifoQueue'], 'true')
+    call(node, 'PUT', 'shop/unmarked/~settings', {'default_ttl': 120})  # all that Zaqar stored in 0.3.0
+    fails(checks, 'the plan points out a default that may be from Zaqar',
+          cli(node, 'apply', '-f', '-', '--dry-run', stdin=HEAD + 'queues: [{queue: shop/unmarked}]'), 0, 'add default_ttl: 120')
 
 
 def one_node() -> None:
@@ -175,7 +207,7 @@ def one_node() -> None:
     with Node(arguments=[*AWS, '--zaqar', f'127.0.0.1:{port}']) as node:
         node.start()
         other_apis(node, Client(port))
-        for case in amazon_names, yaml_forms, imports, restored_topic:
+        for case in amazon_names, yaml_forms, imports, restored_topic, store_copy, names_and_defaults:
             case(node)
 
 
@@ -198,6 +230,25 @@ def declarations_keep_pauses(node: Any, queue: str, partitions: int) -> None:
         applies(node, 'the first file', file)
 
 
+def paused_schedules(node: Any, backup: str) -> None:
+    def paused(account: str) -> list[str]:
+        return [one['name'] for one in call(node, 'GET', f'{account}/q/~schedules').json() if one['paused']]
+    file = HEAD + 'schedules:\n' + ''.join(f'- {{queue: mall/q, name: {name}, every: 1h}}\n' for name in ('broken', 'fine'))
+    applies(node, 'a file with schedules', file)
+    exported = json.dumps({'burrow_definitions': 1, 'schedules': as_operator(node, 'export')['schedules']})
+    as_operator(node, 'schedule', 'pause', 'mall/q', 'broken')
+    as_operator(node, 'backup', 'create', backup)
+    as_operator(node, 'restore', '--from', backup, '--tenant', 'mall', '--as', 'copy')
+    wait(lambda: 'restore: 1 (copy/q fine)' in cli(node, 'doctor').stdout, 'the doctor to list the schedule', interval=0.5)
+    as_operator(node, 'schedule', 'pause', 'mall', '--all', '--yes')
+    applies(node, 'an earlier export', exported, 8)
+    checks.check('pause --all survives a PUT', call(node, 'PUT', 'mall/q/~schedules/fine', {'every': 3600, 'message': {}}).json()['paused'])
+    fails(checks, 'resume --all warns', cli(node, 'schedule', 'resume', '--all', '--yes'), 0, 'copy/q broken stays paused')
+    checks.equal('and leaves only what was paused by name', [paused('mall'), paused('copy')], [['broken'], ['broken']])
+    applies(node, 'a schedule with paused: false', file.replace('1h', '1h, paused: false'))
+    checks.equal('which resumes it', paused('mall'), [])
+
+
 def pauses(size: int = 1) -> None:
     with Cluster(size, AWS) as c:
         start = c.grow if size == 1 else c.form
@@ -216,6 +267,7 @@ def pauses(size: int = 1) -> None:
         applies(c[0], 'pruning', HEAD + 'queues: []', 8, '--prune')
         for partitions in 1, 2:
             declarations_keep_pauses(c[partitions % size], f'q{partitions}', partitions)
+        paused_schedules(c[-1], c.directory + '/backup')
 
 
 def pauses_in_cluster() -> None:
@@ -252,6 +304,19 @@ def identities() -> None:
         except ClientError as error:
             outcome = error.response['Error']['Code']
         checks.check('but not for another tenant', 'NonExistentQueue' in outcome, outcome)
+        as_operator(old, 'backup', 'create', old.scratch + '/copy')
+        restore = ('restore', '--from', old.scratch + '/copy', '--tenant', 'shop', '--as', 'restored')
+        fails(checks, 'a restore without a tenant names the old number', cli(new, *restore), 0, f'numbers: [{topic.split(":")[4]}]')
+        as_operator(new, 'tenant', 'create', 'restored')
+        checks.equal('with a tenant it does not warn', as_operator(new, *restore).get('warning'), None)
+        checks.equal('and stored URLs work', attributes(owner(new, 'restored', 'sqs'), url)['MessageRetentionPeriod'], '1209600')
+        origin = {'DeadLetterQueueSourceArn': {'DataType': 'String', 'StringValue': topic.replace(':sns:', ':sqs:')}}
+        key = as_operator(new, 'key', 'create', 'shop', '--role', 'producer')
+        try:
+            outcome = str(aws(new, 'sqs', key['id'], key['secret']).send_message(QueueUrl=url, MessageBody='x', MessageSystemAttributes=origin))
+        except ClientError as error:
+            outcome = error.response['Error']['Code']
+        checks.equal('a producer cannot import a dead letter', outcome, 'AccessDenied')
 
 
 def build_tenant(node: Node, chance: random.Random) -> None:
@@ -278,6 +343,36 @@ queues:
     wait(lambda: all(len(stored(node.http, 'shop', queue, 'id')) == 3 for queue in ('ranked-dead', 'large-orders')), 'the moves')
 
 
+def add_deliveries(node: Node, zaqar: Client, receiver: str, chance: random.Random) -> None:
+    """Adds a Zaqar queue, webhooks and schedules. One webhook is paused, and has a backlog."""
+    zaqar.call('PUT', '/v2/queues/stack', {'_default_message_ttl': 7200, 'owner': {'n': chance.random()}}, ZAQAR)
+    posted = [{'body': {'n': chance.random()}, 'ttl': chance.choice((3600, 86400))} for _ in range(5)]
+    responses = [zaqar.call('POST', '/v2/queues/stack/messages', {'messages': posted}, ZAQAR),
+                 zaqar.call('POST', '/v2/queues/stack/subscriptions', {'subscriber': receiver + '/zaqar', 'ttl': 86400}, ZAQAR)]
+    checks.equal('Zaqar accepts its messages and its subscription', [response.status for response in responses], [201, 201])
+    call(node, 'PUT', 'shop/hooks/~settings', {'max_body': 999})
+    call(node, 'POST', 'shop/hooks/~subscriptions', {'url': receiver + '/native', 'max_attempts': 7, 'rate': 5, 'paused': True})
+    fill(node, 'shop/hooks', 2)
+    call(node, 'PUT', 'shop/timed/~settings', {'priorities': 3})
+    call(node, 'PUT', 'shop/timed/~schedules/leap', {'cron': '0 0 29 2 * Asia/Tokyo', 'overlap': 'skip', 'message': {'body': {'n': 1}, 'priority': 2}})
+    call(node, 'PUT', 'shop/timed/~schedules/daily', {'every': 86400, 'message': {'body_base64': '/wA=', 'meta': {'a': 'b'}}})
+
+
+def delivery_view(node: Node, zaqar: Client) -> dict[str, Any]:
+    def fields(items: list[Any], names: str) -> list[Any]:
+        return [[item[name] for name in names.split()] for item in items]
+
+    def from_zaqar(path: str) -> Any:
+        return zaqar.call('GET', '/v2/queues/stack' + path, None, ZAQAR).json()
+    webhooks, schedules = call(node, 'GET', 'shop/hooks/~subscriptions').json(), call(node, 'GET', 'shop/timed/~schedules').json()
+    return {'Zaqar metadata': from_zaqar(''), 'Zaqar messages': fields(from_zaqar('/messages?echo=true')['messages'], 'id body'),
+            'Zaqar senders': from_zaqar('/messages')['messages'],
+            'Zaqar subscriptions': fields(from_zaqar('/subscriptions')['subscriptions'], 'subscriber options'),
+            'webhooks': fields(webhooks, 'url max_attempts rate paused'),
+            'backlogs': [stored(node.http, 'shop', 'hooks@' + one['id'], 'body') for one in webhooks],
+            'schedules': fields(schedules, 'name cron every time_zone overlap message'), 'pauses': fields(schedules, 'paused')}
+
+
 def client_view(node: Node) -> dict[str, Any]:
     """What the APIs show, without the ids, times and counts that the manual says are new. This claims the SQS messages."""
     sqs, sns = aws(node, 'sqs'), aws(node, 'sns')
@@ -298,27 +393,47 @@ def client_view(node: Node) -> dict[str, Any]:
     return view
 
 
+def ways_to_move(old: Node) -> dict[str, tuple[list[list[str]], dict[str, str]]]:
+    """For each way, its commands, and what they print about each part of the view that they do not keep."""
+    backup, copy, file = (f'{old.scratch}/{name}' for name in ('backup', 'copy', 'definitions'))
+    as_operator(old, 'backup', 'create', backup, '--incremental')
+    as_operator(old, 'backup', 'create', copy)
+    exported = {f'shop/{queue}': f'{old.scratch}/{queue}.jsonl' for queue in MOVED if queue != 'events:topic'}
+    ways = {'an import': ([['export', '--out', file], *(['queue', 'export', queue, '--out', path] for queue, path in exported.items()),
+                           ['apply', '-f', file, '--yes', '--keys-to', old.scratch],
+                           *(['queue', 'import', *pair, '--skip-copies'] for pair in exported.items())],
+                          {'Zaqar subscriptions': 'create it through the Zaqar API', 'backlogs': '2 undelivered messages',
+                           'Zaqar senders': 'sender'})}
+    for source in backup, copy:
+        name = os.path.basename(source)
+        ways[f'the tenant from a {name}'] = ([['restore', '--from', source, '--tenant', 'shop']], {'pauses': 'schedules are paused'})
+        ways[f'each queue from a {name}'] = ([['restore', '--from', source, '--queue', f'shop/{queue}'] for queue in MOVED], {
+            **dict.fromkeys(('Zaqar subscriptions', 'webhooks', 'backlogs'), 'lacks 1 subscription'),
+            **dict.fromkeys(('schedules', 'pauses'), 'lacks 2 schedules')})
+    return ways
+
+
 def moves() -> None:
-    with Node(arguments=AWS) as old:
+    old_port, new_port, receiver = free_ports(3)
+    flags = [*AWS, '--webhooks-allow', '127.0.0.0/8', '--zaqar']
+    with Node(arguments=[*flags, f'127.0.0.1:{old_port}']) as old:
         old.start()
         build_tenant(old, random.Random(1))
-        backup, file = old.scratch + '/backup', old.scratch + '/definitions'
-        as_operator(old, 'backup', 'create', backup, '--incremental')
-        cli(old, 'export', '--out', file).check_returncode()
-        exported = {f'shop/{queue}': f'{old.scratch}/{queue}.jsonl' for queue in MOVED if queue != 'events:topic'}
-        for queue, path in exported.items():
-            cli(old, 'queue', 'export', queue, '--out', path).check_returncode()
-        ways = {'an import': [['apply', '-f', file, '--yes', '--keys-to', old.scratch],
-                              *(['queue', 'import', *pair, '--skip-copies'] for pair in exported.items())],
-                'a restore of the tenant': [['restore', '--from', backup, '--tenant', 'shop']],
-                'a restore of each queue': [['restore', '--from', backup, '--queue', f'shop/{queue}'] for queue in MOVED]}
-        before = client_view(old)
-        for way, commands in ways.items():
-            with Node(arguments=AWS) as new:
+        add_deliveries(old, Client(old_port), f'http://127.0.0.1:{receiver}', random.Random(2))
+        outcomes = []
+        for way, (commands, explanations) in ways_to_move(old).items():
+            with Node(arguments=[*flags, f'127.0.0.1:{new_port}']) as new:
                 new.start()
-                for words in commands:
-                    as_operator(new, *words)
-                for name, seen in client_view(new).items():
+                runs = [cli(old if 'export' in words else new, *words) for words in commands]
+                checks.check(f'{way} succeeds', all(done.returncode in (0, 8) for done in runs), runs)
+                printed = ''.join(done.stdout + done.stderr for done in runs)
+                outcomes.append((way, {**client_view(new), **delivery_view(new, Client(new_port))}, explanations, printed))
+        before = {**client_view(old), **delivery_view(old, Client(old_port))}
+        for way, view, explanations, printed in outcomes:
+            for name, seen in view.items():
+                if name in explanations:
+                    checks.check(f'{way} says that it changes {name}', seen != before[name] and explanations[name] in printed, (seen, printed))
+                else:
                     checks.equal(f'{way} keeps {name}', seen, before[name])
 
 

@@ -82,8 +82,8 @@ def undo_a_purge(size=1):
               0, 'dead_letter is left out')
         if size == 1:
             as_json(node, 'backup', 'create', c.directory + '/copy')
-            fails(checks, 'a copy of a store is explained', remote(node, 'restore', '--from', c.directory + '/copy', '--queue', 'shop/other'),
-                  2, 'cannot restore one queue')
+            fails(checks, 'a copy of a store is read too', remote(node, 'restore', '--from', c.directory + '/copy', '--queue', 'shop/other'),
+                  0, 'restored  0 messages')
 
         for words, code, text in ((['--queue', 'orders'], 2, 'ACCOUNT/QUEUE'),
                                   (['--queue', 'shop/orders', '--tenant', 'shop'], 2, '--tenant'),
