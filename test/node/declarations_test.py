@@ -108,6 +108,8 @@ def amazon_names(node: Node) -> None:
 
 
 def yaml_forms(node: Node) -> None:
+    applies(node, 'an empty label, and 5.0', HEAD + """tenants: [{tenant: blank, label: }]
+queues: [{queue: shop/five, sqs: {RedrivePolicy: {deadLetterTargetArn: inbox, maxReceiveCount: 5.0}}}]""")
     applies(node, 'a file of two documents', HEAD + """x-daily: &daily {queue: shop/reports, cron: "0 9 L * ? Europe/Berlin"}
 schedules: [{<<: *daily, name: a, message: {body: {n: 1, ok: true, id: "2"}}}, {<<: *daily, name: b, message: {body: 1.10}}]
 ---

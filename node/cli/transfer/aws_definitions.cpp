@@ -31,6 +31,9 @@ std::string aws_attribute_text(const std::string& name, const aws_json& value) {
   const auto target = redrive_target_of(policy);
   if (target.empty()) return text;
   policy["deadLetterTargetArn"] = fmt::format("arn:aws:sqs:us-east-1:{}:{}", anonymous_account_number(), target);
+  if (policy.contains("maxReceiveCount"))
+    if (const auto count = parse_count(aws_value_text(policy.at("maxReceiveCount"))))
+      policy["maxReceiveCount"] = *count;
   return policy.dump();
 }
 

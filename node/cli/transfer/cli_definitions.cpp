@@ -47,6 +47,9 @@ class definitions_reader {
   /// After read(): the version of the queue machine.
   [[nodiscard]] std::uint64_t version() const { return facts_.version; }
 
+  /// After read(): the messages in the backlogs of all subscriptions.
+  [[nodiscard]] std::uint64_t undelivered() const { return undelivered_; }
+
   /// Whether clients must authenticate. Sets `code` on failure.
   std::optional<bool> read_authentication(int& code) {
     const auto settings = cluster_.get("/admin/v1/config");
@@ -137,6 +140,8 @@ class definitions_reader {
       for (const auto& subscription : listing->subscriptions) {
         const auto item = subscription_definition(subscription);
         subscriptions.emplace(subscription_name(item), item);
+        const auto backlog = subscription.value("backlog", cli_json::object());
+        for (const char* const state : {"visible", "delayed", "claimed"}) undelivered_ += count_in(backlog, state);
       }
     }
     return true;
@@ -160,6 +165,7 @@ class definitions_reader {
   progress_bar bar_;
   apply_facts facts_;
   std::vector<std::string> configured_; ///< ACCOUNT/QUEUE
+  std::uint64_t undelivered_ = 0;
   int code_ = exit_done;
 };
 
@@ -192,6 +198,10 @@ int export_definitions(const cli_context& context) {
   if (!has_authentication) return code;
   omit_unusable_numbers(*all, *has_authentication, reader.version(), context.quiet);
   if (!context.quiet) note_subscriptions_of_other_apis(*all);
+  if (!context.quiet && reader.undelivered() > 0)
+    fmt::print(stderr,
+               "note: subscriptions have {}, which a move by export leaves behind; see burrow subscription list\n",
+               human_count(reader.undelivered(), "undelivered message"));
   const auto text = definitions_text(*all);
   if (!context.has("out")) {
     keep_piped_output_exact();

@@ -166,6 +166,8 @@ int export_messages(const cli_context& context) {
                             : write_messages(context, *client, *path, stdout, at);
   if (code == exit_done && at.written == 0)
     fmt::print(stderr, "warning: {} is empty or does not exist\n", one_line(context.words[0], 80));
+  if (code == exit_done && at.written > 0 && !context.quiet)
+    fmt::print(stderr, "note: an import resets each message's claim, claim counts, creation time and sender\n");
   if (code == exit_done && !context.quiet) fmt::print(stderr, "exported {}\n", human_count(at.written, "message"));
   return code;
 }

@@ -146,7 +146,7 @@ std::string field_mistake(definition& item, const definition& defaults) {
     const auto& like = defaults.at(name);
     auto& value = field.value();
     // In YAML this is what remains when the entries are commented out.
-    if (like.is_object() && value.is_null()) value = like;
+    if ((like.is_object() || name == "label") && value.is_null()) value = like;
     using enum queue::setting_type;
     const auto type = like.is_boolean() ? boolean : like.is_number() ? number_type_of(name) : choice;
     if (auto why = convert_at(item, name, type); !why.empty()) return why;
