@@ -5,6 +5,9 @@ usage: backup_s3_test.py [--full] [DRILL...]
 """
 import contextlib
 import os
+import shutil
+import ssl
+import subprocess
 import sys
 import tempfile
 import time
@@ -12,7 +15,7 @@ from unittest import mock
 
 from support.backup_drills import as_json, contents, fails, fill, job_after_running, metric, offline, run_drills
 from support.burrow_cluster import Cluster
-from support.burrow_node import Checks
+from support.burrow_node import BINARY, Checks
 from support.cli_run import remote
 from support.object_store import ObjectStore, failure
 
@@ -156,7 +159,30 @@ def files_and_credentials():
         fails(checks, 'that mistake when it is needed', listing(address, AWS_PROFILE='broken'), 3, 'line 5')
 
 
+def ca_bundle() -> None:
+    """In a private mount namespace, the store's CA takes the place of the system's."""
+    private = ['--map-root-user', '--mount', '--propagation', 'private']
+    if subprocess.run(['unshare', *private, 'true'], capture_output=True).returncode != 0:
+        checks.skip("ca_bundle excludes the system's CAs", 'needs a mount namespace')
+        return
+    with tempfile.TemporaryDirectory(prefix='burrow-test-') as scratch:
+        for name in 'store', 'other':
+            offline('cert', 'server', '127.0.0.1', '--out', f'{scratch}/{name}').check_returncode()
+        os.mkdir(system := scratch + '/system')
+        shutil.copy(scratch + '/store/http-ca.pem', system + '/ca-certificates.crt')
+        subprocess.run(['openssl', 'rehash', system], check=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(scratch + '/store/http.pem', scratch + '/store/http.key')
+        with ObjectStore(tls) as store:
+            for bundle, code, text in ('', 0, 'ID'), ('store/http-ca.pem', 0, 'ID'), ('other/http.pem', 1, 'certificate'):
+                config = write(scratch + '/s3.conf', f'endpoint_url = {store.url}\n{KEY}' + (bundle and f'ca_bundle = {scratch}/{bundle}\n'))
+                done = offline(*private, 'sh', '-c', 'mount --bind "$0" /etc/ssl/certs && exec "$@"', system,
+                               BINARY, 'backup', 'list', TARGET, '--s3-config', config, program='unshare')
+                fails(checks, f"a store that the system trusts, with ca_bundle = {bundle or 'unset'}", done, code, text)
+
+
 if __name__ == '__main__':
     for name in [name for name in os.environ if name.startswith('AWS_') or name.lower().endswith('_proxy')]:
         del os.environ[name]
-    sys.exit(run_drills(checks, [rules_and_retries, denied_deletes, files_and_credentials], [denied_deletes_in_cluster, failing_schedule]))
+    sys.exit(run_drills(checks, [rules_and_retries, denied_deletes, files_and_credentials, ca_bundle],
+                        [denied_deletes_in_cluster, failing_schedule]))

@@ -25,7 +25,7 @@ def failure(status, code):
 class ObjectStore:
     """`fault(method, key)` may return a status and a body, or 'cut'. The key of a listing is empty."""
 
-    def __init__(self):
+    def __init__(self, tls=None):
         self.objects, self.uploads, self.hosts = {}, [], set()
         self.keys = {'EXAMPLEKEY': ('example-secret', None)}  # the secret and the session token
         self.web_token, self.roles_assumed, self.expired = 'a.web+token', 0, set()
@@ -49,7 +49,9 @@ class ObjectStore:
             do_GET = do_POST = do_PUT = do_DELETE = serve
 
         self.server = Server(('127.0.0.1', 0), Handler)
-        self.url = f'http://127.0.0.1:{self.server.server_port}'
+        if tls:
+            self.server.socket = tls.wrap_socket(self.server.socket, server_side=True)
+        self.url = f'{"https" if tls else "http"}://127.0.0.1:{self.server.server_port}'
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
     def respond(self, request, body):
