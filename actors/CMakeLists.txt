@@ -15,6 +15,7 @@ burrow_precompile(burrow_actors <utility> <boost/asio.hpp> <boost/asio/ssl.hpp> 
 
 burrow_library(burrow_gateway SOURCES ${gateway_sources} LINK burrow_transport burrow_actors burrow_asio
   simdjson::simdjson nlohmann_json::nlohmann_json prometheus-cpp::core spdlog::spdlog fmt::fmt)
+target_link_libraries(burrow_gateway PRIVATE cjose::cjose)
 burrow_precompile(burrow_gateway REUSE_FROM burrow_actors)
 
 burrow_library(burrow_transport SOURCES ${transport_sources} LINK burrow_actors CAF::openssl burrow_asio

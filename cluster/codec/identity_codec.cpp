@@ -47,6 +47,8 @@ void write_record(proto::identity_credential& out, const identity::credential& i
   out.set_secret_sealed(in.sealed);
   out.set_restored(in.restored);
   out.set_certificate(std::string(in.certificate.text()));
+  out.set_issuer(std::string(in.issuer.text()));
+  for (const auto& condition : in.claims) out.add_claims(condition);
 }
 
 identity::tenant read_record(const proto::identity_tenant& in) {
@@ -83,6 +85,8 @@ identity::credential read_record(proto::identity_credential& in, identity::share
   if (in.has_original_expiry_ms()) out.original_expiry = instant{in.original_expiry_ms()};
   out.disabled = in.disabled();
   out.certificate = in.certificate();
+  out.issuer = in.issuer();
+  out.claims.assign(in.claims().begin(), in.claims().end());
   const auto& hash = in.secret_sha256();
   if (hash.size() != out.secret.size()) out.disabled = true; // nobody knows what would fit
   for (std::size_t i = 0; i < std::min(hash.size(), out.secret.size()); ++i)

@@ -4,8 +4,9 @@ namespace burrow::identity {
 
 std::string_view to_string(refusal r) {
   constexpr std::array<std::string_view, refusals> names = {
-      "none",  "missing", "malformed", "unknown",     "disabled", "restored", "expired",  "suspended", "forbidden",
-      "stale", "exposed", "ownerless", "certificate", "bodies",   "token",    "unscoped", "roleless",  "keystone"};
+      "none",      "missing",  "malformed", "unknown",   "disabled",    "restored", "expired", "suspended",
+      "forbidden", "stale",    "exposed",   "ownerless", "certificate", "bodies",   "token",   "unscoped",
+      "roleless",  "keystone", "jwt",       "lapsed",    "unmatched",   "issuer"};
   return names[static_cast<std::size_t>(r)];
 }
 
@@ -13,7 +14,7 @@ verdict identify(const table& all, std::string_view id, const secret_hash& secre
   static const secret_hash nobody{};
   auto who = all.find(id);
   const bool right_secret = same(who ? who->secret : nobody, secret);
-  if (!who || !right_secret || !who->certificate.empty()) return {refusal::unknown, nullptr};
+  if (!who || !right_secret || !who->has_secret()) return {refusal::unknown, nullptr};
   const auto why = judge(all, *who, now);
   return {why, std::move(who)};
 }

@@ -26,8 +26,12 @@ enum class refusal : std::uint8_t {
   unscoped,    ///< a valid Keystone token that is not scoped to a project
   roleless,    ///< a valid Keystone token without a role in keystone.roles
   keystone,    ///< Keystone has not validated the token and is unavailable
+  jwt,         ///< an invalid OpenID Connect token
+  lapsed,      ///< such a token, or what was obtained with it, has expired
+  unmatched,   ///< a valid one that matches no key
+  issuer,      ///< the issuer's signing keys are unavailable
 };
-inline constexpr std::size_t refusals = static_cast<std::size_t>(refusal::keystone) + 1;
+inline constexpr std::size_t refusals = static_cast<std::size_t>(refusal::issuer) + 1;
 /// For metrics.
 [[nodiscard]] std::string_view to_string(refusal r);
 

@@ -2,6 +2,7 @@
 
 #include "cluster/base/limits.hpp"
 #include "cluster/base/name_patterns.hpp"
+#include "cluster/identity/claims.hpp"
 
 #include <algorithm>
 
@@ -23,6 +24,12 @@ bool is_plain_text(std::string_view text, std::size_t bytes_max) {
 
 /// A name of an account or a queue, as far as a record goes: the dialects say more.
 bool is_stored_name(std::string_view text) { return !text.empty() && is_plain_text(text, limits::name_bytes_max); }
+
+bool has_valid_conditions(const credential& key) {
+  if (key.issuer.empty()) return key.claims.empty();
+  return is_issuer_name(key.issuer.text()) && key.certificate.empty() && key.sealed.empty() && !key.claims.empty() &&
+         key.claims.size() <= conditions_max && std::ranges::all_of(key.claims, is_condition);
+}
 
 } // namespace
 
@@ -67,7 +74,9 @@ std::string_view to_string(right r) {
   return {};
 }
 
-std::string shown_name(const credential& x) { return x.label.empty() ? x.id : x.label + " (" + x.id + ")"; }
+std::string shown_name(const credential& x) {
+  return (x.holder ? x.holder->subject + " with " : "") + (x.label.empty() ? x.id : x.label + " (" + x.id + ")");
+}
 
 bool same(const secret_hash& a, const secret_hash& b) {
   unsigned differ = 0;
@@ -117,7 +126,7 @@ bool is_valid(const credential& x) {
                   });
   const bool owned = is_of_service(x.role) ? x.tenant == 0 && x.queues.empty()
                                            : x.tenant >= tenant_number_min && x.tenant <= tenant_number_max;
-  return id && owned && !to_string(x.role).empty() && x.queues.size() <= patterns_max &&
+  return id && owned && has_valid_conditions(x) && !to_string(x.role).empty() && x.queues.size() <= patterns_max &&
          std::ranges::all_of(x.queues, is_pattern) && is_plain_text(x.label, label_bytes_max) &&
          is_plain_text(x.made_by.text(), 2 * label_bytes_max) && x.sealed.size() <= sealed_bytes_max &&
          (x.sealed.empty() || !is_of_service(x.role)) && is_plain_text(x.certificate.text(), certificate_bytes_max);

@@ -130,6 +130,20 @@ class shared_text {
   std::shared_ptr<const std::string> text_;
 };
 
+/// Who uses a key by means of an OpenID Connect token, or of a session or temporary credentials that came from one.
+struct token_holder {
+  /// A request that was admitted may finish for this long after `expires`. Long polls return at `expires`.
+  static constexpr duration grace{2000};
+
+  std::string subject; ///< printable ASCII
+  instant expires;
+  std::shared_ptr<const std::atomic<bool>> is_issuer_trusted; ///< false once the issuer has left the configuration
+  std::string name{};                  ///< the ARN of an assumed role, or the name of a person who has signed in
+  std::vector<std::string> accounts{}; ///< those that the person can choose from
+
+  [[nodiscard]] bool may_continue(instant now) const { return now < expires + grace && *is_issuer_trusted; }
+};
+
 /// Each node has all of them in memory: the order of the members leaves no gaps.
 struct credential {
   std::string id;
@@ -147,8 +161,12 @@ struct credential {
   std::string sealed; ///< the secret once more, for signatures: actors/identity/secret_keys opens it; empty: it is not
   shared_text certificate; ///< subject of the client certificate that stands in for a secret; empty: it has a secret
   std::optional<instant> original_expiry{}; ///< `expires` before a rotation shortened it
+  shared_text issuer{};                     ///< its tokens stand in for a secret (claims.hpp); empty for other keys
+  std::vector<std::string> claims{};        ///< the conditions that such a token must meet
+  std::shared_ptr<const token_holder> holder{}; ///< never stored: set in the copy that a token's requests use
   bool operator==(const credential&) const = default;
 
+  [[nodiscard]] bool has_secret() const { return certificate.empty() && issuer.empty(); }
   [[nodiscard]] bool has_expired(instant now) const { return expires != no_instant && expires <= now; }
 };
 

@@ -1,5 +1,7 @@
 #include "cluster/identity/table.hpp"
 
+#include "cluster/identity/claims.hpp"
+
 #include <algorithm>
 
 namespace burrow::identity {
@@ -55,6 +57,14 @@ std::uint64_t mixed(std::uint16_t index, std::uint64_t version) {
   return hash_of({bytes, sizeof bytes}).low;
 }
 
+std::string condition_prefix(std::string_view issuer, std::string_view fact) {
+  return std::string{issuer}.append("\n").append(fact).append("\n");
+}
+
+std::string condition_entry(const credential& key) {
+  return condition_prefix(key.issuer.text(), fact_of(key.claims.front())) + key.id;
+}
+
 } // namespace
 
 std::uint16_t page_of(std::string_view name_or_id) {
@@ -103,7 +113,11 @@ bool table::apply(std::uint16_t index, page with) {
   about_.mix += mixed(index, with.version) - mixed(index, here.version);
   here.version = with.version;
   for (auto& one : with.credentials) one.made_by = shared(one.made_by);
+  for (const auto& key : here.credentials)
+    if (!key->claims.empty()) by_condition_.erase(condition_entry(*key));
   here.credentials = renewed(here.credentials, std::move(with.credentials));
+  for (const auto& key : here.credentials)
+    if (!key->claims.empty()) by_condition_.emplace(condition_entry(*key), key);
   for (const auto& gone : here.tenants) {
     by_number_.erase(gone->number);
     if (gone->deleted) --deleted_;
@@ -144,6 +158,14 @@ table::tenant_ptr table::tenant_of(std::uint64_t number) const {
 table::tenant_ptr table::named(std::string_view name) const {
   const auto* const found = find_in(pages_[page_of(name)].tenants, name);
   return found == nullptr ? nullptr : *found;
+}
+
+std::vector<table::credential_ptr> table::with_first_fact(std::string_view issuer, std::string_view fact) const {
+  const auto prefix = condition_prefix(issuer, fact);
+  std::vector<credential_ptr> keys;
+  for (auto at = by_condition_.lower_bound(prefix); at != by_condition_.end() && at->first.starts_with(prefix); ++at)
+    keys.push_back(at->second);
+  return keys;
 }
 
 bool table::has_keys(std::uint64_t tenant_number) const {

@@ -5,6 +5,7 @@
 
 #include "cluster/identity/credential.hpp"
 
+#include <map>
 #include <memory>
 #include <unordered_map>
 
@@ -50,6 +51,8 @@ class table {
   [[nodiscard]] credential_ptr find(std::string_view id) const;
   [[nodiscard]] tenant_ptr tenant_of(std::uint64_t number) const;
   [[nodiscard]] tenant_ptr named(std::string_view name) const;
+  /// The keys of an issuer whose first condition this fact satisfies (claims.hpp).
+  [[nodiscard]] std::vector<credential_ptr> with_first_fact(std::string_view issuer, std::string_view fact) const;
   [[nodiscard]] const digest& about() const { return about_; }
   [[nodiscard]] std::uint64_t version_of(std::uint16_t index) const { return pages_[index].version; }
   [[nodiscard]] std::size_t records_in(std::uint16_t index) const {
@@ -80,6 +83,7 @@ class table {
   std::array<shared_text, 16> last_texts_;
   std::size_t next_text_ = 0;
   std::unordered_map<std::uint64_t, tenant_ptr> by_number_;
+  std::map<std::string, credential_ptr> by_condition_; ///< by issuer, first condition and id
   digest about_;
   std::size_t deleted_ = 0;
 };

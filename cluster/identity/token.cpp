@@ -69,6 +69,15 @@ std::size_t find_secret(std::string_view text) {
   return text.npos;
 }
 
+void mask_web_tokens(std::string& text) {
+  for (auto at = text.find(".eyJ"); at != std::string::npos; at = text.find(".eyJ", at + 1)) {
+    auto end = at;
+    while (end < text.size() && (is_letter(text[end]) || text[end] == '-' || text[end] == '_' || text[end] == '.'))
+      ++end;
+    text.replace(at, end - at, "...");
+  }
+}
+
 } // namespace
 
 std::string make_id(std::string_view chance) {
@@ -112,6 +121,13 @@ std::optional<token> read_token(std::string_view text) {
   return token{text.substr(0, end), text.substr(end + 1)};
 }
 
+bool may_be_jwt(std::string_view text) {
+  // The base64 of a JSON object starts with `e`.
+  if (!text.starts_with('e') || text.size() > jwt_bytes_max) return false;
+  const auto second_dot = text.find('.', text.find('.') + 1);
+  return second_dot != std::string_view::npos && text.find('.', second_dot + 1) == std::string_view::npos;
+}
+
 bool has_secret(std::string_view text) {
   for (auto at = text.find(token_begin); at != std::string_view::npos; at = text.find(token_begin, at + 1))
     if (token_at(text, at)) return true;
@@ -119,6 +135,7 @@ bool has_secret(std::string_view text) {
 }
 
 void mask_secrets(std::string& text) {
+  mask_web_tokens(text);
   for (auto at = text.find(token_begin); at != std::string::npos; at = text.find(token_begin, at + 1))
     if (const auto found = token_at(text, at)) text.replace(found->secret, found->end - found->secret, "...");
   for (auto at = find_secret(text); at != std::string::npos; at = find_secret(text))

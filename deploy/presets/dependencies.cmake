@@ -12,7 +12,7 @@ find_package(simdjson REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(prometheus-cpp REQUIRED COMPONENTS core)
 
-# Debian ships no package file for CAF, xxHash, CCTZ, LZ4, jemalloc and (in the static form we do not want) RocksDB.
+# Debian ships no package file for CAF, xxHash, CCTZ, cjose, LZ4, jemalloc and (in the static form we do not want) RocksDB.
 function(burrow_system_library target header library)
   string(MAKE_C_IDENTIFIER ${target} id)
   find_path(${id}_INCLUDE_DIR ${header} REQUIRED)
@@ -28,6 +28,7 @@ burrow_system_library(CAF::io caf/io/all.hpp caf_io CAF::core)
 burrow_system_library(CAF::openssl caf/openssl/all.hpp caf_openssl CAF::io OpenSSL::SSL OpenSSL::Crypto)
 burrow_system_library(xxhash::xxhash xxhash.h xxhash)
 burrow_system_library(cctz::cctz cctz/time_zone.h cctz)
+burrow_system_library(cjose::cjose cjose/cjose.h cjose)
 burrow_system_library(lz4::lz4 lz4.h lz4)
 burrow_system_library(yaml::cpp yaml-cpp/parser.h yaml-cpp)  # its own target has another name in each version
 burrow_system_library(rocksdb::rocksdb rocksdb/db.h rocksdb)

@@ -34,7 +34,7 @@ class json_formatter final : public spdlog::formatter {
   void format(const spdlog::details::log_msg& message, spdlog::memory_buf_t& to) override {
     const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(message.time.time_since_epoch()).count();
     std::string text(message.payload.data(), message.payload.size());
-    if (identity::has_secret(text)) identity::mask_secrets(text);
+    identity::mask_secrets(text);
     const auto line = fmt::format(R"({{"time":"{:%Y-%m-%dT%H:%M:%S}.{:03}Z","level":"{}",{})",
                                   fmt::gmtime(static_cast<std::time_t>(ms / 1000)), ms % 1000,
                                   spdlog::level::to_string_view(message.level),
@@ -62,7 +62,7 @@ class masking_formatter final : public spdlog::formatter {
     const auto from = to.size();
     lines_->format(message, to);
     std::string line(to.data() + from, to.size() - from);
-    if (identity::has_secret(line)) identity::mask_secrets(line);
+    identity::mask_secrets(line);
     if (line.ends_with('\n')) line.pop_back();
     line = escape_controls(line) + '\n';
     to.resize(from);

@@ -4,6 +4,7 @@
 #include "actors/common/cluster_metrics.hpp"
 #include "actors/gateway/access/keystone/metrics.hpp"
 #include "actors/common/cluster_version.hpp"
+#include "actors/gateway/access/oidc/metrics.hpp"
 #include "actors/webhooks/metrics.hpp"
 #include "actors/scheduler/scheduler_actor.hpp"
 #include "actors/gateway/server/gateway_metrics.hpp"
@@ -38,6 +39,7 @@ std::vector<metric_line> metric_lines() {
   const cluster_version version(registry, 0);
   const gateway_metrics http(registry);
   const keystone::metrics tokens(registry);
+  oidc::metrics{registry}.set_issuer("example", false, {}); // a family is listed only if it has a series
   const node_metrics node(registry);
   const resource_metrics resources(registry);
   const transport::metrics between(registry);

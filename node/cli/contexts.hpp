@@ -15,6 +15,7 @@ struct saved_context {
   std::string key;                ///< the token itself
   std::string tls_ca;             ///< an absolute path, so that a renewed file takes effect
   std::string client_certificate; ///< likewise
+  std::string token_file{};       ///< likewise; used instead of `key` for a token, which is replaced regularly
   std::string account{};          ///< of queues that are named without one
 };
 

@@ -1,6 +1,7 @@
 #include "node/cli/http_client.hpp"
 
 #include "actors/transport/outbound/curl_request.hpp"
+#include "cluster/identity/token.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/http_cancellation.hpp"
 #include "node/cli/http_credentials.hpp"
@@ -283,6 +284,11 @@ result<http_reply> http_client::call(std::string_view method, std::string_view t
     if (!token_.empty()) headers.emplace(headers.begin(), "Authorization", "Bearer " + token_);
     return send_to_port(method, target, body, std::move(headers), timeout_s > 0 ? timeout_s : timeout_s_);
   };
+  const auto now = std::chrono::steady_clock::now();
+  if (token_source_ && identity::may_be_jwt(token_) && now - token_read_at_ >= std::chrono::seconds{1}) {
+    token_read_at_ = now;
+    if (auto current = token_source_(); !current.empty()) token_ = std::move(current);
+  }
   auto reply = attempt();
   if (!reply || reply->status != 401 || !token_source_) return reply;
   auto renewed = token_source_();

@@ -4,6 +4,7 @@
 
 #include "cluster/base/result.hpp"
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <string>
@@ -40,6 +41,7 @@ class http_client {
   /// Sent with each request from now on; empty: none is.
   void authorize(std::string token) { token_ = std::move(token); }
   /// After a 401, `source` is called. If it returns another token that is not empty, the request is sent with that one.
+  /// For a JSON Web Token it is also called before a request, at most once per second.
   void renew_token_with(std::function<std::string()> source) { token_source_ = std::move(source); }
   /// Shown to an https node that asks for one: a file with certificate and key, or with a NAME.key beside NAME.pem.
   /// Errors: config_invalid.
@@ -61,6 +63,7 @@ class http_client {
 
   std::string url_, token_;
   std::function<std::string()> token_source_;
+  std::chrono::steady_clock::time_point token_read_at_ = std::chrono::steady_clock::now();
   double timeout_s_ = 30;
   std::string prefix_, ca_;
   bool seeks_client_port_ = false, has_certificate_ = false;

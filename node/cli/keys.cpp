@@ -50,7 +50,8 @@ result<std::string> token_in(const std::string& path, const std::string& endpoin
   if (!text) return error{errc::config_invalid, text.error().context};
   const auto key = read_key(*text);
   if (!key)
-    return error{errc::config_invalid, fmt::format("{} must contain exactly one key of the form brw_ID_SECRET", path)};
+    return error{errc::config_invalid,
+                 fmt::format("{} must contain exactly one key of the form brw_ID_SECRET, or one token", path)};
   const bool here = key->endpoint.empty() || plain_endpoint(key->endpoint) == plain_endpoint(endpoint);
   return here ? key->token : std::string{};
 }
@@ -73,12 +74,17 @@ std::string certificate_of(const cli_context& context, const std::string& endpoi
   return variable("BURROW_KEY_FILE").empty() ? saved_for(context, endpoint).client_certificate : "";
 }
 
+std::string key_file_of(const cli_context& context, const std::string& endpoint) {
+  if (auto named = variable("BURROW_KEY_FILE"); !named.empty()) return named;
+  return saved_for(context, endpoint).token_file;
+}
+
 } // namespace
 
 result<std::string> key_of(const cli_context& context, const std::string& endpoint) {
   // A node looks at the first credential alone, and a token comes before a certificate.
   if (!certificate_of(context, endpoint).empty()) return std::string{};
-  if (const auto file = variable("BURROW_KEY_FILE"); !file.empty()) return token_in(file, endpoint);
+  if (const auto file = key_file_of(context, endpoint); !file.empty()) return token_in(file, endpoint);
   if (const auto saved = saved_for(context, endpoint); !saved.key.empty()) return saved.key;
   for (const auto& directory : data_directories()) {
     const auto path = directory + '/' + operator_key_file;
@@ -106,7 +112,7 @@ result<http_client> client_of(const cli_context& context, const std::string& end
   const auto key = key_of(context, endpoint);
   if (!key) return key.error();
   client->authorize(*key);
-  const auto file = variable("BURROW_KEY_FILE");
+  const auto file = key_file_of(context, endpoint);
   std::error_code ignored;
   if (!key->empty() && std::filesystem::is_regular_file(file, ignored)) // a pipe can be read only once
     client->renew_token_with([file, endpoint] {

@@ -10,6 +10,7 @@
 #include "actors/transport/control/caf_config.hpp"
 #include "node/admin/api/admin_api.hpp"
 #include "node/admin/identity/keystone_service.hpp"
+#include "node/admin/identity/oidc_service.hpp"
 #include "node/base/files/apply_guard.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/idle_memory.hpp"
@@ -104,7 +105,7 @@ class running_node final : public node {
   void settle_loss(const node_status& now);
   result<std::vector<caf::actor>> find_shards();
   result<std::vector<seal_key>> find_keys(const shard_reach& shards);
-  result<void> start_keystone(shard_reach shards);
+  result<void> start_providers(shard_reach shards);
   result<void> apply_hold(gateway_options& options) const;
   result<void> start_gateway(std::vector<seal_key> keys, std::shared_ptr<tenant_budgets> budgets,
                              const start_options& extras);
@@ -131,7 +132,14 @@ class running_node final : public node {
   local_operator operator_ = make_local_operator();
   caf::actor supervisor_;
   std::optional<damage_watch> damage_watch_;
-  std::unique_ptr<keystone_service> keystone_; ///< null: auth does not include keystone
+  /// Each is null unless auth includes it.
+  struct identity_providers {
+    std::unique_ptr<keystone_service> keystone;
+    std::unique_ptr<oidc_service> oidc;
+
+    [[nodiscard]] auto keystone_tokens() const { return keystone ? keystone->authenticator() : nullptr; }
+    [[nodiscard]] auto oidc_tokens() const { return oidc ? oidc->authenticator() : nullptr; }
+  } providers_;
   /// What the node does by itself for the shards that it leads.
   struct leader_services {
     std::optional<webhook_service> webhooks;
@@ -259,12 +267,16 @@ result<std::vector<seal_key>> running_node::find_keys(const shard_reach& shards)
   }
 }
 
-result<void> running_node::start_keystone(shard_reach shards) {
+result<void> running_node::start_providers(shard_reach shards) {
+  if (uses_oidc(with_.values)) {
+    providers_.oidc = std::make_unique<oidc_service>();
+    if (auto started = providers_.oidc->start(with_.values, identities_, registry_); !started) return started;
+  }
   if (!uses_keystone(with_.values)) return {};
   const auto spreader = cluster_ ? cluster_->identity_spreader() : caf::actor{};
-  keystone_ = std::make_unique<keystone_service>(
+  providers_.keystone = std::make_unique<keystone_service>(
       identity_api{*system_, std::move(shards), identities_, spreader, audit_, version_}, identities_);
-  return keystone_->start(with_.values, registry_);
+  return providers_.keystone->start(with_.values, registry_);
 }
 
 /// A restored node that is not on hold is about to serve.
@@ -311,7 +323,8 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
   set_start_options(extras, options);
   options.gate.keyless = keyless_;
   options.gate.signed_out = signed_out_;
-  if (keystone_) options.gate.keystone = keystone_->authenticator();
+  options.gate.keystone = providers_.keystone_tokens();
+  options.gate.oidc = providers_.oidc_tokens();
   options.not_ready = {"it is starting"};
   options.check_health = [this](health_check kind, health_receiver done) { health_.check(kind, std::move(done)); };
   options.registry = registry_;
@@ -356,8 +369,7 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup, const 
     if (!begun) return begun;
     health_.watch_disk([this](membership::disk_condition disk) { cluster_->announce(disk); });
   }
-  if (!cluster_)
-    if (auto ready = wait_until_ready(); !ready) return ready;
+  if (auto ready = cluster_ ? result<void>{} : wait_until_ready(); !ready) return ready;
   auto shards = find_shards();
   if (!shards) return shards.error();
   auto keys = find_keys({*shards, cluster_ ? cluster_->router() : caf::actor{}});
@@ -365,7 +377,7 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup, const 
   const metadata_reach metadata{shards->front(), cluster_ ? cluster_->router() : caf::actor{}};
   if (auto learnt = learn_identities(*system_, metadata, with_, *identities_); !learnt) return learnt;
   if (auto learnt = learn_secret_keys(*system_, metadata, with_.values, *identities_); !learnt) return learnt;
-  if (auto started = start_keystone({*shards, metadata.router}); !started) return started;
+  if (auto started = start_providers({*shards, metadata.router}); !started) return started;
   auto figures = std::make_shared<node_metrics>(registry_);
   figures->store_set_aside(last_set_aside(with_.values.data));
   admin_ = std::make_unique<admin_api>(*system_, supervisor_, std::move(*shards),
@@ -391,7 +403,8 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup, const 
                                                    refusals_,
                                                    signed_out_,
                                                    rates_,
-                                                   keystone_ ? keystone_->authenticator() : nullptr,
+                                                   providers_.keystone_tokens(),
+                                                   providers_.oidc_tokens(),
                                                    cluster_ ? cluster_->join_findings() : nullptr,
                                                    has_deny_policy});
   services_.webhooks.emplace(*system_, with_.values, identities_, metadata, cluster_ ? cluster_->listeners() : nullptr,
@@ -411,7 +424,7 @@ void running_node::stop() {
   health_.stop();
   if (cluster_) cluster_->hand_over(*system_, health_.disk()->condition);
   if (gateway_) gateway_->drain(std::chrono::seconds(with_.values.drain));
-  keystone_.reset();
+  providers_ = {};
   if (admin_) admin_->stop();
   gateway_.reset();
   audit_->stop();

@@ -48,7 +48,7 @@ SUBFOLDERS = {
 }
 PLUGIN_LISTS = {'actors/gateway': 'node/server/dialects.cpp'}
 # The parts of one plug-in, from the lowest to the highest. Its other files are above all of them.
-AWS, AWS_PARTS = 'actors/gateway/aws/', ['common', 'sqs', 'sns']
+AWS, AWS_PARTS = 'actors/gateway/aws/', ['common', 'sqs', 'sns', 'sts']
 # Its records are not internal: backups, repairs and caches read the stored format.
 QUEUE_INTERNALS = re.compile(r'cluster/queue/(indexes|commands)/')
 # These may not include the machine's commands, even indirectly, so that a new command or field does not recompile them.

@@ -1,5 +1,6 @@
 #include "actors/gateway/access/gate.hpp"
 
+#include "actors/gateway/access/oidc/access.hpp"
 #include "actors/text/base64.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/access/keystone/authenticator.hpp"
@@ -17,9 +18,16 @@ namespace {
 
 sent_credential of_token(std::string_view text) {
   const auto token = identity::read_token(text);
-  if (!token && keystone::may_be_token(text)) return {identity::refusal::none, {}, std::string(text), true};
+  if (identity::may_be_jwt(text)) return {identity::refusal::none, {}, std::string(text), credential_kind::oidc_token};
+  if (!token && keystone::may_be_token(text))
+    return {identity::refusal::none, {}, std::string(text), credential_kind::keystone_token};
   if (!token) return {identity::refusal::malformed, {}, {}};
   return {identity::refusal::none, std::string(token->id), std::string(token->secret)};
+}
+
+credential_kind kind_in_session(std::string_view id) {
+  if (id.starts_with(oidc::session_id_prefix)) return credential_kind::oidc_session;
+  return identity::is_keystone_id(id) ? credential_kind::keystone_token : credential_kind::key;
 }
 
 /// The first one there is counts, and decides alone.
@@ -149,9 +157,11 @@ gate::~gate() = default;
 
 std::optional<session> sent_session(const http_request& head, instant until) {
   auto sent = sent_with(head);
-  if (sent.why != identity::refusal::none || (sent.is_keystone_token && !head.viewer)) return std::nullopt;
+  const bool is_token = sent.kind != credential_kind::key;
+  // Only a sign-in creates a session from OpenID Connect.
+  if (sent.why != identity::refusal::none || (is_token && (!head.viewer || head.viewer->holder))) return std::nullopt;
   // Signed-out sessions are limited per id, so a token's session gets the id of its user.
-  if (sent.is_keystone_token) sent.id = head.viewer->id;
+  if (is_token) sent.id = head.viewer->id;
   return session{std::move(sent.id), std::move(sent.secret), until};
 }
 
@@ -160,8 +170,13 @@ sent_credential gate::credential_in(const http_request& head) const {
   if (const auto cookie = session_cookie(head); sent.why == identity::refusal::missing && !cookie.empty())
     if (auto open = open_session(*o_.identities->keys(), o_.cluster, cookie, o_.clock().wall);
         open && !(o_.signed_out && o_.signed_out->contains(*open)))
-      sent = {identity::refusal::none, open->id, std::move(open->secret), identity::is_keystone_id(open->id)};
-  if (sent.is_keystone_token && !o_.keystone) return {identity::refusal::malformed, {}, {}};
+      sent = {identity::refusal::none, open->id, std::move(open->secret), kind_in_session(open->id)};
+  using enum credential_kind;
+  // Keystone can issue JWTs too, but it must never see the token of another issuer.
+  if (sent.kind == oidc_token && o_.keystone && !oidc::names_issuer(sent.secret) && keystone::may_be_token(sent.secret))
+    sent.kind = keystone_token;
+  const bool is_enabled = sent.kind == keystone_token ? o_.keystone != nullptr : o_.oidc != nullptr;
+  if (sent.kind != key && !is_enabled) return {identity::refusal::malformed, {}, {}};
   return sent;
 }
 
@@ -194,21 +209,31 @@ identity::verdict gate::identify_by_certificate(const http_request& head, const 
 }
 
 identity::verdict gate::admit(const http_request& head, const identity::demand& what,
-                              keystone::check_result* waits_for) const {
+                              authn::check_result* waits_for) const {
   // Managing tenants and keys needs an operator even with auth = none. Otherwise anyone could create a key for the day
   // that authentication is turned on.
   const bool asked = o_.keys ? what.need != identity::right::open : what.need == identity::right::entrust;
   return asked ? judge(head, what, waits_for) : identity::verdict{};
 }
 
+authn::check_result gate::check_external(const http_request& head, const sent_credential& sent) const {
+  if (sent.kind == credential_kind::oidc_session) return {oidc::check_session(*o_.oidc, sent.secret, head)};
+  const auto hash = hash_->of(sent.secret);
+  if (sent.kind == credential_kind::oidc_token) return oidc::check_token(*o_.oidc, sent.secret, hash, head.client);
+  auto checked = o_.keystone->check_token(sent.secret, hash, head.client);
+  checked.known = checked.known.for_request(head.method_text, head.path);
+  return checked;
+}
+
 identity::verdict gate::judge(const http_request& head, const identity::demand& what,
-                              keystone::check_result* waits_for) const {
+                              authn::check_result* waits_for) const {
   const auto sent = credential_in(head);
-  if (sent.is_keystone_token) {
-    auto checked = o_.keystone->check_token(sent.secret, hash_->of(sent.secret), head.client);
-    checked.known = checked.known.for_request(head.method_text, head.path);
+  if (sent.kind != credential_kind::key) {
+    const auto checked = check_external(head, sent);
     if (waits_for != nullptr) *waits_for = checked;
-    if (checked.pending && waits_for != nullptr) return {identity::refusal::keystone, nullptr};
+    const bool is_keystone = sent.kind == credential_kind::keystone_token;
+    if (checked.pending && waits_for != nullptr)
+      return {is_keystone ? identity::refusal::keystone : identity::refusal::issuer, nullptr};
     return admit_validated(checked.known, what, head.admin);
   }
   auto found = identify(head, sent);
@@ -217,8 +242,15 @@ identity::verdict gate::judge(const http_request& head, const identity::demand& 
   return found;
 }
 
-identity::verdict gate::admit_validated(const keystone::outcome& validated, const identity::demand& what,
+identity::verdict gate::admit_validated(const authn::outcome& validated, const identity::demand& what,
                                         bool on_admin_listener) const {
+  if (const auto& keys = validated.keys) {
+    if (keys->empty()) return {knows_all() ? identity::refusal::unmatched : identity::refusal::stale, nullptr};
+    const auto choose = [&](const identity::table& all) {
+      return identity::choose_key(all, *keys, what, on_admin_listener, o_.clock().wall);
+    };
+    return admit_signer(keys->size() == 1 ? keys->front() : o_.identities->read(choose), what);
+  }
   if (!validated.granted) return {validated.why, nullptr};
   return admit_signer(validated.granted->credential_for(what, on_admin_listener), what);
 }
@@ -226,11 +258,12 @@ identity::verdict gate::admit_validated(const keystone::outcome& validated, cons
 identity::verdict gate::admit_signer(identity::table::credential_ptr who, const identity::demand& what) const {
   const auto now = o_.clock();
   if (!o_.identities->is_fresh(now.steady)) return {identity::refusal::stale, nullptr};
+  if (who->holder && !who->holder->may_continue(now.wall)) return {identity::refusal::lapsed, nullptr};
   const auto why = o_.identities->read([&](const auto& all) {
     // It may have ended since its secret was asked for.
     const auto held = identity::is_keystone_id(who->id) ? who : all.find(who->id);
     if (!held || !identity::same(held->secret, who->secret)) return identity::refusal::unknown;
-    who = held; // it may have been imported again with other rights
+    if (!who->holder) who = held; // it may have been imported again with other rights
     const auto found = identity::judge(all, *held, now.wall);
     if (found == identity::refusal::none) held->used.note(now.wall);
     return found == identity::refusal::none ? identity::allows(all, *held, what) : found;
@@ -254,6 +287,7 @@ identity::refusal gate::noted(identity::refusal why, const identity::demand& wha
 }
 
 bool is_still_valid(const identity_store& known, const identity::credential& who, const clock_reading& now) {
+  if (who.holder && !who.holder->may_continue(now.wall)) return false;
   const bool good = known.read([&](const auto& all) {
     if (identity::is_keystone_id(who.id)) return identity::judge(all, who, now.wall) == identity::refusal::none;
     const auto held = all.find(who.id);
@@ -316,6 +350,31 @@ std::string why_forbidden(const identity::verdict& why, identity::right need) {
          " has the role " + std::string(to_string(why.who->role)) + ".";
 }
 
+problem problem_of_token(identity::refusal why) {
+  switch (why) {
+  case identity::refusal::token:
+    return {problem_type::unauthorized, "The request has no valid Keystone token. It may be expired or revoked.", {}};
+  case identity::refusal::unscoped:
+    return {problem_type::unauthorized, "The token is not scoped to a project. Request a project-scoped token.", {}};
+  case identity::refusal::roleless:
+    return {problem_type::forbidden,
+            "None of the user's roles in this project gives access to queues (keystone.roles).",
+            {}};
+  case identity::refusal::keystone:
+    return {
+        problem_type::unavailable, "Keystone is unavailable, so the credentials cannot be validated. Retry later.", {}};
+  case identity::refusal::jwt:
+    return {problem_type::unauthorized, "The token is not valid. An operator can see why with burrow key explain.", {}};
+  case identity::refusal::lapsed:
+    return {problem_type::unauthorized, "The security token included in the request is expired.", {}};
+  case identity::refusal::unmatched:
+    return {problem_type::forbidden, "The token is valid, but its claims match no key. See burrow key explain.", {}};
+  case identity::refusal::issuer:
+    return {problem_type::unavailable, "The signing keys of the token's issuer are unavailable. Retry later.", {}};
+  default: return {};
+  }
+}
+
 } // namespace
 
 problem problem_of(const identity::verdict& why, identity::right need) {
@@ -353,16 +412,13 @@ problem problem_of(const identity::verdict& why, identity::right need) {
             "operator can still run burrow on the node itself.",
             {}};
   case identity::refusal::token:
-    return {problem_type::unauthorized, "The request has no valid Keystone token. It may be expired or revoked.", {}};
   case identity::refusal::unscoped:
-    return {problem_type::unauthorized, "The token is not scoped to a project. Request a project-scoped token.", {}};
   case identity::refusal::roleless:
-    return {problem_type::forbidden,
-            "None of the user's roles in this project gives access to queues (keystone.roles).",
-            {}};
   case identity::refusal::keystone:
-    return {
-        problem_type::unavailable, "Keystone is unavailable, so the credentials cannot be validated. Retry later.", {}};
+  case identity::refusal::jwt:
+  case identity::refusal::lapsed:
+  case identity::refusal::unmatched:
+  case identity::refusal::issuer: return problem_of_token(why.why);
   case identity::refusal::exposed:
     return {problem_type::bad_request,
             "The URL contains a key, so proxies and logs may have recorded it. Create a new key, delete this one, "

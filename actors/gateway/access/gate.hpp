@@ -16,11 +16,16 @@
 #include <string_view>
 
 namespace burrow {
-namespace keystone {
-class authenticator;
+namespace authn {
 struct check_result;
 struct outcome;
-} // namespace keystone
+} // namespace authn
+namespace keystone {
+class authenticator;
+}
+namespace oidc {
+class authenticator;
+}
 
 /// Whether a path is one of administration, which the admin listener alone has.
 [[nodiscard]] inline bool is_of_admin(std::string_view path) { return path == "/admin" || path.starts_with("/admin/"); }
@@ -45,6 +50,7 @@ struct gate_options {
   std::shared_ptr<const ended_sessions> signed_out{};  ///< null: there are none
   std::shared_ptr<keystone::authenticator> keystone{}; ///< null: auth does not include keystone
   bool keystone_only = false;                          ///< auth = keystone: of all keys, only `local` is accepted
+  std::shared_ptr<burrow::oidc::authenticator> oidc{}; ///< null: auth does not include oidc
 };
 
 /// For the sealer: a tenant's own number where an earlier one may have had its name.
@@ -62,11 +68,13 @@ struct gate_options {
 [[nodiscard]] bool is_still_valid(const identity_store& known, const identity::credential& who,
                                   const clock_reading& now);
 
+enum class credential_kind : std::uint8_t { key, keystone_token, oidc_token, oidc_session };
+
 /// The credential in a request's headers, or why there is none.
 struct sent_credential {
   identity::refusal why = identity::refusal::none;
   std::string id, secret;
-  bool is_keystone_token = false; ///< the token is in `secret`
+  credential_kind kind = credential_kind::key; ///< a token is in `secret`
 };
 
 class gate {
@@ -80,16 +88,20 @@ class gate {
   [[nodiscard]] bool asks(const http_request& head) const {
     return o_.keys || o_.rates || (head.admin && o_.identities && is_of_admin(head.path));
   }
+  [[nodiscard]] instant wall_time() const { return o_.clock().wall; }
   [[nodiscard]] bool is_on() const { return o_.keys; }
-  /// Never waits. If Keystone must be asked first, the verdict is a refusal and `waits_for->pending` is set. Without
-  /// `waits_for`, the verdict is then based on what the cache has. For a token, `waits_for->known` is always set.
+  /// Never waits. If a token must be validated first, the verdict is a refusal and `waits_for->pending` is set.
+  /// Without `waits_for`, the verdict is then based on what the cache has. For a token, `waits_for->known` is always
+  /// set.
   [[nodiscard]] identity::verdict admit(const http_request& head, const identity::demand& what,
-                                        keystone::check_result* waits_for = nullptr) const;
-  /// The verdict on a request whose token or signature Keystone has validated.
-  [[nodiscard]] identity::verdict admit_validated(const keystone::outcome& validated, const identity::demand& what,
+                                        authn::check_result* waits_for = nullptr) const;
+  /// The verdict on a request whose token or signature has been validated.
+  [[nodiscard]] identity::verdict admit_validated(const authn::outcome& validated, const identity::demand& what,
                                                   bool on_admin_listener) const;
   /// Null: auth does not include keystone.
   [[nodiscard]] keystone::authenticator* keystone_tokens() const { return o_.keystone.get(); }
+  /// Null: auth does not include oidc.
+  [[nodiscard]] const oidc::authenticator* oidc_tokens() const { return o_.oidc.get(); }
   /// Identity is being prepared: there are tenants or keys, and nobody is asked for one yet.
   [[nodiscard]] bool rehearses() const {
     return !o_.keys && o_.keyless && o_.identities && !o_.identities->is_unused();
@@ -130,8 +142,10 @@ class gate {
  private:
   [[nodiscard]] sent_credential credential_in(const http_request& head) const;
   [[nodiscard]] identity::verdict identify(const http_request& head, const sent_credential& sent) const;
+  /// For every kind of credential but a key.
+  [[nodiscard]] authn::check_result check_external(const http_request& head, const sent_credential& sent) const;
   [[nodiscard]] identity::verdict judge(const http_request& head, const identity::demand& what,
-                                        keystone::check_result* waits_for = nullptr) const;
+                                        authn::check_result* waits_for = nullptr) const;
   [[nodiscard]] identity::refusal noted(identity::refusal why, const identity::demand& what) const;
   [[nodiscard]] identity::verdict identify_by_certificate(const http_request& head, const clock_reading& now) const;
 

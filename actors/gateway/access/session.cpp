@@ -53,11 +53,12 @@ std::optional<session> open_session(const secret_keys& keys, const hash128& clus
   return session{std::string(id), std::move(*secret), {until_s * 1000}, serial};
 }
 
-std::string_view session_cookie(const http_request& head) {
+std::string_view session_cookie(const http_request& head) { return cookie_named(head, cookie_name(head)); }
+
+std::string_view cookie_named(const http_request& head, std::string_view name) {
   // Ports of one host are one site to a browser, so SameSite alone lets the pages of others there bring it.
   const auto site = head.field("sec-fetch-site");
   if (!site.empty() && site != "same-origin" && site != "none") return {};
-  const auto name = cookie_name(head);
   std::string_view found;
   head.each_line("cookie", [&](std::string_view list) {
     while (!list.empty()) {
@@ -72,12 +73,22 @@ std::string_view session_cookie(const http_request& head) {
   return found;
 }
 
-std::string session_field(std::string_view value, const http_request& head) {
-  auto out = cookie_name(head);
-  out.append("=").append(value).append("; Path=").append(head.forwarded.prefix);
+cookie_scope::cookie_scope(const http_request& head)
+    : name_(cookie_name(head))
+    , prefix_(head.forwarded.prefix)
+    , is_secure_(head.is_public_https()) {}
+
+std::string cookie_scope::field(std::string name, std::string_view value, duration lifetime) const {
+  auto out = std::move(name);
+  out.append("=").append(value).append("; Path=").append(prefix_);
   out += "/; HttpOnly; SameSite=Strict; Max-Age=";
-  out += value.empty() ? "0" : std::to_string(session_time.count() / 1000);
-  return head.is_public_https() ? out + "; Secure" : out;
+  out += value.empty() ? "0" : std::to_string(lifetime.count() / 1000);
+  return is_secure_ ? out + "; Secure" : out;
+}
+
+std::string session_field(std::string_view value, const http_request& head) {
+  const cookie_scope scope{head};
+  return scope.field(scope.session_name(), value, session_time);
 }
 
 } // namespace burrow

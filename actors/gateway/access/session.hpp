@@ -25,6 +25,25 @@ struct session {
 [[nodiscard]] std::optional<session> open_session(const secret_keys& keys, const hash128& cluster,
                                                   std::string_view value, instant now);
 
+/// The names and attributes of the cookies for one listener, as a client sees it.
+class cookie_scope {
+ public:
+  cookie_scope() = default;
+  explicit cookie_scope(const http_request& head);
+
+  [[nodiscard]] const std::string& session_name() const { return name_; }
+  /// For an OpenID Connect sign-in that is in progress.
+  [[nodiscard]] std::string sign_in_name() const { return name_ + "-sign-in"; }
+  /// The value of Set-Cookie. An empty `value` removes the cookie.
+  [[nodiscard]] std::string field(std::string name, std::string_view value, duration lifetime) const;
+
+ private:
+  std::string name_, prefix_;
+  bool is_secure_ = false;
+};
+
+/// Empty if it is absent, or if a page of another origin has caused the request.
+[[nodiscard]] std::string_view cookie_named(const http_request& head, std::string_view name);
 /// What came with a request of a page of the same origin; empty: nothing.
 [[nodiscard]] std::string_view session_cookie(const http_request& head);
 /// Set-Cookie, for whoever sent `head`; an empty value takes it away.

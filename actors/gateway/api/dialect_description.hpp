@@ -15,6 +15,9 @@
 namespace burrow {
 
 class dialect;
+namespace oidc {
+class authenticator;
+}
 namespace queue {
 struct settings;
 }
@@ -40,6 +43,7 @@ struct dialect_environment {
   std::uint64_t schedules_max = queue::schedules_per_account_default; ///< of an account; 0 = no limit
   /// Whether an account had this number in another cluster. Null: there are no tenants.
   std::function<bool(std::string_view account, std::uint64_t number)> has_alias{};
+  std::shared_ptr<oidc::authenticator> web_identities{}; ///< null: auth does not include oidc
 };
 
 /// Maps the name of a queue to the name that a client may see.

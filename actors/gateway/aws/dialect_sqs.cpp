@@ -8,6 +8,7 @@
 #include "actors/gateway/aws/sns/confirmation.hpp"
 #include "actors/gateway/aws/sns/services.hpp"
 #include "actors/gateway/aws/sqs/actions/actions.hpp"
+#include "actors/gateway/aws/sts/web_identity.hpp"
 #include "actors/text/percent.hpp"
 
 #include <algorithm>
@@ -71,8 +72,9 @@ bool only_settles(const http_request& request) {
          });
 }
 
-/// The access key id of a signature, for show.
+/// The access key id of a signature, for show. For temporary credentials it is KEY:SUBJECT.
 std::string signer_of(const http_request& request) {
+  if (const auto& key = request.signer) return (key->id + ':' + key->holder->subject).substr(0, limits::name_bytes_max);
   const auto text = request.field("authorization");
   constexpr std::string_view name = "Credential=";
   const auto at = text.find(name);
@@ -121,6 +123,7 @@ class sigv4_signature final : public request_signature {
     const auto theirs = because == identity::refusal::token ? fault::wrong_signature : fault::unknown_key;
     if (detail.empty()) detail = "The security token included in the request is invalid.";
     refusal_ = {ours ? fault::unavailable : theirs, std::move(detail)};
+    if (because == identity::refusal::lapsed) refusal_.why = fault::token_expired;
     why = because;
   }
   [[nodiscard]] http_response answer(const http_request& request) const override {
@@ -158,7 +161,8 @@ std::shared_ptr<const dialect_description> describe(const options& own) {
 }
 
 dialect_sqs::dialect_sqs(options with, const dialect_environment& node)
-    : options_(std::move(with))
+    : web_identities_(node.web_identities)
+    , options_(std::move(with))
     , tools_{defaults_of(node.defaults),
              sealer{node.seal_keys, node.account_life},
              {},
@@ -179,14 +183,18 @@ std::string_view dialect_sqs::account_of(const http_request& head) const {
   return tools_.authenticates && !is_signed(head) ? head.client : std::string_view{options_.account};
 }
 
+bool dialect_sqs::may_assume_role(const http_request& head) const {
+  return web_identities_ && sts::may_assume_role(head);
+}
+
 bool dialect_sqs::is_signed(const http_request& head) const {
-  return !sns::asks_for_certificate(head) && !sns::unsigned_confirmation(head);
+  return !sns::asks_for_certificate(head) && !sns::unsigned_confirmation(head) && !may_assume_role(head);
 }
 
 /// A confirmation with a bad token demands a key, so that it is counted and paced like any refused credential.
 identity::demand dialect_sqs::demand_of(const http_request& head) const {
   identity::demand out;
-  if (sns::asks_for_certificate(head)) {
+  if (sns::asks_for_certificate(head) || may_assume_role(head)) {
     out.need = identity::right::open;
   } else if (auto form = sns::unsigned_confirmation(head)) {
     out.account = sns::confirming_tenant(tools_.seals, std::move(*form));
@@ -196,6 +204,7 @@ identity::demand dialect_sqs::demand_of(const http_request& head) const {
 }
 
 body_rule dialect_sqs::body_limit(const http_request& head) const {
+  if (may_assume_role(head)) return {sts::request_bytes_max, problem_type::request_too_large};
   return {is_signed(head) ? limits::http_json_bytes_max : limits::kib, problem_type::request_too_large};
 }
 
@@ -227,6 +236,10 @@ caller dialect_sqs::caller_of(const http_request& request) const {
 
 plan dialect_sqs::begin(http_request& request) const {
   // Nothing else in a request without a signature may select another action.
+  if (may_assume_role(request)) {
+    if (auto planned = sts::begin_assume_role(*web_identities_, request)) return std::move(*planned);
+    return begin_action(request, refusal{fault::missing_token, "Request is missing Authentication Token"});
+  }
   if (sns::asks_for_certificate(request)) return sns::begin_certificate_request(*tools_.subscriptions.policy, request);
   if (auto confirmation = sns::unsigned_confirmation(request))
     return sns::begin_request(sns::service::sns, tools_, request, caller_of(request), std::move(*confirmation));

@@ -38,9 +38,11 @@ class dialect_sqs final : public dialect {
   [[nodiscard]] http_response refuse(const http_request& request, const problem& why) const override;
 
  private:
+  [[nodiscard]] bool may_assume_role(const http_request& head) const;
   [[nodiscard]] caller caller_of(const http_request& request) const;
   [[nodiscard]] plan begin_action(const http_request& request, std::variant<input, refusal> read) const;
 
+  const std::shared_ptr<oidc::authenticator> web_identities_; ///< null: auth does not include oidc
   const options options_;
   const tools tools_;
   const signature_checker signatures_;

@@ -159,7 +159,8 @@ dialect_set create_dialects(const gateway_options& options) {
                                         .subscriptions_max = options.subscriptions_max,
                                         .machine_version = machine_version_of(options),
                                         .schedules_max = options.schedules_max,
-                                        .has_alias = account_aliases(options.gate)};
+                                        .has_alias = account_aliases(options.gate),
+                                        .web_identities = options.gate.oidc};
   dialect_set out;
   for (const auto& one : options.dialects) {
     const auto uses_it = [&](const listener_options& where) { return where.dialect == one.get(); };

@@ -71,6 +71,7 @@ admin_api::~admin_api() { stop(); }
 void admin_api::stop() {
   if (context_.facts.source) context_.facts.source->hand_to(nullptr);
   own_.stop();
+  for_issuers_.stop();
   for_accounts_.stop();
   for_redrives_.stop();
   for_backups_.stop();
@@ -89,11 +90,15 @@ void admin_api::set_client_urls(const std::vector<std::string>& http,
 void admin_api::handle(const http_request& request, std::function<void(http_response)> done) {
   auto call = read_admin_call(context_, request);
   const bool is_tenant = call.request.viewer.has_value();
-  const auto turn = is_tenant ? views_.begin(call.request.viewer->account) : nullptr;
+  const bool calls_issuer = call.route != nullptr && call.route->calls_issuer;
+  auto& thread = calls_issuer ? for_issuers_ : is_tenant ? for_accounts_ : own_;
+  const auto turn = calls_issuer          ? issuer_turns_.begin(std::string{request.client})
+                    : call.request.viewer ? views_.begin(call.request.viewer->account)
+                                          : nullptr;
   auto work = [this, call = std::move(call), done, turn]() mutable {
     done(dispatch_admin_call(context_, std::move(call)));
   };
-  if (is_tenant ? turn && for_accounts_.add(std::move(work)) : own_.add(std::move(work))) return;
+  if ((turn || &thread == &own_) && thread.add(std::move(work))) return;
   done(admin_problem(problem_type::overloaded, "Too many admin requests are waiting. Retry later.",
                      request.forwarded.prefix + std::string(request.path), std::string(request.request_id)));
 }

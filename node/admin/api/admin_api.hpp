@@ -69,6 +69,8 @@ class admin_api {
   background_thread for_accounts_{requests_max}; ///< whatever they ask, operators do not wait for it
   background_thread for_redrives_{requests_max};
   account_lines task_reads_{for_redrives_};
+  account_turns issuer_turns_; ///< by client address, because a sign-in needs no key
+  background_thread for_issuers_{requests_max};
 };
 
 } // namespace burrow

@@ -55,6 +55,7 @@ struct admin_facts {
   std::shared_ptr<ended_sessions> signed_out{};
   std::shared_ptr<rate_keeper> rates{};                      ///< null: accounts have none
   std::shared_ptr<const keystone::authenticator> keystone{}; ///< null: auth does not include keystone
+  std::shared_ptr<burrow::oidc::authenticator> oidc{};       ///< null: auth does not include oidc
   std::function<std::vector<finding>()> join_findings{};     ///< null: a lone node
   bool (*has_deny_policy)(const queue::settings&) = nullptr;
 };

@@ -9,6 +9,7 @@
 #include "node/admin/doctor/capacity_doctor.hpp"
 #include "node/admin/doctor/cluster_doctor.hpp"
 #include "node/admin/common/cluster_names.hpp"
+#include "node/admin/doctor/oidc_doctor.hpp"
 #include "node/admin/identity/identity_api.hpp"
 #include "node/admin/identity/key_secrets.hpp"
 #include "node/admin/doctor/identity_doctor.hpp"
@@ -163,6 +164,7 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
   for (auto& one : diagnose_auth(auth, keyless, now)) out.push_back(std::move(one));
   if (const auto& tokens = admin.facts.keystone)
     out.push_back(diagnose_keystone(admin.facts.with.values, tokens->health()));
+  if (admin.facts.oidc) std::ranges::move(diagnose_oidc(*admin.facts.oidc), std::back_inserter(out));
   for (auto& one : out) one.node = admin.facts.with.values.node;
   return out;
 }
@@ -216,6 +218,7 @@ http_response serve_doctor(admin_context& admin, const admin_request& request) {
   if (wanted.empty()) {
     auto all = diagnose_cluster(facts);
     std::ranges::move(diagnose_cluster_size(facts.view), std::back_inserter(all));
+    std::ranges::move(compare_issuers(facts.reports), std::back_inserter(all));
     all.insert(all.end(), ending.begin(), ending.end());
     add_partition_findings(admin, all);
     return json_response(200, to_json(all));

@@ -1,6 +1,7 @@
 // /admin/v1/keys, tenants, auth and session. The work is done in identity/.
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
+#include "node/admin/api/admin_oidc.hpp"
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/identity/admin_session.hpp"
@@ -46,16 +47,6 @@ http_response session_response(const admin_request& request, const json& body) {
   return response;
 }
 
-/// `key` is null for operator.key, and for a key that has been deleted.
-void audit_session(const admin_context& admin, const admin_request& request, std::string event, std::string who,
-                   const identity::credential* key) {
-  audit_event line{std::move(event), std::move(who), "done", request.request_id};
-  const auto tenant = key != nullptr ? tenant_name_of(*admin.facts.identities, *key) : std::string{};
-  if (!tenant.empty()) line.facts.emplace_back("tenant", tenant);
-  if (key != nullptr) line.facts.emplace_back("role", to_string(key->role));
-  admin.facts.audit->later_limited(tenant, std::move(line));
-}
-
 } // namespace
 
 http_response serve_keys(admin_context& admin, const admin_request& request) {
@@ -64,7 +55,11 @@ http_response serve_keys(admin_context& admin, const admin_request& request) {
 }
 
 http_response serve_key_change(admin_context& admin, const admin_request& request) {
-  return admin_response(request, identity_api_of(admin).order_keys({request.body, request.client, request.request_id}));
+  auto outcome = identity_api_of(admin).order_keys({request.body, request.client, request.request_id});
+  auto* const done = std::get_if<json>(&outcome);
+  if (done != nullptr && done->contains("issuer") && !has_issuer(admin, done->at("issuer").get<std::string>()))
+    (*done)["warning"] = "The key has no effect until auth includes oidc and oidc.issuers lists its issuer.";
+  return admin_response(request, outcome);
 }
 
 http_response serve_tenants(admin_context& admin, const admin_request& request) {
@@ -110,8 +105,15 @@ void read_session_headers(const admin_context& admin, const http_request& http, 
 }
 
 http_response serve_session(admin_context& admin, const admin_request& request) {
-  if (!request.cookie.empty()) audit_session(admin, request, "sign-in", request.client, request.key.get());
-  return session_response(request, session_json(admin.facts.with.values, request.who, request.viewer));
+  if (!request.cookie.empty())
+    audit_session(*admin.facts.audit, *admin.facts.identities, {"sign-in", request.client, "done", request.request_id},
+                  request.key.get());
+  auto body = session_json(admin.facts.with.values, request.who, request.viewer);
+  if (const auto holder = request.key ? request.key->holder : nullptr) {
+    body["user"] = holder->name.empty() ? holder->subject : holder->name;
+    body["accounts"] = holder->accounts;
+  }
+  return session_response(request, body);
 }
 
 http_response serve_sign_out(admin_context& admin, const admin_request& request) {
@@ -122,7 +124,8 @@ http_response serve_sign_out(admin_context& admin, const admin_request& request)
     // The route needs no key, so `client` usually has only the address.
     const auto who =
         request.who.empty() ? audit_name(key ? identity::shown_name(*key) : id, request.client) : request.client;
-    audit_session(admin, request, "sign-out", who, key.get());
+    audit_session(*admin.facts.audit, *admin.facts.identities, {"sign-out", who, "done", request.request_id},
+                  key.get());
   }
   return session_response(request, json::object()); // open to every client, so it reveals nothing
 }

@@ -4,6 +4,7 @@
 #include "cluster/queue/types/version.hpp"
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
+#include "node/admin/api/admin_oidc.hpp"
 #include "node/admin/api/admin_openapi.hpp"
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
@@ -41,7 +42,9 @@ http_response serve_config(admin_context& admin, const admin_request&) {
 
 http_response serve_brand(admin_context& admin, const admin_request& request) {
   // The node checked these settings when it started.
-  return json_response(200, brand_json(admin.facts.with.values, request.viewer.has_value()).value());
+  auto brand = brand_json(admin.facts.with.values, request.viewer.has_value()).value();
+  if (const auto issuers = sign_in_issuers(admin); !issuers.empty()) brand["issuers"] = issuers;
+  return json_response(200, brand);
 }
 
 http_response serve_audit(admin_context& admin, const admin_request& request) {

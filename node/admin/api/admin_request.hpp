@@ -26,6 +26,8 @@ struct admin_request {
   std::shared_ptr<const identity::credential> key;
   std::string cookie;               ///< session routes only: the Set-Cookie value of the response
   std::optional<session> signs_out; ///< session routes only: the session to end
+  cookie_scope cookies{};           ///< sign-in routes only
+  std::string sign_in_flow{};       ///< sign-in routes only: the cookie of the flow in progress
 };
 
 [[nodiscard]] http_response admin_error(const admin_request& request, problem_type type, std::string_view detail,

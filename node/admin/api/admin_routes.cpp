@@ -303,6 +303,22 @@ const admin_route admin_route_table[] = {
      .success = {200, "SessionEnded", "Set-Cookie removes the session cookie"},
      .read_headers = read_session_headers},
 
+    {.method = post, .path = "/admin/v1/session/start", .handler = serve_sign_in_start, .id = "signInStart",
+     .need = right::open, .tenant_need = right::open,
+     .summary = "Start to sign a browser in through an OpenID Connect provider",
+     .body = "SignInStart",
+     .success = {200, "SignInStarted", "Set-Cookie contains the state of the sign-in, which lasts 10 minutes"},
+     .problems = {malformed, refused, unsupported_media_type, unavailable},
+     .read_headers = read_sign_in_headers},
+
+    {.method = post, .path = "/admin/v1/session/finish", .handler = serve_sign_in_finish, .id = "signInFinish",
+     .need = right::open, .tenant_need = right::open,
+     .summary = "Exchange the provider's authorization code for a session of one hour",
+     .body = "SignInFinish",
+     .success = {200, "SignedIn", "Set-Cookie contains the session cookie"},
+     .problems = {malformed, forbidden, refused, unsupported_media_type, unavailable},
+     .read_headers = read_sign_in_headers, .calls_issuer = true},
+
     // ---- keys and tenants
     {.method = get, .path = "/admin/v1/keys", .handler = serve_keys, .id = "keys",
      .need = right::entrust,
@@ -318,6 +334,14 @@ const admin_route admin_route_table[] = {
      .body = "KeyOrder",
      .success = {200, "KeyChanged", "The change was applied; a new secret is shown only in this response"},
      .problems = identity_change_problems},
+
+    {.method = post, .path = "/admin/v1/keys/explain", .handler = serve_token_explanation, .id = "explainToken",
+     .need = right::entrust,
+     .summary = "Explain why an OpenID Connect token is accepted or refused",
+     .body = "TokenQuery",
+     .success = {200, "TokenExplanation", "The token's claims, the result of each check, and the matching keys"},
+     .problems = {malformed, refused, unsupported_media_type, unavailable},
+     .calls_issuer = true},
 
     {.method = get, .path = "/admin/v1/tenants", .handler = serve_tenants, .id = "tenants",
      .need = right::entrust,

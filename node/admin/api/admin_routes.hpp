@@ -37,6 +37,8 @@ struct admin_route {
   admin_success success;
   std::vector<problem_type> problems{}; ///< in addition to those that any request can get
   admin_header_reader* read_headers = nullptr;
+  /// It may wait for an OpenID Connect provider, so it runs on a thread that other requests do not need.
+  bool calls_issuer = false;
 };
 
 /// The routes that all public listeners serve, even without http.dashboard.

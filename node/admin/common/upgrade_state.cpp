@@ -43,6 +43,7 @@ constexpr versioned_feature versioned_features[] = {
     {7, "?, L and # in cron, pauses that survive a deployment, account aliases, and repeated key rotations"},
     {7, "delivery of waiting copies after an unsubscribe, and idempotency keys on added partitions"},
     {7, "burrow queue retry, burrow schedule run, and fixes to groups, retries and the ttl of jobs"},
+    {7, "keys for OpenID Connect tokens"},
     {7, "due times and schedules that follow a step of the clock"},
     {7, "cluster status and key changes across a cut link between two nodes"},
 };

@@ -1,6 +1,7 @@
 #include "node/admin/identity/identity_api.hpp"
 
 #include "actors/gateway/access/keystone/project_tenants.hpp"
+#include "cluster/identity/claims.hpp"
 #include "cluster/identity/token.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "node/admin/common/cluster_names.hpp"
@@ -43,6 +44,8 @@ json key_json(const identity::table& all, const identity::credential& key) {
           {"queues", key.queues},
           {"label", key.label},
           {"certificate", key.certificate.empty() ? json() : json(key.certificate.text())},
+          {"issuer", key.issuer.empty() ? json() : json(key.issuer.text())},
+          {"claims", key.claims},
           {"made_by", key.made_by.text()},
           {"created", time_json(key.created)},
           {"expires", time_json(key.expires)},
@@ -109,6 +112,8 @@ identity_api::answer identity_api::order_keys(const order& what) const {
   const bool is_worker = wanted.made && wanted.made->role == identity::role::worker;
   if (is_worker && version_->in_force() < identity::version_worker_role)
     return problem_from(queue::upgrade_required(identity::version_worker_role));
+  if (wanted.made && !wanted.made->issuer.empty() && version_->in_force() < identity::version_issuer_keys)
+    return problem_from(queue::upgrade_required(identity::version_issuer_keys));
   const auto made = wanted.made ? wanted.made->id : std::string{};
   if (auto noted =
           audit_->write({"key-" + wanted.action, what.who, "begins", what.request_id, audit_facts_of(wanted, *known_)});
@@ -119,6 +124,8 @@ identity_api::answer identity_api::order_keys(const order& what) const {
   json out{{"id", wanted.made ? made : wanted.id}, {"missing", *done}};
   if (wanted.made && !wanted.made->certificate.empty()) {
     out["certificate"] = wanted.made->certificate.text();
+  } else if (wanted.made && !wanted.made->issuer.empty()) {
+    out["issuer"] = wanted.made->issuer.text();
   } else if (wanted.made && wanted.action != "import") {
     out["secret"] = wanted.secret;
     out["token"] = identity::token_text(made, wanted.secret);
@@ -249,16 +256,17 @@ std::vector<finding> keys_ending(const identity_store& known, instant now) {
   group with_secret{"run burrow key rotate ID --overlap 24h, and give the new key to its clients"};
   group with_certificate{
       "run burrow key delete ID, then burrow key create with the same --certificate; the certificate stays valid"};
+  group with_issuer{"run burrow key create with the same --issuer, --claim and --label"};
   known.read([&](const identity::table& all) {
     for (const auto& key : all.credentials()) {
       if (key->disabled || key->expires <= now || key->expires > now + soon) continue;
-      auto& of = key->certificate.empty() ? with_secret : with_certificate;
+      auto& of = key->has_secret() ? with_secret : key->issuer.empty() ? with_certificate : with_issuer;
       if (++of.count <= named_max)
         of.names += fmt::format("{}{} ({})", of.names.empty() ? "" : ", ", key->id, key->label);
     }
   });
   std::vector<finding> out;
-  for (const auto* of : {&with_secret, &with_certificate})
+  for (const auto* of : {&with_secret, &with_certificate, &with_issuer})
     if (of->count > 0)
       out.push_back(
           {severity::warn, "keys", of->names, fmt::format("{} will expire within 14 days", of->count), of->advice});

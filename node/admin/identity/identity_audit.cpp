@@ -20,6 +20,10 @@ audit_facts audit_facts_of(const key_change& change, const identity_store& known
   std::string patterns;
   for (const auto& pattern : key->queues) patterns += (patterns.empty() ? "" : ",") + pattern;
   if (!patterns.empty()) out.emplace_back("queues", std::move(patterns));
+  if (!key->issuer.empty()) {
+    out.emplace_back("issuer", key->issuer.text());
+    out.emplace_back("claims", nlohmann::ordered_json(key->claims).dump());
+  }
   if (key->expires != no_instant) out.emplace_back("expires", at_text(key->expires));
   return out;
 }
@@ -36,6 +40,13 @@ audit_facts audit_facts_of(const tenant_order& change) {
   add("weight", change.weight);
   if (change.label) out.emplace_back("label", *change.label);
   return out;
+}
+
+void audit_session(audit_log& log, const identity_store& known, audit_event line, const identity::credential* key) {
+  const auto tenant = key != nullptr ? tenant_name_of(known, *key) : std::string{};
+  if (!tenant.empty()) line.facts.emplace_back("tenant", tenant);
+  if (key != nullptr) line.facts.emplace_back("role", to_string(key->role));
+  log.later_limited(tenant, std::move(line));
 }
 
 } // namespace burrow

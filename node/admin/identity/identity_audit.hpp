@@ -13,5 +13,7 @@ using audit_facts = std::vector<std::pair<std::string, std::string>>;
 
 /// Empty for operator and monitor keys.
 [[nodiscard]] std::string tenant_name_of(const identity_store& known, const identity::credential& key);
+/// Logs a sign-in or sign-out. `key` is null for operator.key, and for a key that has been deleted.
+void audit_session(audit_log& log, const identity_store& known, audit_event line, const identity::credential* key);
 
 } // namespace burrow

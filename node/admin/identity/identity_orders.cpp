@@ -1,9 +1,11 @@
 #include "node/admin/identity/identity_orders.hpp"
 
+#include "actors/common/text_file.hpp"
 #include "actors/gateway/access/gate.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "actors/transport/tls/certificates.hpp"
 #include "cluster/base/assert.hpp"
+#include "cluster/identity/claims.hpp"
 #include "cluster/identity/token.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/text.hpp"
@@ -52,6 +54,21 @@ identity::credential successor_of(const identity::credential& old, order_reader&
   return out;
 }
 
+void read_key_conditions(order_reader& order, identity::credential& key) {
+  key.issuer = order.text("issuer");
+  key.claims = order.texts("claims");
+  if (!order.has("issuer") && key.claims.empty()) return;
+  if (order.has("certificate")) order.wrong("A key cannot have both an issuer and a certificate.");
+  if (!identity::is_issuer_name(key.issuer.text()))
+    order.wrong("\"issuer\" must be the name of an entry in oidc.issuers, not its URL.");
+  if (key.claims.empty() || key.claims.size() > identity::conditions_max)
+    order.wrong(fmt::format("A key with an issuer needs 1 to {} claims, such as sub=alice.", identity::conditions_max));
+  for (const auto& condition : key.claims)
+    if (!identity::is_condition(condition))
+      order.wrong(fmt::format("The claim \"{}\" must be NAME=VALUE or /JSON/POINTER=VALUE, and shorter than {} bytes.",
+                              one_line(condition, 64), identity::condition_bytes_max));
+}
+
 /// A key as the order describes it. `owner` is the number of the tenant that it names; 0 if there is none.
 identity::credential described(order_reader& order, std::uint64_t owner, instant now) {
   identity::credential out;
@@ -73,6 +90,7 @@ identity::credential described(order_reader& order, std::uint64_t owner, instant
                               one_line(one, 64), why));
   }
   out.label = order.text("label");
+  read_key_conditions(order, out);
   if (const auto life = requested_lifetime(order)) out.expires = now + *life;
   return out;
 }
@@ -84,7 +102,9 @@ void draw(key_change& what, instant now, const std::string& who) {
   BURROW_ASSERT(secret.has_value());
   what.secret = *secret;
   key.created = now;
-  key.made_by = who.substr(0, 2 * identity::label_bytes_max);
+  auto maker = who.substr(0, 2 * identity::label_bytes_max);
+  while (!is_utf8(maker)) maker.pop_back(); // a long subject can move the cut into a character of the label
+  key.made_by = std::move(maker);
   key.disabled = key.restored = false;
 }
 
@@ -145,7 +165,6 @@ void certify(order_reader& order, key_change& what, const identity_store& known)
   auto& key = *what.made;
   key.id = id_of_certificate(subject);
   key.certificate = subject;
-  what.secret.clear();
   known.read([&](const identity::table& all) {
     const auto old = all.find(key.id);
     what.replaces = old && old->tenant != 0 && !all.tenant_of(old->tenant);
@@ -212,12 +231,16 @@ key_change read_key_order(order_reader& order, const identity_store& known, inst
   if (!is_one_of(out.action, {"create", "import", "rotate", "disable", "enable", "delete"}))
     order.wrong("\"action\" must be create, import, rotate, disable, enable, delete or reseal.");
   if (creates != out.id.empty()) order.wrong("\"id\" must name the key. Omit it for create, which generates the id.");
+  if (!creates && (order.has("issuer") || order.has("claims")))
+    order.wrong("\"issuer\" and \"claims\" are allowed only with create.");
   if (out.action == "rotate") {
     const auto old = known.read([&](const identity::table& all) { return all.find(out.id); });
     if (old && !old->certificate.empty())
       order.wrong("The key uses a certificate and has no secret to rotate. Issue a new certificate for the same "
                   "subject with burrow cert client.",
                   problem_type::refused);
+    else if (old && !old->issuer.empty())
+      order.wrong("The key accepts the tokens of an issuer, and has no secret to rotate.", problem_type::refused);
     else if (old)
       out.made = successor_of(*old, order, now);
     else
@@ -236,7 +259,10 @@ key_change read_key_order(order_reader& order, const identity_store& known, inst
     out.secret = order.text("secret");
     check_import(order, out);
   }
-  if (out.made->certificate.empty()) out.made->secret = hash_of_secret(out.secret);
+  if (out.made->has_secret())
+    out.made->secret = hash_of_secret(out.secret);
+  else
+    out.secret.clear();
   out.made->sealed.clear();
   if (!is_of_service(out.made->role) && !order.mistake() && !out.secret.empty())
     out.made->sealed = known.keys()->seal(*out.made, out.secret, random_bytes(secret_nonce_bytes));

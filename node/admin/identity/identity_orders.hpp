@@ -35,7 +35,7 @@ class order_reader {
 struct key_change {
   std::string action, id; ///< of the key that it is about; of `create` the new one's
   std::optional<identity::credential> made;
-  std::string secret;    ///< of `made`; empty: it has a certificate
+  std::string secret;    ///< of `made`; empty: it has a certificate or an issuer
   bool replaces = false; ///< the certificate was that of a tenant's key which is gone with its tenant
   duration overlap{0};
   bool keeps_original_expiry = false; ///< version_original_expiry is in force

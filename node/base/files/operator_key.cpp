@@ -14,10 +14,10 @@ std::string_view without_spaces(std::string_view text) {
   return from == text.npos ? std::string_view{} : text.substr(from, text.find_last_not_of(spaces) - from + 1);
 }
 
-/// A key, or a Keystone token in one of its two formats, Fernet and JWS.
+/// A key, an OpenID Connect token, or a Keystone token in one of its two formats, Fernet and JWS.
 bool is_credential_text(std::string_view text) {
   const bool is_keystone_token = (text.starts_with("gAAAA") || text.starts_with("eyJ")) && keystone::may_be_token(text);
-  return is_keystone_token || identity::read_token(text);
+  return is_keystone_token || identity::may_be_jwt(text) || identity::read_token(text);
 }
 
 } // namespace

@@ -11,7 +11,9 @@
 
 namespace burrow {
 
-[[nodiscard]] inline bool uses_keystone(const settings& s) { return s.auth == "keystone" || s.auth == "keys,keystone"; }
+[[nodiscard]] inline bool uses_keystone(const settings& s) {
+  return s.auth == "keystone" || s.auth == "keys,keystone" || s.auth == "keys,keystone,oidc";
+}
 
 /// The keys of invalid settings, each with its reason. Empty unless uses_keystone().
 [[nodiscard]] std::vector<std::pair<std::string_view, std::string>> keystone_mistakes(const settings& s);

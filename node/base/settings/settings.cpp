@@ -210,6 +210,20 @@ void check_files(const settings& s, std::vector<mistake>& out) {
       out.push_back({{name}, fmt::format("{} is {}", one_line(*path, 200), file.error().context)});
 }
 
+void check_auth(const settings& s, std::vector<mistake>& out) {
+  if (s.auth != "none" && s.auth != "keys" && !uses_keystone(s) && !uses_oidc(s))
+    out.push_back(
+        {{"auth"},
+         fmt::format("must be none, keys, keystone, keys,keystone, keys,oidc or keys,keystone,oidc, not \"{}\"",
+                     one_line(s.auth, 40))});
+  if (!uses_oidc(s)) return;
+  if (s.oidc_issuers.empty()) out.push_back({{"oidc.issuers"}, "is required with auth = " + s.auth});
+  if (s.secret_key_file.empty())
+    out.push_back({{"secret_key_file"},
+                   "is required with OpenID Connect, or anyone with a backup could forge a session. Create it with "
+                   "burrow cert secrets."});
+}
+
 /// Rules between settings, and addresses.
 std::vector<mistake> check(const settings& s) {
   std::vector<mistake> out;
@@ -246,9 +260,7 @@ std::vector<mistake> check(const settings& s) {
   if (s.disk_stop >= s.disk_low) out.push_back({{"disk.stop", "disk.low"}, "must be below disk.low"});
   for (auto& [key, text] : keystone_mistakes(s)) out.push_back({{key}, std::move(text)});
   for (auto& [key, text] : webhook_mistakes(s)) out.push_back({{key}, std::move(text)});
-  if (s.auth != "none" && s.auth != "keys" && !uses_keystone(s))
-    out.push_back(
-        {{"auth"}, fmt::format("must be none, keys, keystone or keys,keystone, not \"{}\"", one_line(s.auth, 40))});
+  check_auth(s, out);
   if (s.upgrade_finalize != "auto" && s.upgrade_finalize != "manual")
     out.push_back({{"upgrade.finalize"}, "must be auto or manual"});
   constexpr std::string_view levels[] = {"debug", "info", "warn", "error"};

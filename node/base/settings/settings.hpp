@@ -37,6 +37,8 @@ struct settings {
   std::string keystone_roles = "admin:owner, member:owner, heat_stack_user:owner, reader:reader";
   std::uint64_t keystone_cache = 300, keystone_stale = 1800;
   bool keystone_ec2 = false;
+  std::string oidc_issuers;
+  std::uint64_t oidc_refresh = 300, oidc_stale = 86'400;
   std::string webhooks_allow = "public", webhooks_ca, webhooks_mail_url, webhooks_proxy;
   bool insecure_http = false;
   std::string tls_certificate, tls_key, tls_client_ca, tls_ciphers;
@@ -169,5 +171,9 @@ struct endpoint {
 [[nodiscard]] result<std::vector<endpoint>> parse_endpoints(std::string_view text);
 /// The names in `http.names`. Errors: config_invalid.
 [[nodiscard]] result<std::vector<std::string>> parse_host_names(std::string_view text);
+
+[[nodiscard]] inline bool uses_oidc(const settings& s) {
+  return s.auth == "keys,oidc" || s.auth == "keys,keystone,oidc";
+}
 
 } // namespace burrow

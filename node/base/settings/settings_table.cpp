@@ -30,7 +30,7 @@ const setting_row setting_rows[] = {
     {"auth", unit::text, &own::auth, 0, 0, true,
      "Authentication mode. With none, accounts are only namespaces, and any client that reaches a port has full access "
      "to all of them. With keys, every request needs a key (see burrow key). With keystone, it needs an OpenStack "
-     "token. keys,keystone accepts both."},
+     "token. keys,keystone accepts both. keys,oidc and keys,keystone,oidc also accept OpenID Connect tokens."},
     {"insecure_http", unit::flag, &own::insecure_http, 0, 0, true,
      "Allow non-loopback addresses without authentication or without https://. With auth = none, any client has full "
      "access "
@@ -106,6 +106,12 @@ const setting_row setting_rows[] = {
      "Time since its last validation for which a token is accepted while Keystone is unavailable."},
     {"keystone.ec2", unit::flag, &own::keystone_ec2, 0, 0, true,
      "Accept SQS requests that are signed with Keystone's EC2 credentials."},
+    {"oidc.issuers", unit::text, &own::oidc_issuers, 0, 0, true,
+     "YAML file that lists the trusted OpenID Connect issuers. It is read again when it changes."},
+    {"oidc.refresh", unit::seconds, &own::oidc_refresh, 1, 86'400, true,
+     "Interval between fetches of an issuer's signing keys. A withdrawn signing key is accepted for this long."},
+    {"oidc.stale", unit::seconds, &own::oidc_stale, 1, 2'592'000, true,
+     "Time for which stored signing keys are used while their issuer is unavailable."},
     {"webhooks.allow", unit::text, &own::webhooks_allow, 0, 0, true,
      "Addresses that webhooks may be sent to: a comma-separated list of public (the internet) and networks such as "
      "10.0.0.0/8. none disables webhooks. The listeners of the cluster's own nodes are never allowed."},

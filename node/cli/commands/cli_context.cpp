@@ -1,6 +1,8 @@
 // `burrow context`: named endpoints, and which one is meant when none is named.
 #include "actors/common/text_file.hpp"
+#include "actors/gateway/access/oidc/access.hpp"
 #include "actors/gateway/api/names.hpp"
+#include "cluster/identity/token.hpp"
 #include "node/base/files/operator_key.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
@@ -85,7 +87,11 @@ int add(const cli_context& context) {
     if (!text) return cli_error(exit_usage, text.error().context);
     const auto found = read_key(*text);
     if (!found) return cli_error(exit_usage, file + " must contain exactly one key of the form brw_ID_SECRET");
-    key = found->token;
+    const auto path = path_to_save("--key-file", file);
+    if (path && identity::may_be_jwt(found->token) && oidc::names_issuer(found->token))
+      saved->token_file = *path;
+    else
+      key = found->token;
   }
   saved->key = std::move(key);
   return change_contexts([&](contexts& all) {
@@ -122,6 +128,7 @@ int list_contexts(const cli_context& context) {
     out.push_back({{"name", name}, {"endpoint", saved.endpoint}, {"current", name == all->current}});
     if (!saved.account.empty()) out.back()["account"] = saved.account;
     if (!saved.tls_ca.empty()) out.back()["tls_ca"] = saved.tls_ca;
+    if (!saved.token_file.empty()) out.back()["token_file"] = saved.token_file;
     if (!saved.client_certificate.empty()) out.back()["client_certificate"] = saved.client_certificate;
     rows.push_back({name, saved.endpoint, name == all->current ? "in use" : ""});
   }

@@ -47,6 +47,12 @@ std::optional<cli_json> send_order(const cli_context& context, const char* path,
 
 /// A new key: to a file, or to people with what to do with it.
 int show_new(const cli_context& context, const cli_json& made, int code) {
+  if (made.contains("issuer")) {
+    if (made.contains("warning")) fmt::print(stderr, "warning: {}\n", text_of(made, "warning"));
+    if (!print_json_list(context, made))
+      fmt::print("id       {}\nissuer   {}\n", text_of(made, "id"), text_of(made, "issuer"));
+    return code;
+  }
   if (made.contains("certificate")) {
     if (print_json_list(context, made)) return code;
     fmt::print("id           {}\ncertificate  {}\n", text_of(made, "id"), text_of(made, "certificate"));
@@ -87,6 +93,13 @@ int create_key(const cli_context& context) {
   if (context.has("certificate")) what["certificate"] = context.option("certificate");
   if (context.has("certificate") && context.has("out"))
     return cli_error(exit_usage, "--out cannot be used with --certificate: such a key has no secret");
+  if (context.has("issuer") != context.has("claim"))
+    return cli_error(exit_usage, "--issuer and --claim must be used together");
+  if (context.has("issuer") && context.has("out"))
+    return cli_error(exit_usage, "--out cannot be used with --issuer: such a key has no secret");
+  if (context.has("issuer")) what["issuer"] = context.option("issuer");
+  for (const auto& [name, value] : context.options)
+    if (name == "claim") what["claims"].push_back(value);
   const auto made = send_order(context, "/admin/v1/keys", what, code);
   return made ? show_new(context, *made, code) : code;
 }
@@ -113,6 +126,50 @@ int import_key(const cli_context& context) {
   const auto made = send_order(context, "/admin/v1/keys", what, code);
   if (made && !print_json_list(context, *made)) fmt::print("id       {}\n", text_of(*made, "id"));
   return code;
+}
+
+/// The strings of a list in a key, separated by spaces.
+std::string key_list_text(const cli_json& key, const char* field) {
+  std::string text;
+  for (const auto& one : key.value(field, cli_json::array()))
+    text += (text.empty() ? "" : " ") + (one.is_string() ? one.get<std::string>() : "-");
+  return text;
+}
+
+void print_token_explanation(const cli_context& context, const cli_json& explained) {
+  std::vector<std::vector<std::string>> claims, checks, keys;
+  const auto all_claims = explained.value("claims", cli_json());
+  for (const auto& claim : all_claims.items())
+    claims.push_back({one_line(claim.key(), 60), one_line(claim.value().dump(), 1000)});
+  for (const auto& check : explained.value("checks", cli_json::array()))
+    checks.push_back({text_of(check, "check"), check.value("passed", false) ? "ok" : text_of(check, "detail")});
+  for (const auto& key : explained.value("keys", cli_json::array())) {
+    const auto queues = key_list_text(key, "queues"), unmet = key_list_text(key, "unmet");
+    keys.push_back({text_of(key, "id"), one_line(text_of(key, "tenant"), 40), text_of(key, "role"),
+                    queues.empty() ? "all" : one_line(queues, 40), one_line(text_of(key, "label"), 40),
+                    unmet.empty() ? "matches, " + text_of(key, "state") : "needs " + one_line(unmet, 400)});
+  }
+  if (!claims.empty()) fmt::print("{}\n", table_text({"CLAIM", "VALUE"}, claims, context.heads));
+  fmt::print("{}\n", table_text({"CHECK", "RESULT"}, checks, context.heads));
+  if (!keys.empty())
+    fmt::print("{}\n", table_text({"KEY", "TENANT", "ROLE", "QUEUES", "LABEL", "RESULT"}, keys, context.heads));
+  else if (const auto issuer = text_of(explained, "issuer"); issuer != "-")
+    fmt::print("no key has the issuer {}\n", issuer);
+  fmt::print("the token is {}\n", explained.value("accepted", false) ? "accepted" : "refused");
+}
+
+int explain_token(const cli_context& context) {
+  const auto input = read_secret_input();
+  if (!input) return cli_error(exit_usage, fmt::format("cannot read the token: {}", input.error().context));
+  auto token = *input;
+  std::erase_if(token, [](char c) { return c == ' ' || c == '\n' || c == '\t'; });
+  if (token.empty() || !is_utf8(token))
+    return cli_error(exit_usage, "standard input must contain the token\nusage: burrow key explain < TOKEN");
+  int code = exit_done;
+  const auto explained = send_order(context, "/admin/v1/keys/explain", {{"token", token}}, code);
+  if (!explained) return code;
+  if (!print_json_list(context, *explained)) print_token_explanation(context, *explained);
+  return explained->value("accepted", false) ? exit_done : exit_refused;
 }
 
 int rotate_key(const cli_context& context) {
@@ -199,14 +256,14 @@ int list_keys(const cli_context& context) {
   if (print_json_list(context, all)) return exit_done;
   std::vector<std::vector<std::string>> rows;
   for (const auto& key : all) {
-    std::string queues;
-    for (const auto& one : key.value("queues", cli_json::array()))
-      queues += (queues.empty() ? "" : " ") + (one.is_string() ? one.get<std::string>() : "-");
+    const auto queues = key_list_text(key, "queues");
     auto label = text_of(key, "label");
     if (const auto certificate = text_of(key, "certificate"); certificate != "-")
       label += (label.empty() ? "" : " ") + certificate;
+    const auto claims = key_list_text(key, "claims");
+    if (!claims.empty()) label += (label.empty() ? "" : " ") + text_of(key, "issuer") + ": " + claims;
     rows.push_back({text_of(key, "id"), one_line(text_of(key, "tenant"), 40), text_of(key, "role"),
-                    queues.empty() ? "all" : one_line(queues, 40), one_line(label, 60),
+                    queues.empty() ? "all" : one_line(queues, 40), one_line(label, claims.empty() ? 60 : 120),
                     text_of(key, "last_used").substr(0, 16), state_of(key)});
   }
   if (rows.empty() && !context.quiet) fmt::print(stderr, "no keys; create one with burrow key create\n");
@@ -255,14 +312,21 @@ constexpr cli_flag key_queue{
 constexpr cli_flag key_label{"label", "TEXT", "Description shown by burrow key list. Default: none."};
 constexpr cli_flag key_expires{"expires", "DURATION", "Lifetime, such as 90d or 24h. Default: the key never expires."};
 constexpr cli_flag key_out{"out", "FILE", "Write the new key to a private file. Default: print it."};
-constexpr cli_flag key_create_flags[] = {key_role,
-                                         key_queue,
-                                         key_expires,
-                                         key_label,
-                                         key_out,
-                                         {"certificate", "SUBJECT",
-                                          "Authenticate by a client certificate with this subject, such as CN=till-7. "
-                                          "The key then has no secret. Default: generate a secret."}};
+constexpr cli_flag key_create_flags[] = {
+    key_role,
+    key_queue,
+    key_expires,
+    key_label,
+    key_out,
+    {"certificate", "SUBJECT",
+     "Authenticate by a client certificate with this subject, such as CN=till-7. "
+     "The key then has no secret. Default: generate a secret."},
+    {"issuer", "NAME",
+     "Authenticate by OpenID Connect tokens of this entry in oidc.issuers. The key then has no secret. "
+     "Default: generate a secret."},
+    {"claim", "NAME=VALUE",
+     "A claim that the token must have. NAME may be a JSON Pointer. Repeat for up to 8 claims, which "
+     "must all match. Required with --issuer."}};
 constexpr cli_flag key_enable_flags[] = {
     {"restored", "",
      "Enable all keys that a restore disabled. Keys that were disabled before the backup stay disabled."}};
@@ -290,6 +354,14 @@ cli_command of_id(const char* verb, const char* summary) {
 /// What concerns every key.
 std::vector<cli_command> commands_of_all() {
   return {
+      {"key explain",
+       "burrow key explain < TOKEN",
+       "Show an OpenID Connect token's claims, the result of each check, and the keys that it matches.",
+       "  burrow key explain < /run/burrow/token\n",
+       {},
+       0,
+       0,
+       explain_token},
       {"key reseal",
        "burrow key reseal",
        "Re-encrypt the secrets of all keys, and the secrets and headers of all webhooks, with the last key in "
@@ -312,10 +384,12 @@ std::vector<cli_command> key_commands() {
   std::vector<cli_command> out{
       {"key create",
        "burrow key create [TENANT] [--role reader|producer|consumer|worker|owner|operator|monitor] "
-       "[--queue NAME|NAME*]... [--expires 90d] [--label TEXT] [--out FILE | --certificate SUBJECT]",
+       "[--queue NAME|NAME*]... [--expires 90d] [--label TEXT] "
+       "[--out FILE | --certificate SUBJECT | --issuer NAME --claim NAME=VALUE...]",
        "Create a key and show its secret once.",
        "  burrow key create shop --role producer --queue 'orders*' --label till-7\n"
        "  burrow key create shop --role consumer --certificate CN=till-7\n"
+       "  burrow key create shop --role worker --issuer k8s --claim sub=system:serviceaccount:shop:mailer\n"
        "  burrow key create --role operator --label anna --out anna.key\n",
        key_create_flags, 0, 1, create_key},
       {"key list",

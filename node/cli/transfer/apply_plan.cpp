@@ -153,9 +153,10 @@ void plan_new_key(const apply_json& key, const apply_options& options, apply_pla
   const auto rights = key_rights(key);
   for (const auto& field : rights.items())
     if (!field.value().is_null()) body[field.key()] = field.value();
+  if (key.at("claims").empty()) body.erase("claims"); // nodes before 0.4.0 do not know the field
   if (expiry_of(key) != never_expires)
     body["expires_s"] = static_cast<std::uint64_t>(expiry_of(key) - options.now_unix);
-  // This includes keys for certificates: one that was deleted to revoke it would work again at once.
+  // This includes keys without a secret: one that was deleted to revoke it would work again at once.
   if (!options.creates_secrets)
     return plan.warnings.push_back(
         fmt::format("key for {} does not exist; pass --keys-to DIR to create it", key_name(key)));
@@ -179,7 +180,7 @@ void plan_existing_key(const apply_json& current, const apply_json& wanted, appl
     plan.warnings.push_back(fmt::format("key {} cannot be changed ({}); remove its id to create another", id, detail));
   if (!has_same_expiry(current, wanted))
     plan.warnings.push_back(fmt::format("key {} cannot be changed ({}); {}", id, expiry_change(current, wanted),
-                                        current.at("certificate").is_string()
+                                        current.at("certificate").is_string() || current.at("issuer").is_string()
                                             ? "delete it and apply the file again"
                                             : "replace it with burrow key rotate --expires"));
   if (wanted.at("disabled") == current.at("disabled")) return;

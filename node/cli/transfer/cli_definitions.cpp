@@ -3,6 +3,7 @@
 
 #include "actors/common/text_file.hpp"
 #include "cluster/identity/credential.hpp"
+#include "cluster/identity/token.hpp"
 #include "node/base/files/operator_key.hpp"
 #include "node/base/files/private_file.hpp"
 #include "node/base/output.hpp"
@@ -291,7 +292,9 @@ void change_own_key_last(const cli_context& context, apply_plan& plan) {
   const auto token = key_of(context, endpoint_of(context, code).value_or(""));
   if (!token) return;
   std::stable_partition(plan.steps.begin(), plan.steps.end(), [&](const apply_step& step) {
-    return step.kind != "key" || step.action == "create" || !token->starts_with("brw_" + step.name + '_');
+    if (step.kind != "key" || step.action == "create") return true;
+    // A token does not say which key it uses.
+    return !identity::may_be_jwt(*token) && !token->starts_with("brw_" + step.name + '_');
   });
 }
 

@@ -35,8 +35,9 @@ definition tenant_defaults() {
           {"label", ""},    {"suspended", false}, {"numbers", definition::array()}};
 }
 definition key_defaults() {
-  return {{"id", nullptr}, {"tenant", nullptr},      {"role", "owner"},    {"queues", definition::array()},
-          {"label", ""},   {"certificate", nullptr}, {"expires", nullptr}, {"disabled", false}};
+  return {{"id", nullptr},      {"tenant", nullptr},      {"role", "owner"},   {"queues", definition::array()},
+          {"label", ""},        {"certificate", nullptr}, {"issuer", nullptr}, {"claims", definition::array()},
+          {"expires", nullptr}, {"disabled", false}};
 }
 definition queue_defaults() {
   return {
@@ -210,6 +211,8 @@ std::string add_key(definitions& to, definition item) {
     return "role must be reader, producer, consumer, worker, owner, operator or monitor";
   for (const auto& pattern : item.at("queues"))
     if (!pattern.is_string()) return "queues must be an array of strings";
+  for (const auto& condition : item.at("claims"))
+    if (!condition.is_string()) return "claims must be an array of strings such as sub=alice";
   to.keys->push_back(std::move(item));
   return {};
 }
@@ -415,7 +418,12 @@ std::string definitions_text(const definitions& all) {
       if (entry.second.at("numbers").empty()) list.back().erase("numbers");
     }
   }
-  if (all.keys) out["keys"] = *all.keys;
+  if (all.keys) {
+    out["keys"] = *all.keys;
+    for (auto& key : out["keys"]) // so that releases before 0.4.0 can apply a file without such keys
+      if (key.at("issuer").is_null())
+        for (const auto* const field : {"issuer", "claims"}) key.erase(field);
+  }
   if (all.queues) {
     auto& list = out["queues"] = definition::array();
     for (const auto& [name, settings] : *all.queues) {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/gateway/access/keystone/cache.hpp"
-#include "actors/gateway/access/keystone/source_queue.hpp"
+#include "actors/gateway/access/source_queue.hpp"
 #include "actors/gateway/access/keystone/validator.hpp"
 #include "actors/gateway/api/http.hpp"
 

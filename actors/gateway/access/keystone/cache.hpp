@@ -6,7 +6,7 @@
 //                                in the background      if Keystone is unavailable
 #pragma once
 
-#include "actors/gateway/access/keystone/validation.hpp"
+#include "actors/gateway/access/keystone/grant.hpp"
 
 #include <list>
 #include <map>

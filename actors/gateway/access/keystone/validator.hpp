@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/gateway/access/keystone/project_reader.hpp"
-#include "actors/gateway/access/keystone/validation.hpp"
+#include "actors/gateway/access/keystone/grant.hpp"
 #include "actors/identity/identity_store.hpp"
 
 namespace burrow::keystone {

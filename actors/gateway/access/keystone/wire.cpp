@@ -84,7 +84,8 @@ bool is_ec2_access_id(std::string_view text) {
   const bool is_own = text.size() == 2 + identity::id_chance_bytes && text.starts_with("BK") &&
                       text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") == std::string_view::npos;
   const auto is_control = [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7F; };
-  return !text.empty() && text.size() <= access_id_bytes_max && !is_own && !identity::has_secret(text) &&
+  return !text.empty() && text.size() <= access_id_bytes_max && !is_own &&
+         !text.starts_with(identity::temporary_id_begin) && !identity::has_secret(text) &&
          std::ranges::none_of(text, is_control);
 }
 

@@ -30,6 +30,7 @@ constexpr std::array<fault_names, static_cast<std::size_t>(fault::unavailable) +
     {"com.amazon.coral.service#UnrecognizedClientException", "InvalidClientTokenId", 403},
     {"com.amazon.coral.service#InvalidSignatureException", "SignatureDoesNotMatch", 403},
     {"com.amazon.coral.service#RequestExpired", "RequestExpired", 403},
+    {"com.amazon.coral.service#ExpiredTokenException", "ExpiredToken", 403},
     {"com.amazon.coral.service#AccessDeniedException", "AccessDenied", 403},
     {"com.amazon.coral.service#InternalFailure", "InternalFailure", 500},
     {"com.amazon.coral.service#ServiceUnavailable", "ServiceUnavailable", 503},

@@ -36,6 +36,7 @@ enum class fault : std::uint8_t {
   unknown_key,
   wrong_signature,
   request_expired,
+  token_expired,
   denied,
   internal,
   unavailable,

@@ -40,12 +40,15 @@ checked<arn_parts> sns_arn_in(const request& r, std::string_view parameter) {
 
 std::string request::user_id() const {
   if (by.names.is_anonymous) return "anonymous";
+  if (const auto& key = http.signer) return key->id + ':' + key->holder->name.substr(key->holder->name.rfind('/') + 1);
   const auto read = sqs::read_signature(http);
   const auto* const verified = std::get_if<sqs::signature>(&read);
   return verified != nullptr ? verified->id : by.sender;
 }
 
-std::string request::user_arn() const { return "arn:aws:iam::" + by.names.account + ":user/" + user_id(); }
+std::string request::user_arn() const {
+  return http.signer ? http.signer->holder->name : "arn:aws:iam::" + by.names.account + ":user/" + user_id();
+}
 
 http_response request::no_result() const {
   return sqs::reply{form.text("Action"), sns_namespace, false}.done(http.request_id);

@@ -3,6 +3,7 @@
 #include "actors/gateway/access/forwarded.hpp"
 #include "actors/gateway/access/keystone/authenticator.hpp"
 #include "actors/gateway/access/keystone/project_tenants.hpp"
+#include "actors/gateway/access/oidc/access.hpp"
 #include "actors/gateway/access/queue_rights.hpp"
 #include "actors/gateway/access/session.hpp"
 #include "actors/gateway/api/names.hpp"
@@ -32,12 +33,21 @@ void leave_keys_to_senders(const http_request& request, const queue::dedupe_boun
     keys_max = std::clamp<std::uint64_t>(quota / 16 / limits::dedupe_record_bytes, 1, keys_max);
 }
 
-/// Above the time that a validation can take in its queue and at Keystone, so exceeding it counts as an outage.
-constexpr duration keystone_wait_max{15'000};
+/// Above the time that a validation can take in its queue and at its provider, so exceeding it counts as an outage.
+constexpr duration validation_wait_max{15'000};
 
 /// The secret of the key that a signature names. The signature is refused if there is none.
-signing_secret secret_for(const gate& by, request_signature& signature) {
+signing_secret secret_for(const gate& by, request_signature& signature, const http_request& head) {
   if (signature.why != identity::refusal::none) return {};
+  if (by.oidc_tokens() != nullptr && signature.key.starts_with(identity::temporary_id_begin)) {
+    auto opened = oidc::open_temporary_secret(*by.oidc_tokens(), signature.key, head);
+    if (opened.why == identity::refusal::unknown) signature.refuse(opened.why, {});
+    if (opened.why == identity::refusal::lapsed) signature.refuse(opened.why, problem_of({opened.why, nullptr}).detail);
+    if (opened.why == identity::refusal::stale)
+      signature.refuse(opened.why, "This node cannot verify the session token. It has lost contact with the cluster, "
+                                   "or its secret_key_file is out of date.");
+    return std::move(opened.secret);
+  }
   auto out = by.secret_of(signature.key);
   if (out.is == signing_secret::state::unknown) {
     const auto why = by.knows_all() ? identity::refusal::unknown : identity::refusal::stale;
@@ -89,6 +99,7 @@ void request_access::take_origin() {
   request_.near = peer_.near;
   request_.tenant.clear();
   request_.viewer.reset();
+  request_.signer.reset();
   request_.account.clear();
   if (peer_.is_proxy) {
     forwarded_client_ = home_.shared().options.proxies.client_of(request_, peer_.address);
@@ -112,7 +123,7 @@ bool request_access::admit(const dialect& spoken, std::size_t head_bytes) {
   admitted_ = {};
   owner_.reset();
   url_owner_.reset();
-  keystone_ = {};
+  checked_ = {};
   signature_.reset();
   request_.who.clear();
   take_origin();
@@ -134,19 +145,19 @@ bool request_access::admit(const dialect& spoken, std::size_t head_bytes) {
     what.account = spoken.account_of(request_);
   else
     return may_be_signed(spoken); // who is a stranger all the same shows when the body is there
-  accept_verdict(gate.admit(request_, what, &keystone_), what);
+  accept_verdict(gate.admit(request_, what, &checked_), what);
   return conclude_admit(what);
 }
 
 io_task<bool> request_access::finish_admit(const dialect& spoken) {
-  co_await await_keystone();
+  co_await await_validation();
   if (url_owner_) {
     // The tenant may have been suspended during the wait.
     if (conclude_url(std::exchange(url_owner_, nullptr))) admit_again(spoken);
     co_return !is_refused();
   }
   const auto what = demand_of_unsigned(request_, home_.gate(), spoken);
-  accept_verdict(home_.gate().admit_validated(keystone_.known, what, request_.admin), what);
+  accept_verdict(home_.gate().admit_validated(checked_.known, what, request_.admin), what);
   co_return conclude_admit(what);
 }
 
@@ -161,7 +172,7 @@ bool request_access::conclude_admit(const identity::demand& what) {
     admitted_.why = judge_tenant(gate, owner.get());
     if (admitted_.why != identity::refusal::none) return false;
     if (auto* const tokens = gate.keystone_tokens(); tokens != nullptr && keystone::may_be_project(*owner)) {
-      keystone_ = tokens->check_project(owner->name, request_.client);
+      checked_ = tokens->check_project(owner->name, request_.client);
       if (!is_pending()) return conclude_url(std::move(owner));
       url_owner_ = std::move(owner);
       admitted_.why = identity::refusal::keystone;
@@ -178,7 +189,7 @@ bool request_access::conclude_admit(const identity::demand& what) {
 }
 
 bool request_access::conclude_url(identity::table::tenant_ptr owner) {
-  admitted_.why = keystone_.known.why;
+  admitted_.why = checked_.known.why;
   if (admitted_.why != identity::refusal::none) return false;
   owner_ = std::move(owner);
   name_owner();
@@ -218,12 +229,14 @@ void request_access::admit_again(const dialect& spoken) {
   // A signed request has no credential yet: verify_signature() checks it.
   if (!admitted_.who) return;
   const auto what = demand_of_unsigned(request_, gate, spoken);
-  if (!identity::is_keystone_id(admitted_.who->id)) return accept_verdict(gate.admit(request_, what), what);
+  if (!identity::is_keystone_id(admitted_.who->id) && !admitted_.who->holder)
+    return accept_verdict(gate.admit(request_, what), what);
   // The token's validation may have left the cache, and this check cannot wait for another one.
   accept_verdict(gate.admit_signer(admitted_.who, what), what);
   if (is_refused()) return;
-  keystone::check_result again;
-  if (const auto why = gate.admit(request_, what, &again).why; why != identity::refusal::keystone) admitted_.why = why;
+  authn::check_result again;
+  const auto why = gate.admit(request_, what, &again).why;
+  if (why != identity::refusal::keystone && why != identity::refusal::issuer) admitted_.why = why;
 }
 
 void request_access::take_viewer() {
@@ -288,7 +301,7 @@ http_response request_access::refuse_sender(const dialect& spoken) {
   if (request_.admin && admitted_.why == identity::refusal::forbidden && needed_ == identity::right::operate &&
       !is_of_admin(request_.path))
     why.detail += " This is the admin address. Other keys must use the address for clients, by default port 8080.";
-  if (keystone_.known.why == admitted_.why && !keystone_.known.cause.empty()) why.detail = keystone_.known.cause;
+  if (checked_.known.why == admitted_.why && !checked_.known.cause.empty()) why.detail = checked_.known.cause;
   if (tokens != nullptr &&
       (admitted_.why == identity::refusal::missing || admitted_.why == identity::refusal::malformed))
     why.detail = "The request has no valid credentials. Send a Keystone token in the X-Auth-Token header.";
@@ -321,7 +334,7 @@ bool request_access::may_be_signed(const dialect& spoken) {
   const auto* const tokens = home_.gate().keystone_tokens();
   is_ec2_signature_ = tokens != nullptr && tokens->verifies(signature_->key) &&
                       home_.gate().secret_of(signature_->key).is == signing_secret::state::unknown;
-  if (!is_ec2_signature_) secret_ = secret_for(home_.gate(), *signature_);
+  if (!is_ec2_signature_) secret_ = secret_for(home_.gate(), *signature_, request_);
   admitted_.why = signature_->why;
   return admitted_.why == identity::refusal::none;
 }
@@ -335,14 +348,15 @@ bool request_access::verify_signature() {
   }
   if (!signature_) return true;
   if (is_ec2_signature_) {
-    keystone_ = home_.gate().keystone_tokens()->check_signature(*signature_, request_);
-    keystone_.known = keystone_.known.for_request(request_.method_text, request_.path);
+    checked_ = home_.gate().keystone_tokens()->check_signature(*signature_, request_);
+    checked_.known = checked_.known.for_request(request_.method_text, request_.path);
     if (!is_pending()) return accept_keystone_signature();
     admitted_.why = identity::refusal::keystone;
     return false;
   }
   const auto secret = std::exchange(secret_, {});
-  signature_->check(request_, secret.text, secret.who);
+  // Temporary credentials have a new `who` for each request, so their signing key is not worth keeping.
+  signature_->check(request_, secret.text, secret.who && secret.who->holder ? nullptr : secret.who);
   admitted_.why = signature_->why;
   if (admitted_.why != identity::refusal::none) return false;
   admitted_ = home_.gate().admit_signer(secret.who, {});
@@ -350,12 +364,12 @@ bool request_access::verify_signature() {
 }
 
 io_task<bool> request_access::finish_signature() {
-  co_await await_keystone();
+  co_await await_validation();
   co_return accept_keystone_signature();
 }
 
 bool request_access::accept_keystone_signature() {
-  const auto& validated = keystone_.known;
+  const auto& validated = checked_.known;
   admitted_ = home_.gate().admit_validated(validated, {}, false);
   // The id may be that of an imported key which this node has not learned of yet.
   if (admitted_.why == identity::refusal::unknown && !home_.gate().knows_all())
@@ -363,7 +377,7 @@ bool request_access::accept_keystone_signature() {
   if (admitted_.why == identity::refusal::unknown)
     signature_->refuse(admitted_.why, {});
   else if (admitted_.why == identity::refusal::token && !validated.cause.empty())
-    admitted_.why = keystone_.known.why = identity::refusal::forbidden; // access rules; SQS calls that AccessDenied
+    admitted_.why = checked_.known.why = identity::refusal::forbidden; // access rules; SQS calls that AccessDenied
   else if (admitted_.why == identity::refusal::token)
     signature_->refuse(admitted_.why, "The signature does not match these EC2 credentials, or their user has lost "
                                       "access to the project. Check the secret.");
@@ -379,29 +393,30 @@ bool request_access::conclude_signature() {
     return false;
   }
   owner_ = home_.gate().tenant_of(*admitted_.who);
+  if (admitted_.who->holder) request_.signer = admitted_.who;
   if (!owner_) admitted_.why = identity::refusal::forbidden;
   name_owner();
   return owner_ && take_of_rates({});
 }
 
-io_task<void> request_access::await_keystone() {
-  const auto checked = std::exchange(keystone_, {});
-  const auto timer = std::make_shared<steady_timer>(home_.io(), keystone_wait_max);
+io_task<void> request_access::await_validation() {
+  const auto checked = std::exchange(checked_, {});
+  const auto timer = std::make_shared<steady_timer>(home_.io(), validation_wait_max);
   // The waiter ends with this coroutine, so nothing is posted to a thread that is gone.
   const auto wake = [&io = home_.io(), weak = std::weak_ptr<steady_timer>{timer}] {
     net::post(io, [weak] {
       if (const auto alive = weak.lock()) alive->expires_after(duration{0});
     });
   };
-  const keystone::validation::waiter waiter{checked.pending, wake};
+  const authn::validation::waiter waiter{checked.pending, wake};
   boost::system::error_code ec;
   co_await timer->async_wait(net::redirect_error(use_io_task, ec));
-  keystone_.known = checked.pending->outcome_or(checked.known).for_request(request_.method_text, request_.path);
+  checked_.known = checked.pending->outcome_or(checked.known).for_request(request_.method_text, request_.path);
 }
 
 void request_access::rehearse_signer(const dialect& spoken, const identity::demand& needs) const {
   const auto signature = spoken.signature_of(request_);
-  const auto secret = secret_for(home_.gate(), *signature);
+  const auto secret = secret_for(home_.gate(), *signature, request_);
   if (signature->why == identity::refusal::none) signature->check(request_, secret.text, secret.who);
   const auto why = signature->why;
   const auto who = why == identity::refusal::none ? secret.who : nullptr;
@@ -430,6 +445,8 @@ bool request_access::authorize(plan& next) {
     if (admitted_.why != identity::refusal::none) return false;
   }
   const auto& who = *admitted_.who;
+  if (who.holder && what.wait.count() > 0) // a long poll returns empty when its token expires
+    what.wait = std::clamp<duration>(who.holder->expires - home_.gate().wall_time(), duration{1}, what.wait);
   if (!identity::may(who.role, identity::right::manage) && uses_import_options(what)) {
     needed_ = identity::right::manage;
     admitted_.why = identity::refusal::forbidden;
@@ -465,7 +482,7 @@ bool request_access::is_revoked() const {
   // A session may be signed out or expire while its key stays valid, and Keystone may revoke a token. A request goes
   // on while its token is being validated again.
   if (!signature_ && (identity::is_keystone_id(admitted_.who->id) || !session_cookie(request_).empty())) {
-    keystone::check_result again;
+    authn::check_result again;
     const auto need = admitted_.who->role == identity::role::operator_ ? identity::right::operate : needed_;
     if (home_.gate().admit(request_, {need, {}, {}, false}, &again).why != identity::refusal::none && !again.pending)
       return true;

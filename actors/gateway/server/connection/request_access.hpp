@@ -3,8 +3,8 @@
 // comparison.
 #pragma once
 
-#include "actors/gateway/access/keystone/validation.hpp"
 #include "actors/gateway/access/rated_request.hpp"
+#include "actors/gateway/access/validation.hpp"
 #include "actors/gateway/server/connection/suspend.hpp"
 
 #include <memory>
@@ -41,10 +41,10 @@ class request_access {
   // The checks, in their order. After one has failed, is_refused() is true.
   /// Checks the request after its headers, which had `head_bytes` bytes.
   [[nodiscard]] bool admit(const dialect& spoken, std::size_t head_bytes);
-  /// Whether admit() or verify_signature() has failed only because Keystone must be asked first. The request is
+  /// Whether admit() or verify_signature() has failed only because a validation must finish first. The request is
   /// refused with 503 unless the caller awaits the matching finish_ function.
-  [[nodiscard]] bool is_pending() const { return keystone_.pending != nullptr; }
-  /// Waits for Keystone, for a limited time, and completes admit().
+  [[nodiscard]] bool is_pending() const { return checked_.pending != nullptr; }
+  /// Waits for the validation, for a limited time, and completes admit().
   io_task<bool> finish_admit(const dialect& spoken);
   /// Repeats that check for a body that arrived after its headers.
   void admit_again(const dialect& spoken);
@@ -86,13 +86,13 @@ class request_access {
   void accept_verdict(identity::verdict found, const identity::demand& what);
   /// Sets owner_, and checks the rates. For an unsigned request, after accept_verdict().
   [[nodiscard]] bool conclude_admit(const identity::demand& what);
-  /// Completes admit() for a pre-signed URL of `owner`, by the state of its project in keystone_.
+  /// Completes admit() for a pre-signed URL of `owner`, by the state of its project in checked_.
   [[nodiscard]] bool conclude_url(identity::table::tenant_ptr owner);
   /// As conclude_admit(), for a signed request whose signer is in admitted_.
   [[nodiscard]] bool conclude_signature();
   [[nodiscard]] bool accept_keystone_signature();
-  /// Leaves the outcome in keystone_.known.
-  io_task<void> await_keystone();
+  /// Leaves the outcome in checked_.known.
+  io_task<void> await_validation();
   /// Whether a tenant on this machine has reached the admin listener, and asks where to send the request instead.
   [[nodiscard]] bool seeks_client_port() const;
   /// Copies owner_ into the request.
@@ -111,7 +111,7 @@ class request_access {
   identity::verdict admitted_;
   /// The tenant of the credential or of the pre-signed URL. Null if there is none, or the request is refused.
   identity::table::tenant_ptr owner_;
-  keystone::check_result keystone_;       ///< of the last check, which has the cause of a refusal
+  authn::check_result checked_;           ///< of the last check, which has the cause of a refusal
   identity::table::tenant_ptr url_owner_; ///< while a pre-signed URL waits for the state of its project
   identity::right needed_ = identity::right::known;
   std::unique_ptr<request_signature> signature_; ///< null: none is required

@@ -1,6 +1,6 @@
 // When Keystone is asked again, what counts meanwhile, and in which order validations run.
 #include "actors/gateway/access/keystone/cache.hpp"
-#include "actors/gateway/access/keystone/source_queue.hpp"
+#include "actors/gateway/access/source_queue.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,17 +1,11 @@
-#include "actors/gateway/access/keystone/validation.hpp"
+#include "actors/gateway/access/validation.hpp"
 
-namespace burrow::keystone {
+#include "actors/gateway/access/keystone/grant.hpp"
 
-const identity::table::credential_ptr& grant::credential_for(const identity::demand& what,
-                                                             bool on_admin_listener) const {
-  if (!manager || !member) return manager ? manager : member;
-  const bool beyond_project =
-      !may(identity::role::owner, what.need) || (!what.account.empty() && what.account != account);
-  return on_admin_listener || beyond_project ? manager : member;
-}
+namespace burrow::authn {
 
 outcome outcome::for_request(std::string_view method, std::string_view path) const {
-  if (!granted || !granted->rules || allows(*granted->rules, method, path)) return *this;
+  if (!granted || !granted->rules || keystone::allows(*granted->rules, method, path)) return *this;
   return {identity::refusal::token, nullptr,
           "The access rules of the application credential do not allow this request. It needs a rule with the service "
           "messaging, this method and this path."};
@@ -48,4 +42,4 @@ outcome validation::outcome_or(outcome known) const {
           "The credentials are valid, but the cluster has not created the project's tenant yet. Retry later."};
 }
 
-} // namespace burrow::keystone
+} // namespace burrow::authn

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-namespace burrow::keystone {
+namespace burrow {
 
 template <class Item>
 class source_queue {
@@ -29,6 +29,8 @@ class source_queue {
     ++size_;
     return true;
   }
+
+  [[nodiscard]] bool empty() const { return size_ == 0; }
 
   /// The oldest item of the next source.
   [[nodiscard]] std::optional<Item> pop() {
@@ -54,4 +56,4 @@ class source_queue {
   std::deque<typename source_map::iterator> turns_;
 };
 
-} // namespace burrow::keystone
+} // namespace burrow

@@ -1,8 +1,7 @@
-// The result of validating a token or an EC2 signature, and how requests wait for one.
+// The result of validating a credential of Keystone or of an OpenID Connect issuer, and how requests wait for one.
 #pragma once
 
-#include "actors/gateway/access/keystone/access_rules.hpp"
-#include "cluster/identity/access.hpp"
+#include "cluster/identity/claims.hpp"
 
 #include <functional>
 #include <list>
@@ -12,27 +11,16 @@
 #include <string>
 
 namespace burrow::keystone {
+struct grant;
+}
 
-/// What a valid token or EC2 credential allows. At least one of the two credentials is set, except in the grant
-/// for the pre-signed URLs of a project.
-struct grant {
-  std::string account;                       ///< the id of the project
-  identity::table::credential_ptr member{};  ///< its role in that account
-  identity::table::credential_ptr manager{}; ///< the role operator, for an admin of the project keystone.operators
-  instant expires{};
-  std::string ec2_secret{};                        ///< set only if Keystone lets Burrow read it
-  std::optional<std::vector<access_rule>> rules{}; ///< if set, only requests that one of them allows
-
-  /// The credential that counts for a request. An operator who uses the public API in their own project acts as its
-  /// member, because OpenStack clients expect the token to select the project.
-  [[nodiscard]] const identity::table::credential_ptr& credential_for(const identity::demand& what,
-                                                                      bool on_admin_listener) const;
-};
+namespace burrow::authn {
 
 struct outcome {
   identity::refusal why = identity::refusal::keystone;
-  std::shared_ptr<const grant> granted{}; ///< set if and only if `why` is none
+  std::shared_ptr<const keystone::grant> granted{}; ///< if `why` is none, either this or `keys` is set
   std::string cause{};                    ///< for the client; empty if the usual text for `why` says it all
+  std::shared_ptr<const identity::key_list> keys{}; ///< those that match an OpenID Connect token; may be empty
 
   /// The outcome for one request, which access rules may refuse.
   [[nodiscard]] outcome for_request(std::string_view method, std::string_view path) const;
@@ -78,4 +66,4 @@ struct check_result {
   std::shared_ptr<validation> pending{}; ///< null: `known` is final
 };
 
-} // namespace burrow::keystone
+} // namespace burrow::authn

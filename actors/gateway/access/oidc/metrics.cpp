@@ -1,0 +1,48 @@
+#include "actors/gateway/access/oidc/metrics.hpp"
+
+#include <prometheus/counter.h>
+#include <prometheus/gauge.h>
+#include <prometheus/registry.h>
+
+namespace burrow::oidc {
+
+metrics::metrics(std::shared_ptr<prometheus::Registry> registry)
+    : registry_(std::move(registry))
+    , verifications_(prometheus::BuildCounter()
+                         .Name("burrow_oidc_verifications_total")
+                         .Help("Verifications of OpenID Connect tokens that were not in the cache. unavailable means "
+                               "that the node lacked the signing keys, or that too many tokens were waiting.")
+                         .Register(*registry_))
+    , up_(prometheus::BuildGauge()
+              .Name("burrow_oidc_issuer_up")
+              .Help("1 if the last fetch from the issuer returned a usable signing key, otherwise 0.")
+              .Register(*registry_))
+    , keys_expire_(prometheus::BuildGauge()
+                       .Name("burrow_oidc_keys_expiry_seconds")
+                       .Help("Unix time at which the issuer's tokens get 503 unless a fetch succeeds (oidc.stale).")
+                       .Register(*registry_))
+    , reload_failing_(prometheus::BuildGauge()
+                          .Name("burrow_oidc_reload_failing")
+                          .Help("1 while the file oidc.issuers is invalid, and the previous issuers are in use.")
+                          .Register(*registry_)
+                          .Add({})) {
+  for (const auto* const name : {"valid", "invalid", "unavailable"}) verifications_.Add({{"result", name}});
+}
+
+void metrics::count_verification(identity::refusal outcome) {
+  const auto* const failure = outcome == identity::refusal::issuer ? "unavailable" : "invalid";
+  verifications_.Add({{"result", outcome == identity::refusal::none ? "valid" : failure}}).Increment();
+}
+
+void metrics::set_issuer(const std::string& name, bool is_up, instant keys_expire) {
+  up_.Add({{"issuer", name}}).Set(is_up ? 1 : 0);
+  keys_expire_.Add({{"issuer", name}}).Set(static_cast<double>(keys_expire.ms) / 1000);
+}
+
+void metrics::remove_issuer(const std::string& name) {
+  for (auto* const family : {&up_, &keys_expire_}) family->Remove(&family->Add({{"issuer", name}}));
+}
+
+void metrics::set_reload_failing(bool is_failing) { reload_failing_.Set(is_failing ? 1 : 0); }
+
+} // namespace burrow::oidc

@@ -1,0 +1,38 @@
+// Signs a person in to the dashboard, by the authorization code flow with PKCE (OpenID Connect Core section 3.1,
+// RFC 7636). The provider redirects to the dashboard's own page, which passes the code on. The flow's state is a ticket
+// in a cookie, so any node can finish what another began.
+#pragma once
+
+#include "actors/gateway/access/oidc/authenticator.hpp"
+#include "actors/gateway/access/session.hpp"
+#include "actors/gateway/api/problem.hpp"
+
+#include <variant>
+
+namespace burrow::oidc {
+
+/// How long the flow may take, and how long its session lasts.
+inline constexpr duration sign_in_time = std::chrono::minutes{10}, signed_in_time = std::chrono::hours{1};
+
+struct started_sign_in {
+  std::string url;  ///< at the provider
+  std::string flow; ///< for the cookie
+};
+[[nodiscard]] std::variant<started_sign_in, problem>
+start_sign_in(const authenticator& tokens, const std::string& issuer_name, const std::string& redirect_uri);
+
+struct sign_in_callback {
+  std::string flow, code, state;
+  std::string issuer_url; ///< the parameter `iss` (RFC 9207); may be empty
+  std::string source;     ///< the client's address
+  bool is_for_operators = false;
+};
+struct finished_sign_in {
+  session opened;
+  identity::table::credential_ptr key; ///< the preferred one, with its holder
+};
+/// Redeems the code. Blocks while it waits for the provider.
+[[nodiscard]] std::variant<finished_sign_in, problem> finish_sign_in(authenticator& tokens,
+                                                                     const sign_in_callback& callback);
+
+} // namespace burrow::oidc

@@ -1,0 +1,86 @@
+#include "actors/gateway/access/oidc/temporary_credentials.hpp"
+
+#include "actors/gateway/access/oidc/ticket.hpp"
+#include "actors/text/percent.hpp"
+#include "cluster/identity/token.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace burrow::oidc {
+namespace {
+
+enum temporary_field : std::uint8_t {
+  temporary_key_id,
+  temporary_subject,
+  temporary_arn,
+  temporary_secret_text,
+  temporary_field_count
+};
+
+std::string temporary_purpose(const std::string& access_id) { return "credentials " + access_id; }
+
+bool is_account_of(const identity::tenant& owner, const std::string& account) {
+  const auto is_number = [&](std::uint64_t number) { return fmt::format("{:012}", number) == account; };
+  return owner.name == account || is_number(owner.number) || std::ranges::any_of(owner.aliases, is_number);
+}
+
+/// A presigned URL has it in the query.
+std::string session_token_in(const http_request& head) {
+  if (const auto header = head.field("x-amz-security-token"); !header.empty()) return std::string{header};
+  constexpr std::string_view parameter = "X-Amz-Security-Token=";
+  const auto at = head.query.find(parameter);
+  if (at == std::string_view::npos) return {};
+  const auto rest = head.query.substr(at + parameter.size());
+  return percent_decoded_leniently(rest.substr(0, rest.find('&')));
+}
+
+} // namespace
+
+temporary_credentials assume_role(const authenticator& tokens, const verification& token, const role_request& request) {
+  if (!tokens.has_current_keys()) return {identity::refusal::stale};
+  const auto now = tokens.now();
+  const auto keys = tokens.keys_for(token);
+  const auto key = tokens.identities().read([&](const identity::table& all) -> identity::table::credential_ptr {
+    for (const auto& one : keys) {
+      const auto owner = all.tenant_of(one->tenant);
+      if (!owner || !is_account_of(*owner, request.account)) continue;
+      if (one->id != request.role && one->label != request.role) continue;
+      if (identity::judge(all, *one, now) == identity::refusal::none) return one;
+    }
+    return nullptr;
+  });
+  if (!key) return {};
+  key->used.note(now);
+  temporary_credentials issued{identity::refusal::none};
+  issued.access_id = std::string{identity::temporary_id_begin} +
+                     identity::make_id(unpredictable_bytes(identity::id_chance_bytes)).substr(2);
+  issued.secret = unpredictable_text();
+  issued.arn = fmt::format("arn:aws:sts::{}:assumed-role/{}/{}", key->tenant, request.role, request.session_name);
+  issued.role_id = key->id + ':' + request.session_name;
+  issued.expires = now + request.lifetime;
+  const auto subject = printable(string_in(token.claims, "sub"));
+  issued.session_token = seal_ticket(tokens, temporary_purpose(issued.access_id),
+                                     {token.signer, issued.expires, {key->id, subject, issued.arn, issued.secret}});
+  return issued;
+}
+
+temporary_secret open_temporary_secret(const authenticator& tokens, const std::string& access_id,
+                                       const http_request& head) {
+  const auto opened = open_ticket(tokens, temporary_purpose(access_id), session_token_in(head));
+  if (opened.code() == errc::timed_out) return {identity::refusal::lapsed};
+  if (opened.code() == errc::unavailable) return {identity::refusal::stale};
+  if (!opened || opened->fields.size() < temporary_field_count) return {};
+  const auto& fields = opened->fields;
+  const auto key = tokens.identities().read([&](const auto& all) { return all.find(fields[temporary_key_id]); });
+  if (!key && !tokens.has_current_keys()) return {identity::refusal::stale};
+  // The id of a deleted key can be imported again, with a secret and other rights.
+  if (!key || key->issuer.text() != opened->from->config().name) return {};
+  const auto holder = std::make_shared<const identity::token_holder>(
+      identity::token_holder{fields[temporary_subject], opened->expires, opened->from->trust(), fields[temporary_arn]});
+  return {identity::refusal::none,
+          {signing_secret::state::open, identity::held_by({key}, holder).front(), fields[temporary_secret_text]}};
+}
+
+} // namespace burrow::oidc
