@@ -87,7 +87,7 @@ export async function answer(path: string, order: Order = {}): Promise<Response>
     throw new Refusal(
       got.status,
       said.title ?? got.statusText,
-      said.detail ?? "",
+      said.detail ?? said.errors?.map((e: Record<string, string>) => `${e.pointer}: ${e.detail}`).join(" ") ?? "",
       said.request_id ?? "",
       said.type ?? "",
     );

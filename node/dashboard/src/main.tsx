@@ -9,6 +9,7 @@ import { accounts } from "./pages/accounts";
 import { cluster } from "./pages/cluster";
 import { dead } from "./pages/dead";
 import { events } from "./pages/events";
+import { flow } from "./pages/flow";
 import { node } from "./pages/node";
 import { nodeSettings } from "./pages/node_settings";
 import { overview } from "./pages/overview";
@@ -23,7 +24,7 @@ const ours: Record<string, Page> = {
   dead: { name: "Dead letters", key: "d", make: dead },
 };
 const pages: Record<string, Page> = brand.accounts
-  ? { ...ours, account: { name: "Account", key: "a", make: account } }
+  ? { ...ours, flow: { name: "Flow", key: "f", make: flow }, account: { name: "Account", key: "a", make: account } }
   : {
       "": { name: "Overview", key: "o", make: overview },
       ...ours,
@@ -35,6 +36,7 @@ const pages: Record<string, Page> = brand.accounts
 const parts: Record<string, [string, (at: Place) => HTMLElement]> = {
   queue: ["queues", queue],
   account: [brand.accounts ? "account" : "accounts", account],
+  flow: [brand.accounts ? "flow" : "accounts", flow],
   ...(brand.accounts ? {} : { node: ["cluster", node] }),
 };
 

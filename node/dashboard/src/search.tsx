@@ -3,6 +3,7 @@ import { admin, ask } from "./ask";
 import type { admin as api } from "./api";
 import { h } from "./dom";
 import { brand } from "./me";
+import { fullName } from "./names";
 import { link, type Place } from "./place";
 
 export interface Page {
@@ -77,13 +78,15 @@ export function search(pages: Record<string, Page>, members: () => api.Members["
     hits = fixed;
     show();
     if (!text) return;
-    const found = await ask<api.Queues>(admin("queues", { text, limit: 12, sort: "visible" })).catch(() => undefined);
+    const found = await ask<api.Queues>(
+      admin("queues", { text, limit: 12, sort: "visible", deliveries: "nested" }),
+    ).catch(() => undefined);
     if (mine !== round || !found) return;
     const owners = [...new Set(found.queues.map(q => q.account))].filter(a => a.includes(text));
     hits = [
       ...found.queues.map(q => ({
-        text: `${q.account}/${q.queue}`,
-        kind: "queue",
+        text: fullName(q),
+        kind: q.topic ? "topic" : "queue",
         href: link(["queue", q.account, q.queue]),
       })),
       ...owners.map(a => ({ text: a, kind: "account", href: link(["account", a]) })),

@@ -9,6 +9,7 @@ import { bytes, count, share, size } from "../text";
 import { late, orderTenant, reasons, refusals } from "./accounts";
 import { discardNotice } from "./discards";
 import { keyList } from "./keys";
+import { traffic } from "./traffic";
 
 const limits: [string, string, (n: number | null) => string][] = [
   ["requests", "Requests per second", count],
@@ -115,7 +116,8 @@ export function account(at: Place) {
   at.keep(5, queues, async () =>
     largest.set(
       "Largest queues",
-      (await ask<api.Queues>(admin("queues", { account: name, sort: "visible", limit: 8 }))).queues,
+      (await ask<api.Queues>(admin("queues", { account: name, sort: "visible", deliveries: "nested", limit: 8 })))
+        .queues,
     ),
   );
   return (
@@ -127,11 +129,15 @@ export function account(at: Place) {
           <a class="button" href={link(["queues"], { account: name })}>
             Queues
           </a>
+          <a class="button" href={link(["flow", name])}>
+            Flow
+          </a>
           {keys && tenantActions(at, name)}
         </div>
       </div>
       {discardNotice(at, name)}
       {now.root}
+      {traffic(at, name)}
       <div class="two">
         {queues.root}
         {use.root}

@@ -2,6 +2,7 @@
 import { admin, ask } from "../ask";
 import type { admin as api, native } from "../api";
 import { h, Rows, say } from "../dom";
+import { fullName } from "../names";
 import { link, Part, type Place } from "../place";
 import { age, count } from "../text";
 
@@ -34,10 +35,7 @@ export function discardNotice(at: Place, account: string) {
       return {
         element: (
           <p>
-            <a href={link(["queue", q.account, q.queue])}>
-              {q.account}/{q.queue}
-            </a>
-            : {notes}
+            <a href={link(["queue", q.account, q.queue])}>{fullName(q)}</a>: {notes}
           </p>
         ),
         fill: now => say(notes, now.notes.join(" ")),

@@ -2,6 +2,7 @@ import { admin, ask } from "../ask";
 import type { admin as api } from "../api";
 import { Chart, marksOf, Range, type Mark } from "../chart";
 import { h, Rows, say, tone } from "../dom";
+import { fullName } from "../names";
 import { burrow, command, empty, link, Part, type Place } from "../place";
 import { age, count, diskPerCent, growth, many, rate, short, when } from "../text";
 
@@ -112,9 +113,7 @@ export function shortList() {
         element: (
           <tr>
             <td class="text">
-              <a href={link(["queue", q.account, q.queue])}>
-                {q.account}/{q.queue}
-              </a>
+              <a href={link(["queue", q.account, q.queue])}>{fullName(q)}</a>
             </td>
             {cells}
           </tr>
@@ -347,7 +346,9 @@ export function overview(at: Place) {
   at.keep(2, lists, async () => {
     const grown = await ask<api.Queues>(admin("queues", { where: "growing", sort: "growth", limit: 8 })),
       { sum, counts } = grown;
-    const shown = grown.queues.length ? grown : await ask<api.Queues>(admin("queues", { sort: "visible", limit: 8 }));
+    const shown = grown.queues.length
+      ? grown
+      : await ask<api.Queues>(admin("queues", { sort: "visible", deliveries: "nested", limit: 8 }));
     busy.set(grown.queues.length ? "Growing queues" : "Largest queues", shown.queues);
     const about = grown.complete ? "" : "at least ";
     say(tiles.Messages, about + short(sum.visible + sum.delayed + sum.claimed));
@@ -360,13 +361,13 @@ export function overview(at: Place) {
     idle = [
       ...alone.map((q): Trouble => ({
         tone: "bad",
-        text: `${q.account}/${q.queue} has no active workers`,
+        text: `${fullName(q)} ${q.subscription ? "is stalled" : "has no active workers"}`,
         open: link(["queue", q.account, q.queue]),
         advice: burrow("queue", "show", `${q.account}/${q.queue}`),
       })),
       ...failed.map((q): Trouble => ({
         tone: "warn",
-        text: `${q.account}/${q.queue} has dead letters`,
+        text: `${fullName(q)} has dead letters`,
         open: link(["dead"], { account: q.account }),
         advice: burrow("queue", "dead", `${q.account}/${q.dead_letter_queue}`),
       })),

@@ -3,10 +3,13 @@ import type { admin as api, native } from "../api";
 import { Chart, marksOf, Range, type Mark } from "../chart";
 import { order, tell } from "../dialog";
 import { h, Rows, say, tone } from "../dom";
+import { tiles } from "../fields";
 import { brand, may } from "../me";
+import { backlog, shortName, topicName } from "../names";
 import { burrow, command, link, Part, type Place } from "../place";
 import { age, count, many, rate, size, when } from "../text";
 import { discardText } from "./discards";
+import { deleteQueue } from "./lifecycle";
 import { pause } from "./queues";
 import { messages } from "./messages";
 import { leader } from "./queue_leader";
@@ -17,6 +20,7 @@ import { why, type Rules } from "./queue_state";
 import { schedules } from "./schedules";
 import { subscriptions } from "./subscriptions";
 import { purgeTask, redriveTask, type Task } from "./tasks";
+import { topicOverview } from "./topic";
 
 const tabs: [string, string][] = [
   ["", "Queue"],
@@ -52,36 +56,69 @@ export function queue(at: Place) {
       Retry now
     </button>
   );
+  let isTopic = false,
+    delivery: api.Queue | undefined; // set if this is the backlog of a subscription
+  const title = <span>{name}</span>,
+    send = <button type="button" onClick={() => put(path, full, isTopic)} />,
+    remove = <button type="button" class="danger" onClick={() => deleteQueue(account, name)} />,
+    neighbours = (
+      <a class="button" href={link(["flow", account], { queue: name })}>
+        Flow
+      </a>
+    );
+  const actions = (
+    <div class="actions" hidden={true}>
+      {neighbours}
+      {may("insert") && send}
+      {may("manage") && [retry, take]}
+      {may("take") && [may("manage") && <i class="apart" />, purge]}
+      {may("manage") && remove}
+    </div>
+  );
   const head = (
     <div class="title">
       <h1>
         <a href={link(["queues"], { account })}>{account}</a>
         <i>/</i>
-        {name}
+        {title}
       </h1>
       {state}
-      <div class="actions">
-        {may("insert") && (
-          <button type="button" onClick={() => put(path, full)}>
-            Send a message
-          </button>
-        )}
-        {may("manage") && [retry, take]}
-        {may("take") && [may("manage") && <i class="apart" />, purge]}
-      </div>
+      {actions}
     </div>
+  );
+  const tabLinks = new Map(
+    tabs
+      .filter(([id]) => ["", "messages", "schedules"].includes(id) || may("manage"))
+      .map(([id, text]) => [
+        id,
+        <a href={link(["queue", account, name, ...(id ? [id] : [])])} aria-current={id === tab ? "page" : false}>
+          {text}
+        </a>,
+      ]),
   );
   const nav = (
     <nav class="tabs" aria-label="Queue pages">
-      {tabs
-        .filter(([id]) => ["", "messages", "schedules"].includes(id) || may("manage"))
-        .map(([id, text]) => (
-          <a href={link(["queue", account, name, ...(id ? [id] : [])])} aria-current={id === tab ? "page" : false}>
-            {text}
-          </a>
-        ))}
+      {[...tabLinks.values()]}
     </nav>
   );
+  /** Offers only what applies to a queue, a topic or the backlog of a subscription. */
+  const adapt = (now: native.Stats) => {
+    isTopic = !!now.topic;
+    const storesNothing = isTopic && !backlog(now),
+      unused = delivery ? ["subscriptions", "schedules"] : storesNothing ? ["messages", "subscriptions"] : [];
+    for (const [id, element] of tabLinks) element.hidden = id !== tab && unused.includes(id);
+    say(tabLinks.get("")!, delivery ? "Backlog" : isTopic ? "Topic" : "Queue");
+    say(title, delivery ? shortName(delivery) : isTopic ? topicName(name) : name);
+    if (!delivery) say(state, !isTopic ? "" : topicName(name) === name ? "topic" : "SNS topic");
+    else if (!state.firstChild)
+      state.append(<a href={link(["queue", account, delivery.subscription!.source, "subscriptions"])}>subscription</a>);
+    say(send, isTopic ? "Publish a message" : "Send a message");
+    say(remove, isTopic ? "Delete topic…" : "Delete queue…");
+    take.hidden = isTopic || !!delivery;
+    purge.hidden = storesNothing;
+    send.hidden = remove.hidden = neighbours.hidden = !!delivery;
+    actions.hidden = false;
+  };
 
   const author = <span class="soft" />,
     reason = (
@@ -129,24 +166,34 @@ export function queue(at: Place) {
   );
   at.keep(2, part, async () => {
     const [now, set] = await Promise.all([ask<native.Stats>(`${path}/~stats`), rules()]);
+    if (/@\w{26}$/.test(name))
+      delivery ??= (await ask<api.Queues>(admin("queues", { account, text: full, limit: 1 }))).queues.find(
+        q => q.queue === name && q.subscription,
+      );
+    adapt(now);
     const [kind, bold, more] = why(now, set, (from ??= await sources().catch(() => [])));
     say(reason.children[0], bold);
     say(reason.children[1], ` ${more}`);
     tone(reason, kind);
+    reason.hidden = !bold || !!delivery;
     say(discards, discardText(now));
     discards.hidden = !discards.textContent;
     if (set.paused.take !== paused) set.paused.take && !brand.accounts ? told().catch(() => {}) : say(author, "");
     paused = set.paused.take;
     say(take, paused ? "Resume takes" : "Pause takes");
     say(purge, `Purge ${many(now.visible + now.delayed + now.claimed, "message")}…`);
-    retry.hidden = now.delayed === 0;
-    figures.set(now);
-    byPartition.set(now);
+    retry.hidden = now.delayed === 0 || isTopic || !!delivery;
+    if (page) return;
+    if (!first) {
+      first = (isTopic ? topicOverview : queueOverview)(at, account, name);
+      body.append(first.root);
+    }
+    first.set(now);
   });
-  const figures = new Figures(),
-    byPartition = partitions(at);
+  // The first tab is created once it is known whether this is a topic.
+  let first: ReturnType<typeof queueOverview> | undefined;
   const page = new Map(Object.entries({ messages, subscriptions, schedules, settings })).get(tab);
-  const body = page ? page(at, account, name) : overview(at, account, name, [figures.root, byPartition.root]);
+  const body = page ? page(at, account, name) : <div />;
   return (
     <div>
       {head}
@@ -157,32 +204,15 @@ export function queue(at: Place) {
   );
 }
 
-class Figures {
-  private cells = Object.fromEntries(
-    ["Visible", "Delayed", "Claimed", "Moving", "Waiting workers", "Oldest", "Size"].map(name => [name, <b>–</b>]),
-  );
-  root = (
-    <div class="tiles small">
-      {Object.entries(this.cells).map(([name, b]) => (
-        <div class="tile">
-          <span>{name}</span>
-          {b}
-        </div>
-      ))}
-    </div>
-  );
-  set(s: native.Stats) {
-    const shown = [
-      count(s.visible),
-      count(s.delayed),
-      count(s.claimed),
-      count(s.moving),
-      count(s.waiters),
-      s.visible ? age(s.oldest_visible_age, true) : "–",
-      size(s.bytes),
-    ];
-    Object.values(this.cells).forEach((b, i) => say(b, shown[i]));
-  }
+function queueOverview(at: Place, account: string, name: string) {
+  const figures = tiles(["Visible", "Delayed", "Claimed", "Moving", "Waiting workers", "Oldest", "Size"]),
+    byPartition = partitions(at);
+  const set = (s: native.Stats) => {
+    const counts = [s.visible, s.delayed, s.claimed, s.moving, s.waiters].map(count);
+    figures.set([...counts, s.visible ? age(s.oldest_visible_age, true) : "–", size(s.bytes)]);
+    byPartition.set(s);
+  };
+  return { root: overview(at, account, name, [figures.root, byPartition.root]), set };
 }
 
 /** By key and address, as far as nodes remember. */

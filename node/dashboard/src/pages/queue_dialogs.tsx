@@ -2,10 +2,11 @@ import { admin, again, ask } from "../ask";
 import type { admin as api } from "../api";
 import { confirm } from "../dialog";
 import { h, say } from "../dom";
+import { attributesIn, durationIn, flag, linesIn, textArea, textField } from "../fields";
 import { burrow } from "../place";
 import { age, count, many, seconds } from "../text";
 
-export function put(path: string, full: string) {
+export function put(path: string, full: string, isTopic: boolean) {
   const body = (<textarea rows={5} aria-label="Body" value={'{"hello": "world"}'} />) as HTMLTextAreaElement,
     type = (
       <select aria-label="Type">
@@ -15,25 +16,35 @@ export function put(path: string, full: string) {
       </select>
     ) as HTMLSelectElement;
   const delay = (<input type="text" value="0" aria-label="Delay" />) as HTMLInputElement;
+  const meta = textArea("meta", "", "one NAME=VALUE per line", 2),
+    group = textField("group", "", "", /\.fifo(:topic)?$/.test(full)),
+    verb = isTopic ? "Publish" : "Send";
   return confirm({
-    title: `Send a message to ${full}`,
-    button: "Send message",
-    text: "Workers receive this message like any other.",
+    title: `${verb} a message to ${full}`,
+    button: `${verb} message`,
+    text: isTopic
+      ? "Each subscription whose filter matches gets a copy."
+      : "Workers receive this message like any other.",
     form: (
       <div class="form">
         <label>Body{body}</label>
         <label>Type{type}</label>
-        <label>Delay (such as 30, 5m or 2h){delay}</label>
+        <label>Attributes{meta}</label>
+        <div class="pair">
+          <label>Group{group}</label>
+          {!isTopic && <label>Delay (such as 30, 5m or 2h){delay}</label>}
+        </div>
       </div>
     ),
     line: () =>
       burrow(
-        "queue",
-        "put",
+        ...(isTopic ? ["topic", "publish"] : ["queue", "put"]),
         full,
         body.value,
         "--type",
         type.value,
+        ...flag("group", group.value),
+        ...linesIn(meta).flatMap(line => flag("meta", line)),
         ...(seconds(delay.value) ? ["--hide", String(seconds(delay.value))] : []),
       ),
     order: async () => {
@@ -42,8 +53,17 @@ export function put(path: string, full: string) {
         method: "POST",
         body: {
           atomic: true,
-          messages: [{ body: body.value, content_type: type.value, hide: seconds(delay.value) ?? 0 }],
+          messages: [
+            {
+              body: body.value,
+              content_type: type.value,
+              hide: durationIn(delay, "Delay"),
+              meta: attributesIn(meta),
+              group: group.value || undefined,
+            },
+          ],
         },
+        fields: isTopic ? { Prefer: "publish" } : {},
       });
       again();
       return `Sent 1 message to ${full}`;

@@ -2,7 +2,7 @@ import type { native } from "../api";
 import { age, count, many, rate, when } from "../text";
 
 export type Rules = Pick<native.SettingsValues, "paused" | "max_claimed">;
-function topicState(s: native.Stats, counts: Record<string, number>, set: Rules): [string, string, string] {
+function topicState(s: native.Stats, set: Rules): [string, string, string] {
   const stranded = s.visible + s.delayed + s.claimed;
   if (stranded)
     return [
@@ -10,12 +10,7 @@ function topicState(s: native.Stats, counts: Record<string, number>, set: Rules)
       `This topic holds ${many(stranded, "message")} from other queues.`,
       "Subscriptions do not get them. Redrive them to an ordinary queue.",
     ];
-  return [
-    set.paused.insert ? "warn" : "ok",
-    set.paused.insert ? "This queue is a topic, and inserts are paused." : "This queue is a topic.",
-    `Published: ${many(counts.published, "message")}, currently ${rate(s.per_second.insert)}. ` +
-      `Copies withheld by filters: ${count(counts.filtered)}. Dropped for a missing queue: ${count(counts.dropped)}.`,
-  ];
+  return set.paused.insert ? ["warn", "Inserts are paused.", "Nothing can be published."] : ["", "", ""];
 }
 
 /** Why a queue stands as it does; the first that fits. Only from what was read, so nothing flashes while it loads. */
@@ -23,7 +18,7 @@ export function why(s: native.Stats, set: Rules, sources: string[]): [string, st
   const { insert, claim, delete: done, expire, retry, dead } = s.per_second,
     taken = Math.max(claim, done),
     net = insert - done - expire - dead;
-  if (s.topic) return topicState(s, s.topic, set);
+  if (s.topic) return topicState(s, set);
   if (set.paused.take)
     return [
       "warn",

@@ -2,11 +2,13 @@ import { admin, again, ask, queuePath } from "../ask";
 import type { admin as api, native } from "../api";
 import { confirm, tell } from "../dialog";
 import { h, say } from "../dom";
-import { brand, may } from "../me";
+import { brand, may, me } from "../me";
+import { backlog, fullName, snsSuffix } from "../names";
 import { burrow, command, empty, link, Part, type Place } from "../place";
 import { Table } from "../table";
 import { age, count, growth, many, rate } from "../text";
 import { discardedTotal, discardNotice } from "./discards";
+import { createQueue, createTopic } from "./lifecycle";
 
 const page = 100;
 const faint = (n: number | null) => (n ? "" : "soft"); // so that the eye finds the others
@@ -27,10 +29,18 @@ export const split = (text: string) => ({
   queue: text.slice(text.indexOf("/") + 1),
 });
 
+const withDeliveries = (q: api.Queue) => [q, ...(q.deliveries ?? [])];
+function deliveryText({ deliveries }: api.Queue): string {
+  const waiting = deliveries?.reduce((sum, d) => sum + backlog(d), 0);
+  return count(deliveries?.length) + (waiting ? ` (${count(waiting)} waiting)` : "");
+}
+
 export function state(q: api.Queue): [string, string] {
   if (q.paused.take) return [q.paused.insert ? "paused" : "takes paused", "warn"];
   if (q.paused.insert) return ["inserts paused", "warn"];
-  if (q.topic) return ["topic", ""];
+  if (q.deliveries?.some(d => d.subscription?.failing)) return ["delivery fails", "bad"];
+  if (q.deliveries?.some(d => d.paused.take)) return ["delivery paused", "warn"];
+  if (q.topic) return [q.queue.endsWith(snsSuffix) ? "SNS topic" : "topic", ""];
   return q.idle ? ["no workers", "bad"] : ["", ""];
 }
 
@@ -55,7 +65,14 @@ export function queues(at: Place) {
   const table = new Table<api.Queue>(
     "Queues",
     [
-      { name: "Queue", sort: "name", text: true, part: 3, show: name, link: q => link(["queue", q.account, q.queue]) },
+      {
+        name: "Queue",
+        sort: "name",
+        text: true,
+        part: 3,
+        show: fullName,
+        link: q => link(["queue", q.account, q.queue]),
+      },
       { name: "Visible", sort: "visible", show: q => count(q.visible), tone: q => faint(q.visible) },
       {
         name: "Oldest",
@@ -83,11 +100,12 @@ export function queues(at: Place) {
       {
         name: "Discarded",
         sort: "discarded",
-        show: q => count(discardedTotal(q.discarded)),
-        tone: q => (q.last_unexpected_discard ? "bad" : "soft"),
+        show: q => count(withDeliveries(q).reduce((sum, d) => sum + discardedTotal(d.discarded), 0)),
+        tone: q => (withDeliveries(q).some(d => d.last_unexpected_discard) ? "bad" : "soft"),
         wide: true,
       },
-      { name: "State", text: true, part: 1.4, show: q => state(q)[0], tone: q => state(q)[1], wide: true },
+      { name: "Subscriptions", part: 1.7, show: deliveryText, tone: q => (q.deliveries ? "" : "soft"), wide: true },
+      { name: "State", text: true, part: 1.7, show: q => state(q)[0], tone: q => state(q)[1], wide: true },
     ],
     {
       key: name,
@@ -207,13 +225,13 @@ export function queues(at: Place) {
     waiting = false;
   const nothing = empty("No queues match this filter."),
     first = empty(
-      "There are no queues yet. A queue exists while it holds a message. To send one:",
-      "burrow queue put demo/jobs 'first message'",
+      "There are no queues yet. Create one, or just send a message:",
+      burrow("queue", "put", `${me.account || "demo"}/jobs`, "first message"),
     );
   const read = async (from: number) => {
     const mine = round,
       how = { account, text: at.get("text"), where: at.get("where"), sort: at.get("sort"), order: at.get("order") };
-    const got = await ask<api.Queues>(admin("queues", { ...how, limit: page, after: from }));
+    const got = await ask<api.Queues>(admin("queues", { ...how, deliveries: "nested", limit: page, after: from }));
     if (mine !== round) return;
     if (rows.length !== got.total) rows = Array.from({ length: got.total }, (_, i) => rows[i]);
     got.queues.forEach((q, i) => {
@@ -270,6 +288,16 @@ export function queues(at: Place) {
       <div class="title">
         {title}
         {seen}
+        {may("manage") && (
+          <div class="actions">
+            <button type="button" onClick={() => createQueue(account)}>
+              New queue…
+            </button>
+            <button type="button" onClick={() => createTopic(account)}>
+              New topic…
+            </button>
+          </div>
+        )}
       </div>
       {discardNotice(at, account)}
       <div class="filters">

@@ -6,6 +6,7 @@ import { h, Rows, say, tone } from "../dom";
 import { may } from "../me";
 import { burrow, command, empty, Part, type Place } from "../place";
 import { age, count, full, when } from "../text";
+import { editSchedule } from "./schedule_editor";
 
 type Schedule = native.Schedule;
 interface Owner {
@@ -14,7 +15,7 @@ interface Owner {
 }
 
 const pathOf = (owner: Owner, s: Schedule) => `${owner.path}/${encodeURIComponent(s.name)}`;
-const isRefused = ({ last }: Schedule) => !!last && last.result !== "sent" && last.result !== "skipped";
+export const isRefused = ({ last }: Schedule) => !!last && last.result !== "sent" && last.result !== "skipped";
 const timingOf = (s: Schedule) =>
   (s.every === null ? `${s.cron} in ${s.time_zone}` : `every ${age(s.every, true)}`) +
   (s.overlap === "skip" ? " · skips overlaps" : "");
@@ -49,6 +50,7 @@ function row(owner: Owner, first: Schedule, deleted: () => void) {
   const running = <button type="button" onClick={() => run().then(again)} />;
   const toggle = <button type="button" onClick={() => setPaused(!s.paused).then(again)} />,
     deleting = <button type="button" class="danger" onClick={() => remove(owner, s).then(done => done && deleted())} />;
+  const editing = <button type="button" onClick={() => editSchedule(owner, s.name)} />;
   const label = (element: HTMLElement, text: string) => {
     say(element, text);
     element.setAttribute("aria-label", `${text} (${s.name})`);
@@ -68,7 +70,7 @@ function row(owner: Owner, first: Schedule, deleted: () => void) {
         {lastTime}
       </td>
       {missed}
-      <td>{may("manage") && <div class="actions">{[running, toggle, deleting]}</div>}</td>
+      <td>{may("manage") && <div class="actions">{[running, toggle, editing, deleting]}</div>}</td>
     </tr>
   );
   const fill = (now: Schedule) => {
@@ -83,6 +85,7 @@ function row(owner: Owner, first: Schedule, deleted: () => void) {
     say(missed, count(s.missed));
     label(running, "Run now");
     label(toggle, s.paused ? "Resume" : "Pause");
+    label(editing, "Edit…");
     label(deleting, "Delete…");
   };
   return { element, fill };
@@ -129,7 +132,16 @@ export function schedules(at: Place, account: string, queue: string) {
   });
   return (
     <div>
-      <div class="title">{heading}</div>
+      <div class="title">
+        {heading}
+        {may("manage") && (
+          <div class="actions">
+            <button type="button" onClick={() => editSchedule(owner)}>
+              New schedule…
+            </button>
+          </div>
+        )}
+      </div>
       {part.root}
       <p class="as soft">CLI equivalent: {command(burrow("schedule", "list", owner.name))}</p>
     </div>

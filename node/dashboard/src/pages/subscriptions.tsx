@@ -1,10 +1,11 @@
 // The Subscriptions tab of a queue.
-import { again, ask, queuePath } from "../ask";
-import type { native } from "../api";
+import { admin, again, ask, queuePath } from "../ask";
+import type { admin as api, native } from "../api";
 import { confirm, order } from "../dialog";
 import { h, Rows, say, tone } from "../dom";
+import { choice, textArea } from "../fields";
 import { burrow, command, empty, link, Part, type Place } from "../place";
-import { count, full, many, when } from "../text";
+import { count, full, many, rate, when } from "../text";
 
 type Subscription = native.Subscription;
 interface Source {
@@ -12,6 +13,7 @@ interface Source {
   name: string; // ACCOUNT/QUEUE
   path: string; // of its list of subscriptions
   statsPath: string;
+  listed?: api.Queue; // from the list of queues, which has the rates
 }
 
 const pathOf = (source: Source, s: Subscription) => `${source.path}/${encodeURIComponent(s.id)}`;
@@ -139,6 +141,26 @@ const remove = (source: Source, s: Subscription) =>
     },
   });
 
+function editFilter(source: Source, s: Subscription) {
+  const filter = textArea("filter", s.filter ? JSON.stringify(s.filter) : "", '{"colour": ["red"]}', 5),
+    scope = choice("scope", { attributes: "Attributes", body: "JSON body" }, s.filter_scope);
+  return confirm({
+    title: `Filter for ${targetOf(s)}`,
+    button: "Save filter",
+    form: [<label>Filter policy (empty for every message){filter}</label>, <label>The filter reads{scope}</label>],
+    line: () =>
+      burrow("subscription", "set", source.name, s.id, "--filter", filter.value || "{}", "--filter-scope", scope.value),
+    order: async () => {
+      await ask(pathOf(source, s), {
+        method: "PATCH",
+        body: { filter: filter.value.trim() || null, filter_scope: scope.value },
+      });
+      again();
+      return `Saved the filter for ${targetOf(s)}`;
+    },
+  });
+}
+
 const resultOf = (attempt: native.DeliveryAttempt) =>
   attempt.status ? `HTTP ${attempt.status}` : (attempt.error ?? "no response");
 
@@ -202,8 +224,8 @@ function row(source: Source, first: Subscription, deleted: () => void) {
   let s = first;
   // A URL is never a link: a tenant chose it, and an operator may be reading.
   const target = s.queue === null ? <span /> : <a href={link(["queue", source.account, s.queue])} />;
-  const [notes, attemptTime, backlogParts] = [0, 1, 2].map(() => <small />);
-  const state = <td class="text" />,
+  const [notes, attemptTime, backlogParts, delivered] = [0, 1, 2, 3].map(() => <small />);
+  const state = <span />,
     attempt = <span />,
     backlog = <a href={link(["queue", source.account, s.delivery_queue, "messages"])} />;
   const setPaused = (paused: boolean) =>
@@ -211,8 +233,11 @@ function row(source: Source, first: Subscription, deleted: () => void) {
   const toggle = <button type="button" onClick={() => setPaused(!s.paused).then(again)} />,
     attempts = <button type="button" hidden={s.url === null} onClick={() => showAttempts(source, s)} />,
     retrying = <button type="button" onClick={() => retry(source, s)} />,
+    filtering = <button type="button" onClick={() => editFilter(source, s)} />,
     rotating = <button type="button" hidden={s.url === null} onClick={() => rotate(source, s)} />,
-    deleting = <button type="button" class="danger" onClick={() => remove(source, s).then(done => done && deleted())} />;
+    deleting = (
+      <button type="button" class="danger" onClick={() => remove(source, s).then(done => done && deleted())} />
+    );
   const name = (element: HTMLElement, text: string) => {
     say(element, text);
     element.setAttribute("aria-label", `${text} (${targetOf(s)})`);
@@ -223,7 +248,10 @@ function row(source: Source, first: Subscription, deleted: () => void) {
         {target}
         {notes}
       </td>
-      {state}
+      <td class="text">
+        {state}
+        {delivered}
+      </td>
       <td class="text">
         {attempt}
         {attemptTime}
@@ -237,6 +265,7 @@ function row(source: Source, first: Subscription, deleted: () => void) {
           {toggle}
           {retrying}
           {attempts}
+          {filtering}
           {rotating}
           {deleting}
         </div>
@@ -259,15 +288,24 @@ function row(source: Source, first: Subscription, deleted: () => void) {
     name(retrying, "Retry now");
     name(attempts, "Attempts…");
     name(toggle, s.paused ? "Resume" : "Pause");
+    const rates = source.listed?.deliveries?.find(d => d.queue === s.delivery_queue)?.per_second;
+    say(delivered, rates ? `${rate(rates.insert)} in, ${rate(rates.delete)} out` : "");
+    filtering.hidden = !source.listed?.topic;
+    name(filtering, "Filter…");
     name(rotating, "Rotate…");
     name(deleting, "Delete…");
   };
   return { element, fill };
 }
 
-export function subscriptions(at: Place, account: string, queue: string) {
+export function subscriptionList(at: Place, account: string, queue: string) {
   const base = queuePath(account, queue);
-  const source = { account, name: `${account}/${queue}`, path: `${base}/~subscriptions`, statsPath: `${base}/~stats` };
+  const source: Source = {
+    account,
+    name: `${account}/${queue}`,
+    path: `${base}/~subscriptions`,
+    statsPath: `${base}/~stats`,
+  };
   const add = (
     <button type="button" onClick={() => create(source)}>
       New subscription…
@@ -293,7 +331,7 @@ export function subscriptions(at: Place, account: string, queue: string) {
     </table>
   );
   const none = empty(
-    "This queue has no subscriptions. A subscription delivers a copy of each new message to another queue or a URL.",
+    "There are no subscriptions. A subscription delivers a copy of each new message to another queue or a URL.",
     burrow("subscription", "create", source.name, "--queue", "audit"),
   );
   const part = new Part(
@@ -304,6 +342,9 @@ export function subscriptions(at: Place, account: string, queue: string) {
   );
   at.keep(2, part, async () => {
     const all = await ask<Subscription[]>(source.path);
+    const query = { account, text: source.name, deliveries: "nested", limit: 1 }; // the exact name comes first
+    const listed = all.length ? await ask<api.Queues>(admin("queues", query)).catch(() => undefined) : undefined;
+    source.listed = listed?.queues.find(q => q.queue === queue);
     rows.set(all);
     table.hidden = !all.length;
     none.hidden = all.length > 0;
@@ -315,7 +356,13 @@ export function subscriptions(at: Place, account: string, queue: string) {
         <div class="actions">{add}</div>
       </div>
       {part.root}
-      <p class="as soft">CLI equivalent: {command(burrow("subscription", "list", source.name))}</p>
     </div>
   );
 }
+
+export const subscriptions = (at: Place, account: string, queue: string) => (
+  <div>
+    {subscriptionList(at, account, queue)}
+    <p class="as soft">CLI equivalent: {command(burrow("subscription", "list", `${account}/${queue}`))}</p>
+  </div>
+);

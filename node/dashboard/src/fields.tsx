@@ -1,0 +1,74 @@
+// Form fields and tiles.
+import { Refusal } from "./ask";
+import { h, say } from "./dom";
+import { seconds } from "./text";
+
+export const textField = (name: string, value = "", placeholder = "", required = false) =>
+  h("input", { type: "text", name, value, placeholder, required, spellcheck: false, autocomplete: "off" });
+
+export const textArea = (name: string, value = "", placeholder = "", rows = 3) =>
+  h("textarea", { name, value, placeholder, rows, spellcheck: false });
+
+/** `options` has the text for each value. */
+export const choice = (name: string, options: Record<string, string>, chosen = "") =>
+  h(
+    "select",
+    { name },
+    Object.entries(options).map(([value, text]) => (
+      <option value={value} selected={value === chosen}>
+        {text}
+      </option>
+    )),
+  );
+
+/** Undefined for an empty field. Throws a Refusal that begins with `title`. */
+export function durationIn(field: HTMLInputElement, title: string): number | undefined {
+  const value = field.value.trim() ? seconds(field.value) : undefined;
+  if (value === null) throw new Refusal(0, title, "Enter a duration, such as 90, 15m, 2h or 7d.");
+  return value;
+}
+
+export const linesIn = (field: HTMLTextAreaElement) => field.value.split("\n").filter(line => line.trim());
+
+/** One NAME=VALUE per line. */
+export function attributesIn(field: HTMLTextAreaElement): Record<string, string> {
+  const pairs = linesIn(field).map(line => {
+    const equals = line.indexOf("=");
+    if (equals < 1) throw new Refusal(0, "Attributes", "Write one NAME=VALUE per line.");
+    return [line.slice(0, equals).trim(), line.slice(equals + 1).trim()];
+  });
+  return Object.fromEntries(pairs);
+}
+
+/** The browser would resolve a dot segment, and so send the request to another path. */
+export function nameIn(field: HTMLInputElement): string {
+  const name = field.value.trim();
+  if (/^\.{0,2}$|^~|\//.test(name))
+    throw new Refusal(0, "Invalid name", "A name cannot be empty, . or .., begin with ~, or contain a slash.");
+  return name;
+}
+
+export const flag = (name: string, value: string) => (value ? [`--${name}`, value] : []);
+
+/** Figures side by side, each with an optional second line. */
+export function tiles(titles: string[]) {
+  const cells = titles.map(() => [<b>–</b>, <span />]);
+  return {
+    root: (
+      <div class="tiles small">
+        {titles.map((title, i) => (
+          <div class="tile">
+            <span>{title}</span>
+            {cells[i]}
+          </div>
+        ))}
+      </div>
+    ),
+    set(values: string[], notes: string[] = []) {
+      cells.forEach(([value, note], i) => {
+        say(value, values[i]);
+        say(note, notes[i] ?? "");
+      });
+    },
+  };
+}

@@ -1,0 +1,174 @@
+// The dialogs that create and delete queues and topics.
+import { ask, queuePath, Refusal } from "../ask";
+import type { admin as api, native } from "../api";
+import { confirm } from "../dialog";
+import { h } from "../dom";
+import { choice, durationIn, flag, nameIn, textField } from "../fields";
+import { me } from "../me";
+import { accountQueues, backlog, shortName, snsSuffix, topicName } from "../names";
+import { burrow, link } from "../place";
+import { count, many, size } from "../text";
+
+/** False if the queue already has settings, which are then left as they are. */
+async function storeFirstSettings(account: string, queue: string, settings: object): Promise<boolean> {
+  const body = topicName(queue).endsWith(".fifo") ? { ...settings, groups: "fifo" } : settings;
+  try {
+    await ask(`${queuePath(account, queue)}/~settings`, { method: "PUT", body, fields: { "If-None-Match": "*" } });
+    return true;
+  } catch (error) {
+    if (error instanceof Refusal && error.status === 412) return false;
+    throw error;
+  }
+}
+
+function commonFields(accountName: string) {
+  const account = textField("account", me.account || accountName, "", true),
+    name = textField("name", "", "", true),
+    order = choice("order", { "": "Standard", fifo: "FIFO: each group in order" });
+  return {
+    account,
+    name,
+    order,
+    form: [
+      !me.account && <label>Account{account}</label>,
+      <label>Name{name}</label>,
+      <label>Order (for SQS and SNS, a FIFO name ends in .fifo){order}</label>,
+    ],
+    words: () => [`${account.value || "ACCOUNT"}/${name.value || "NAME"}`, order.value && "--fifo"],
+    async create(queue: string, settings: object) {
+      if (!(await storeFirstSettings(nameIn(account), queue, { ...settings, groups: order.value || undefined })))
+        throw new Refusal(412, "The name is taken", `A queue or topic named ${topicName(queue)} already exists.`);
+      location.hash = link(["queue", nameIn(account), queue]);
+    },
+  };
+}
+
+export function createQueue(account: string) {
+  const common = commonFields(account),
+    ttl = textField("ttl", "", "default, or a duration such as 12h or 7d"),
+    dead = textField("dead", "", "none"),
+    claims = h("input", { type: "number", name: "claims", min: 1, max: 1000, value: 5, required: true });
+  return confirm({
+    title: "New queue",
+    button: "Create queue",
+    form: (
+      <div class="form">
+        {common.form}
+        <label>Keep messages for{ttl}</label>
+        <div class="pair">
+          <label>Dead-letter queue{dead}</label>
+          <label>After this many attempts{claims}</label>
+        </div>
+      </div>
+    ),
+    line: () =>
+      burrow(
+        "queue",
+        "create",
+        ...common.words(),
+        ttl.value && `default_ttl=${ttl.value}`,
+        ...flag("dead-letter", dead.value),
+        ...flag("max-claims", dead.value && claims.value),
+      ),
+    order: async () => {
+      const name = nameIn(common.name),
+        rule = dead.value ? { queue: nameIn(dead), max_claims: +claims.value } : undefined;
+      if (name.endsWith(snsSuffix))
+        throw new Refusal(0, "Invalid name", "Names that end in :topic are for SNS topics.");
+      await common.create(name, { default_ttl: durationIn(ttl, "Keep messages for"), dead_letter: rule });
+      try {
+        if (rule) await storeFirstSettings(nameIn(common.account), rule.queue, {});
+      } catch (error) {
+        return `Created the queue ${name}, but not its dead-letter queue: ${(error as Error).message}`;
+      }
+      return `Created the queue ${name}`;
+    },
+  });
+}
+
+export function createTopic(account: string) {
+  const common = commonFields(account),
+    clients = choice("api", { "": "The HTTP API", sns: "Amazon SNS clients, and the HTTP API" });
+  return confirm({
+    title: "New topic",
+    button: "Create topic",
+    text: "A topic stores nothing. It copies each message to the subscriptions whose filters match.",
+    form: (
+      <div class="form">
+        {common.form}
+        <label>Publishers use{clients}</label>
+      </div>
+    ),
+    line: () => burrow("topic", "create", ...common.words(), clients.value && "--sns"),
+    order: async () => {
+      const name = nameIn(common.name);
+      if (clients.value && !(common.order.value ? /^[\w-]{1,217}\.fifo$/ : /^[\w-]{1,217}(\.fifo)?$/).test(name))
+        throw new Refusal(0, "Invalid name", "SNS allows letters, digits, - and _. A FIFO topic ends in .fifo.");
+      await common.create(clients.value ? name + snsSuffix : name, { topic: true });
+      return `Created the topic ${name}`;
+    },
+  });
+}
+
+function referencesTo(queue: string, all: api.Queue[]): string[] {
+  const rows = all.filter(q => q.queue !== queue).flatMap(q => [q, ...(q.deliveries ?? [])]);
+  return rows.flatMap(q => {
+    if (q.subscription?.queue === queue) return `the subscription ${shortName(q)}`;
+    const deadLetters = q.subscription ? q.subscription.dead_letter : q.dead_letter_queue;
+    return deadLetters === queue ? `the dead letters of ${shortName(q)}` : [];
+  });
+}
+
+const listedMax = 8;
+const bullets = (items: string[]) => (
+  <ul>
+    {items.slice(0, listedMax).map(item => (
+      <li>{item}</li>
+    ))}
+    {items.length > listedMax && <li>and {count(items.length - listedMax)} more</li>}
+  </ul>
+);
+
+export async function deleteQueue(account: string, queue: string) {
+  const path = queuePath(account, queue);
+  const [stats, subscriptions, schedules, others] = await Promise.all([
+    ask<native.Stats>(`${path}/~stats`),
+    ask<native.Subscription[]>(`${path}/~subscriptions`),
+    ask<native.Schedules>(`${path}/~schedules?detail=attributes`),
+    accountQueues(account),
+  ]);
+  const kind = stats.topic ? "topic" : "queue",
+    name = stats.topic ? topicName(queue) : queue,
+    references = referencesTo(queue, others.queues);
+  const contents = [
+    "its settings",
+    ...(backlog(stats) || !stats.topic ? [`${many(backlog(stats), "message")} (${size(stats.bytes)})`] : []),
+    ...subscriptions.map(
+      s => `the subscription to ${s.url ?? s.queue}, with ${many(backlog(s.backlog), "undelivered message")}`,
+    ),
+    ...schedules.map(s => `the schedule ${s.name}`),
+  ];
+  await confirm({
+    title: `Delete ${account}/${name}`,
+    button: `Delete ${kind}`,
+    danger: true,
+    name,
+    text: (
+      <div>
+        <p>This permanently deletes the {kind}, with:</p>
+        {bullets(contents)}
+        {references.length > 0 && [
+          <p>These still point to it. Their messages can create it again, wait, or be discarded:</p>,
+          bullets(references),
+        ]}
+        {!others.complete && <p>Some queues could not be checked for rules that point to it.</p>}
+      </div>
+    ),
+    line: () => burrow(kind, "delete", `${account}/${name}`, name !== queue && "--sns"),
+    order: async () => {
+      await ask(`${path}/~settings?purge=true`, { method: "DELETE" });
+      location.hash = link(["queues"], { account });
+      return `Deleted the ${kind} ${name}`;
+    },
+  });
+}
