@@ -3,6 +3,7 @@
 what must not happen. Prints `N passed, N failed`.
 
 usage: browser_test.py [--timing] [NAME...]     parts by name; BURROW_PICTURES=DIR keeps pictures of the pages
+The parts owner_day, large_flow and readme run only if they are named.
 --timing also checks response times. Selenium is Debian's, and so is known to Debian's Python.
 """
 import contextlib
@@ -18,6 +19,7 @@ from support.stand_in import StandIn
 from support.webhook_receiver import ALLOW_RECEIVER
 from cluster_pages import cluster
 from large_pages import TIMING, first_look, foreign, keyboard, large, many_messages, many_tabs
+from owner_pages import large_flow, owner_day
 from partition_pages import partitions
 from schedule_pages import schedules
 from subscription_pages import subscriptions
@@ -27,7 +29,8 @@ MERGE = {'Content-Type': 'application/merge-patch+json'}
 SCRIPT = '<img src=x onerror=document.title=1>'
 PAGES = {'overview': '', 'queues': '#queues', 'queue': '#queue/shop/orders', 'messages': '#queue/shop/orders/messages',
          'queue-settings': '#queue/shop/orders/settings', 'dead': '#dead', 'accounts': '#accounts',
-         'account': '#account/shop', 'cluster': '#cluster', 'node': '#node/n1', 'events': '#events', 'settings': '#settings'}
+         'account': '#account/shop', 'cluster': '#cluster', 'node': '#node/n1', 'events': '#events', 'settings': '#settings',
+         'flow': '#flow/shop'}
 checks = Checks()
 check = checks.check
 
@@ -375,7 +378,7 @@ def tenant(b, node, token):
     check('a tenant signs in on the public port and finds its queue', b.shows('shop/orders', 'table'))
     check('and nothing of others', 'bank' not in b.text('body') and b.json('admin/v1/queues')['counts']['all'] == 1)
     pages = b.js('return [...document.querySelectorAll("#pages a")].map(a => a.textContent)')
-    check('pages are those of an account, and what the settings add', pages == ['Queues', 'Dead letters', 'Account', 'Runbooks'],
+    check('pages are those of an account, and what the settings add', pages == ['Queues', 'Dead letters', 'Flow', 'Account', 'Runbooks'],
           pages)
     check('under the name that they give', b.text('.brand') == 'Acme' and b.js('return document.title') == 'Queues · Acme')
     for scheme in ('dark', 'light'):
@@ -404,8 +407,7 @@ def tenant(b, node, token):
     b.open('#queue/shop/orders/settings')
     check('who may not do something is told which role may', b.shows('requires a key with the role owner'), b.text('main'))
     b.open('#queue/bank/vault')
-    check('the address of another account shows nothing', b.shows('Access denied') and
-          set(b.js('return [...document.querySelectorAll(".tile b")].map(b => b.textContent)')) == {'–'}, b.text('main'))
+    check('the address of another account shows nothing', b.shows('Access denied') and not b.text('.tiles'), b.text('main'))
 
 
 def main():
@@ -429,6 +431,8 @@ def main():
             part(subscriptions, b, check, client)
             part(schedules, b, check, client)
             part(partitions, b, check, client)
+            if 'large_flow' in wanted:
+                part(large_flow, b, check, client)
             three = stack.enter_context(Cluster(3, ['--shards', '4']))
             if not wanted or 'cluster' in wanted:
                 three.grow()  # it settles while the next parts wait
@@ -453,6 +457,8 @@ def main():
                     check('without a cookie nobody gets anything', Client(guarded.admin).call('GET', '/admin/v1/queues').status == 401)
                     part(tenant, b, guarded, made)
             part(cluster, b, check, three)
+            if 'owner_day' in wanted:
+                part(owner_day, b, check)
             if 'readme' in wanted:
                 part(readme, b)
     print(f'{time.monotonic() - begin:.0f} s')

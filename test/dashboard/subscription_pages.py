@@ -43,7 +43,7 @@ def create(b, check, client, url):
     b.open('#queue/news/posts')
     tab_to(b, 'Subscriptions')
     press(b, Keys.ENTER)
-    check('a queue without subscriptions says so', b.shows('This queue has no subscriptions.'))
+    check('a queue without subscriptions says so', b.shows('There are no subscriptions.'))
     tab_to(b, 'New subscription…')
     press(b, Keys.ENTER, Keys.TAB, Keys.ENTER)
     check('a missing URL is explained in the dialog', b.until(lambda: b.text('dialog .wrong:not([hidden])'), 'the error'))
@@ -77,15 +77,15 @@ def appearance(b, check):
 
 def topic(b, check, client):
     client.call('PATCH', '/v1.0/news/events/~settings', {'topic': True})
-    b.open('#queue/news/events/subscriptions')
-    check('a topic says what it is', b.shows('This queue is a topic.'))
+    b.open('#queue/news/events')
+    check('a topic says what it is', b.shows('topic', '.state'))
     b.click('New subscription')
     b.shows('Filter policy', 'dialog')
     press(b, Keys.ARROW_DOWN, Keys.TAB, 'red', Keys.TAB, '{"colour": ["red"]}', Keys.ENTER)
     closed(b)
     check('a filter is created and shown', b.shows('filter on the attributes: {"colour":["red"]}', TABLE))
     client.call('POST', '/v1.0/news/events/~raw', b'x')
-    check('and what it withholds is counted', b.shows('Copies withheld by filters: 1.'))
+    check('and what it withholds is counted', b.shows('Copies filtered out\n1'))
     client.call('DELETE', '/v1.0/news/events/~settings?purge=true')
 
 

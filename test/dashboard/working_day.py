@@ -8,11 +8,14 @@ import threading
 import time
 
 from support.burrow_cluster import Cluster
+from support.scheduled import define
+from support.webhook_receiver import ALLOW_RECEIVER, Receiver
 from small_png import shrink
 
 WARM_S, SPAN_S = 115, 60  # rates are those of a minute: the chart shows none of the first
 # Messages a second that come in and that workers finish.
-FLOWS = {'shop/orders': (48, 47), 'shop/mail': (31, 31), 'media/thumbnails': (74, 70), 'crm/webhooks': (22, 22)}
+FLOWS = {'shop/orders': (48, 47), 'shop/mail': (0, 31), 'shop/events': (31, 0),
+         'media/thumbnails': (74, 70), 'crm/webhooks': (22, 22)}
 NAMES = ('Lena Brandt', 'Tomas Novak', 'Aiko Mori', 'Sam Okafor', 'Ines Duarte')
 FAILING = {'dead_letter': {'queue': 'mail-dead', 'max_claims': 1, 'expired': False}}
 
@@ -25,17 +28,22 @@ def order(number):
 class Traffic:
     """One thread does for all queues what is due each second."""
 
-    def __init__(self, client):
+    def __init__(self, client, hook):
+        self.hook = hook
         self.client, self.number, self.ended = client, 48_200, threading.Event()
         self.thread = threading.Thread(target=self.run, daemon=True)
 
     def put(self, queue, count):
+        if not count:
+            return
         self.number += count
         messages = [order(n) for n in range(self.number - count, self.number)]
         self.client.call('POST', f'/v1.0/{queue}/~messages', {'messages': messages})
 
     def take(self, queue, count):
-        held = self.client.call('POST', f'/v1.0/{queue}?limit={count}&hide=30&detail=full').json()
+        if not count:
+            return
+        held = self.client.call('POST', f'/v1.0/{queue}?limit={count}&hide=30&detail=full&on_empty=200').json()
         done = [{'id': m['id'], 'receipt': m['receipt']} for m in held]
         self.client.call('POST', f'/v1.0/{queue}/~ack', {'messages': done})
 
@@ -56,6 +64,12 @@ class Traffic:
         self.put('shop/mail', 12)
         for m in self.client.call('POST', '/v1.0/shop/mail?limit=12&hide=600&detail=full').json():
             self.client.call('POST', f'/v1.0/shop/mail/{m["id"]}?hide=0')
+        self.client.call('PUT', '/v1.0/shop/events/~settings', {'topic': True})
+        large = {'filter_scope': 'body', 'filter': {'total': [{'numeric': ['>', 400]}]}}
+        for target in ({'queue': 'mail'}, {'queue': 'reviews', **large}, {'url': self.hook, 'dead_letter': 'erp-failed', **large}):
+            self.client.call('POST', '/v1.0/shop/events/~subscriptions', target)
+        define(self.client, 'shop/events/daily-digest', '0 7 * * *')
+        define(self.client, 'shop/orders/renewals', '@hourly')
         self.thread.start()
 
     def __exit__(self, *_):
@@ -65,12 +79,12 @@ class Traffic:
 
 def readme(b):
     """Takes two minutes, so it runs only when it is named."""
-    with Cluster(3, ['--shards', '16'], zones=('berlin', 'madrid', 'paris')) as c:
+    with Cluster(3, ['--shards', '16', *ALLOW_RECEIVER], zones=('berlin', 'madrid', 'paris')) as c, Receiver() as receiver:
         c.grow()
         c.wait(lambda: c.settled(3), 60, 'three voters')
         b.url = f'http://127.0.0.1:{c[0].admin}'
         b.scheme('light')
-        with Traffic(c[0].client()):
+        with Traffic(c[0].client(), receiver.url('/erp')):
             time.sleep(WARM_S)
             b.size(1180, 800)
             b.open(f'#?span={SPAN_S}')
@@ -80,5 +94,8 @@ def readme(b):
             b.js('document.querySelectorAll("tbody button.link")[8].click()')
             b.shows('Delivery status', '.detail')
             b.picture('messages')
-    for name in ('overview', 'messages') if b.pictures else ():
+            b.size(1180, 640)
+            b.open('#flow/shop')
+            b.picture('flow')
+    for name in ('overview', 'messages', 'flow') if b.pictures else ():
         shrink(os.path.join(b.pictures, name + '.png'))

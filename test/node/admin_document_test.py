@@ -18,7 +18,7 @@ from conformance.native.documents import ENVELOPE, references_in, schemas_in, wi
 PATH = '/admin/v1/openapi.json'
 JSON = {'Content-Type': 'application/json'}
 NEEDED = {'/admin/v1/messages': '?account=doc&queue=box', '/admin/v1/why': '?account=doc&queue=box&id=m',
-          '/admin/v1/takers': '?account=doc&queue=box'}
+          '/admin/v1/takers': '?account=doc&queue=box', '/admin/v1/traffic': '?account=doc', '/admin/v1/cron': '?cron=@daily'}
 checks = Checks()
 
 
@@ -119,10 +119,15 @@ def lone(node):
     both_ways(t)
     problem_pages(t, node)
     node.client().call('PUT', '/v1.0/doc/box/m?ttl=0', b'x')
+    node.client().call('POST', '/v1.0/doc/news/~subscriptions', {'queue': 'box'})
     readings(t)
     for method, path, body, headers, status in (
             ('GET', '/admin/v1/usage?account=doc', None, None, 200), ('GET', '/admin/v1/usage?account=no', None, None, 404),
             ('GET', '/admin/v1/accounts?account=doc', None, None, 200), ('GET', '/admin/v1/accounts?account=no', None, None, 404),
+            ('GET', '/admin/v1/traffic', None, None, 400), ('GET', '/admin/v1/cron?cron=often', None, None, 400),
+            ('POST', '/admin/v1/match', {'account': 'doc', 'queue': 'news'}, None, 200),
+            ('POST', '/admin/v1/match', {'account': 'doc', 'queue': 'news', 'meta': 1}, None, 400),
+            ('GET', '/admin/v1/queues?deliveries=nested', None, None, 200),
             ('GET', '/admin/v1/accounts?after=d', None, None, 200), ('GET', '/admin/v1/history?of=node:n1', None, None, 200),
             ('GET', '/admin/v1/history?of=node:n9', None, None, 404), ('GET', '/admin/v1/history?of=cluster', None, None, 200),
             ('GET', '/admin/v1/history?of=queue:doc/box', None, None, 200), ('GET', '/admin/v1/history?of=all', None, None, 400),

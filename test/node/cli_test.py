@@ -188,7 +188,7 @@ def queues(checks, call):
     want('list the accounts', 0, 'demo', 'queue', 'list')
     want('show', 0, 'visible', 'queue', 'show', 'demo/jobs')
     shown = call('queue', 'show', 'demo/jobs').out.split()
-    checks.check('show says how fast', ' '.join(shown).find('insert per_second 0.1 claim per_second 0.0') > 0, shown)
+    checks.check('show says how fast', ' '.join(shown).find('/s sent (last minute)') > 0, shown)
     stats = json.loads(call('queue', 'show', 'demo/jobs', '--output', 'json').out)
     checks.check('show as JSON', stats['visible'] == 4, repr(stats))
     taken = json.loads(call('queue', 'take', 'demo/jobs', '--output', 'json', '--hide', '600').out)
@@ -214,12 +214,12 @@ def queue_settings(checks, call):
         done = call(*arguments)
         return checks.check(name, done.code == code and text in done.out + done.err, repr(done)) and done
 
-    want('settings as shipped', 0, 'shipped', 'queue', 'settings', 'demo/set')
+    want('settings as shipped', 0, ' default\n', 'queue', 'settings', 'demo/set')
     done = want('settings are changed by name', 0, 'max_messages', 'queue', 'settings', 'demo/set', 'max_messages=10',
                 'overflow=drop_oldest', 'require_receipt=true', 'zone=b', 'labels.team=7', 'labels.x=y', 'default_ttl=60')
     rows = {line.split()[0]: line.split()[1:] for line in done.out.splitlines()} if done else {}
     checks.check('and shown with where they come from', rows.get('max_messages') == ['10', 'queue']
-                 and rows.get('overflow') == ['drop_oldest', 'queue'] and rows.get('order') == ['fifo', 'shipped']
+                 and rows.get('overflow') == ['drop_oldest', 'queue'] and rows.get('order') == ['fifo', 'default']
                  and rows.get('labels') == ['team=7', 'x=y', 'queue'], repr(rows))
     shown = json.loads(call('queue', 'settings', 'demo/set', 'labels.x=', 'zone=', '--output', 'json').out)
     checks.check('NAME= takes one back', shown['labels'] == {'value': {'team': '7'}, 'from': 'queue'}
@@ -228,17 +228,17 @@ def queue_settings(checks, call):
     want('an unknown setting', 2, '/colour', 'queue', 'settings', 'demo/set', 'colour=red')
     want('a change without a value', 2, 'NAME=VALUE', 'queue', 'settings', 'demo/set', 'max_ttl')
     want('--defaults takes no changes', 2, '--defaults', 'queue', 'settings', 'demo/set', 'max_ttl=1', '--defaults')
-    want('pause', 0, 'insert paused, take paused', 'queue', 'pause', 'demo/set')
+    want('pause', 0, 'inserts paused, takes paused', 'queue', 'pause', 'demo/set')
     done = want('a paused queue refuses with exit 5', 5, 'paused', 'queue', 'put', 'demo/set', '--id', 'a', 'x')
     checks.check('and says why once', done.err.count('paused') == 1, repr(done))
-    want('resume one half', 0, 'insert open, take paused', 'queue', 'resume', 'demo/set', '--insert')
+    want('resume one half', 0, 'inserts allowed, takes paused', 'queue', 'resume', 'demo/set', '--insert')
     want('inserts go on', 0, 'a', 'queue', 'put', 'demo/set', '--id', 'a', 'x')
     want('takes do not', 5, 'paused', 'queue', 'take', 'demo/set')
-    want('resume the rest', 0, 'insert open, take open', 'queue', 'resume', 'demo/set')
+    want('resume the rest', 0, 'inserts allowed, takes allowed', 'queue', 'resume', 'demo/set')
     want('takes go on', 0, 'x', 'queue', 'take', 'demo/set', '--body', '--ack')
     done = want('pause one half, as JSON', 0, '', 'queue', 'pause', 'demo/set', '--take', '--output', 'json')
     checks.check('JSON says what is paused', json.loads(done.out) == {'insert': False, 'take': True}, repr(done))
-    want('--defaults takes all back', 0, 'shipped', 'queue', 'settings', 'demo/set', '--defaults')
+    want('--defaults takes all back', 0, ' default\n', 'queue', 'settings', 'demo/set', '--defaults')
     shown = json.loads(call('queue', 'settings', 'demo/set', '--output', 'json').out)
     checks.check('nothing is set then', {one['from'] for one in shown.values()} == {'shipped'}, repr(shown))
 

@@ -88,7 +88,7 @@ def reports(node, hook):
     check('queue history', 'DISCARDED' in done.stdout and '40 expired' in done.stdout, done.stdout)
     becomes('and its series', lambda: as_json(node, 'queue', 'history', 'shop/wide')['series']['discarded'][-1], 40)
     done = cli(node, 'queue', 'show', 'shop/plain')
-    check('queue show', ['expired', 'discarded', '3'] in [line.split() for line in done.stdout.splitlines()], done)
+    check('queue show', '3 messages expired' in done.stdout, done)
 
 
 def rate_limit(node):

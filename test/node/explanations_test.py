@@ -106,7 +106,7 @@ def discards_of_a_paused_queue(node):
         client.call('PUT', f'{SHOP}drops/m{i}', b'x')
     listed = wait(lambda: [line for line in cli(node, 'queue', 'list', '--all', '--where', 'discarded').stdout.splitlines()
                            if 'shop/drops' in line], 'the queue to be listed')
-    checks.check('queue list shows the discards beside another state', 'taking paused, 7 discarded' in listed[0], listed)
+    checks.check('queue list shows the discards beside another state', 'takes paused, 7 discarded' in listed[0], listed)
 
 
 def compressed_bodies(node, receiver):

@@ -105,7 +105,7 @@ def rates(node):
     output(node, 'queue', 'take', 'rate/q', '--limit', '2')
     why = cli(node, 'queue', 'why', 'rate/q', 'b').stdout
     check('queue why explains a rate', 'rate of 2 per 7200 s is used up; the next message is due at 2' in why, why)
-    check('queue show has its due time', 'rate_due' in cli(node, 'queue', 'show', 'rate/q').stdout)
+    check('queue show has its due time', 'at its rate limit until' in cli(node, 'queue', 'show', 'rate/q').stdout)
     wait(lambda: 'burrow_queue_rate_wait_seconds{account="rate",queue="q"} 3'
          in Client(node.admin).call('GET', '/metrics').body.decode(), 'the metric of the rate')
     definitions = cli(node, 'export').stdout

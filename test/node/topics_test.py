@@ -46,7 +46,7 @@ def manual(node, scratch):
     pasted(checks, ''.join(blocks('deploy/manual/topics.md', 'sh')), scratch, 'the commands of the manual run',
            BURROW_ENDPOINT=f'http://127.0.0.1:{node.admin}', BURROW_DATA=node.data)
     wait(lambda: len(messages(node, 'shop/audit')) == 2, 'the unfiltered copies')
-    check('queue show has the totals', re.search(r'published +2\n', run(node, 'queue', 'show', 'shop/events')))
+    check('queue show has the totals', re.search(r'totals +2 published', run(node, 'queue', 'show', 'shop/events')))
     red = run(node, 'subscription', 'create', 'shop/events', '--queue', 'red', '--filter', '@-', stdin='{"c": ["red"]}')
     check('subscription create shows the filter', '{"c":["red"]} on the attributes' in red, red)
     wrong = cli(node, 'subscription', 'create', 'shop/events', '--queue', 'x', '--filter', '{"c": []}')
@@ -115,7 +115,7 @@ def late_topics(node):
     call(node, 'PATCH', 'late/source/~settings', {'dead_letter': {'queue': 'target', 'max_claims': 1}})
     call(node, 'PATCH', 'late/target/~settings', {'topic': True})
     dead_letter('source')
-    wait(lambda: 'no subscription gets' in cli(node, 'queue', 'show', 'late/target').stderr, 'the warning of queue show')
+    wait(lambda: 'holds dead letters' in cli(node, 'queue', 'show', 'late/target').stdout, 'the warning of queue show')
     wait(lambda: 'redrive late/target' in cli(node, 'doctor').stdout, 'the finding of doctor')
     run(node, 'queue', 'redrive', 'late/target', '--wait')
     check('dead letters in a topic are reported, and can be redriven', len(messages(node, 'late/source')) == 1)

@@ -42,7 +42,7 @@ def usage(checks):
     want('a verb that there is not lists those there are', 2, 'expected one of put, take, ', 'queue', 'frobnicate', 'a/b')
     want('a verb without its noun', 2, 'did you mean queue put?', 'put', 'a/b', 'x')
     want('a noun in need of help with its verb', 2, 'did you mean queue put?', 'qeue', 'put', 'a/b', 'x')
-    want('a verb of other queues', 2, 'did you mean queue purge?', 'queue', 'delete', 'a/b')
+    want('a verb of other queues', 2, 'did you mean queue delete?', 'queue', 'rm', 'a/b')
     want('a missing word is named', 2, 'ACCOUNT/QUEUE is missing\nusage: burrow queue show', 'queue', 'show')
     want('the second one too', 2, 'URL is missing', 'context', 'add', 'blue')
     want('a word too many', 2, 'unexpected argument "world"; quote', 'queue', 'put', 'a/b', 'hello', 'world')

@@ -96,9 +96,10 @@ class Node:
         self.arguments, self.environment = list(arguments), environment or {}
         self.by, self.process, self.ended, self.certificates = list(by), None, False, https
 
-    def start(self, ready_seconds=30):
+    def start(self, ready_seconds=30, admin_port=None):
         """Starts it and waits until it is ready; returns the seconds that took."""
         self.http, self.admin, self.https = free_ports(3)
+        self.admin = admin_port or self.admin
         safe = [f'--http=127.0.0.1:{self.http},https://127.0.0.1:{self.https}',
                 f'--tls-certificate={self.certificates}/http.pem', f'--tls-key={self.certificates}/http.key']
         self.ended = False
