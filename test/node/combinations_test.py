@@ -6,7 +6,7 @@ import argparse
 import sys
 
 from support.burrow_node import Checks
-from combinations import runner, selection
+from combinations import progress, runner, selection
 from combinations.features import BY_NAME
 
 # Seeds with the features that they drew, so that a new feature changes none of them. Each fails on 0.2.0.
@@ -40,6 +40,7 @@ def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument('--full', action='store_true', help='run enough seeds to cover every pair of features')
     parser.add_argument('--seed', type=int, nargs='+', default=[], help='run only these seeds')
+    parser.add_argument('--progress', type=int, nargs='+', default=[], metavar='SEED', help='run the progress check instead')
     parser.add_argument('--features', type=feature_names, help='use these features instead of those that a seed draws')
     parser.add_argument('--without', type=feature_names, default=[], help='never draw these features')
     arguments = parser.parse_args()
@@ -50,6 +51,10 @@ def parse_arguments():
 
 def main():
     arguments, checks = parse_arguments(), Checks()
+    if arguments.progress:
+        for seed in arguments.progress:
+            progress.check_progress(checks, seed)
+        return checks.finish()
     if arguments.seed:
         cases = {seed: selection.with_needs(arguments.features or selection.draw(seed, arguments.without))
                  for seed in arguments.seed}

@@ -170,7 +170,10 @@ class Case:
         except (RuntimeError, subprocess.TimeoutExpired) as error:
             self.check(function.__name__, False, error)
         finally:
-            for worker in self.workers:
-                worker.process.kill()
-                worker.process.wait()
-            self.scratch.cleanup()
+            self.close()
+
+    def close(self):
+        for worker in self.workers:
+            worker.process.kill()
+            worker.process.wait()
+        self.scratch.cleanup()

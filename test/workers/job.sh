@@ -20,6 +20,8 @@ case $action in
   flaky) sleep 0.01; [ "$BURROW_ATTEMPT" -gt "$number" ] || fail 1 ;;
   broken) [ -e "$EVENTS.go" ] || fail 1 ;;
   reject) [ -e "$EVENTS.go" ] || fail 65 ;;
+  kill) sleep 0.1; kill -KILL "$PPID"; exit 1 ;;
+  slow) sleep 0.4 ;;
   release) fail 75 ;;
 esac
 log end ok

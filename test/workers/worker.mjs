@@ -26,6 +26,8 @@ async function handle(job) {
   if (['broken', 'reject'].includes(action) && !existsSync(`${EVENTS}.go`)) {
     fail(new (action === 'reject' ? Reject : Error)('no price for cocoa \ud800'));
   }
+  if (['slow', 'kill'].includes(action)) await sleep(action === 'slow' ? 400 : 100);
+  if (action === 'kill') process.kill(process.pid, 'SIGKILL');
   if (action === 'release') fail(new Release(10));
   return log('end', 'ok');
 }

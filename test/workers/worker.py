@@ -2,6 +2,7 @@
 import hashlib
 import json
 import os
+import signal
 import sys
 import time
 
@@ -32,6 +33,10 @@ def handle(job):
             fail(LookupError('no price for cocoa'))
     if action in ('broken', 'reject') and not os.path.exists(EVENTS + '.go'):
         fail((Reject if action == 'reject' else LookupError)('no price for cocoa \ud800'))
+    if action in ('slow', 'kill'):
+        time.sleep(0.4 if action == 'slow' else 0.1)
+    if action == 'kill':
+        os.kill(os.getpid(), signal.SIGKILL)
     if action == 'release':
         fail(Release(10))
     log('end', 'ok')
