@@ -346,7 +346,7 @@ bool request_access::verify_signature() {
     anonymous.account = dialect_->account_of(request_);
     return take_of_rates(anonymous);
   }
-  if (!signature_) return true;
+  if (!signature_) return !rate_.is_refused();
   if (is_ec2_signature_) {
     checked_ = home_.gate().keystone_tokens()->check_signature(*signature_, request_);
     checked_.known = checked_.known.for_request(request_.method_text, request_.path);
