@@ -16,7 +16,7 @@ import subprocess
 import tempfile
 import time
 
-from debian_tools import debian13_package
+from bench.debian_tools import debian13_package
 from support.conda_tools import conda_tools
 from support.ports import free_ports
 

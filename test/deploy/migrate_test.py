@@ -1,0 +1,78 @@
+#!/usr/bin/env -S test/python --debian
+"""The commands of migrate.md, as printed, with a real RabbitMQ and Celery. A second node stands for the old SQS service."""
+import os
+import sys
+import tempfile
+
+from bench.rivals import Rabbit
+from conformance.sqs.clients import CeleryWorker
+from conformance.sqs.sqs_client import Sqs
+from support.burrow_node import BINARY, ROOT, Checks, Node
+from support.manual_pages import block_with, blocks, pasted, replaced, run
+from support.ports import free_ports
+from support.waiting import eventually
+
+PAGE = 'deploy/manual/migrate.md'
+checks = Checks()
+
+
+def sqs_node() -> Node:
+    return Node(arguments=['--sqs', f'127.0.0.1:{free_ports(1)[0]}'])
+
+
+def bodies(node: Node, queue: str) -> object:
+    return node.client().call('GET', f'/v1.0/{queue}?detail=body&match_hidden=true&on_empty=200').json()
+
+
+def from_sqs(node: Node, scratch: str) -> None:
+    with sqs_node() as old:
+        old.start()
+        Sqs(old.http).json('CreateQueue', QueueName='jobs')
+        Sqs(old.http).json('SendMessage', QueueUrl='jobs', MessageBody='waiting')
+        script = replaced(block_with(PAGE, 'sqs-import'), {
+            'deploy/': f'python3 -B {ROOT}/deploy/', 'old.example.com:9324': f'127.0.0.1:{old.http}', ':9324': f':{node.http}'})
+        pasted(checks, script, scratch, 'the SQS command runs', AWS_ACCESS_KEY_ID='any', AWS_SECRET_ACCESS_KEY='thing',
+               AWS_DEFAULT_REGION='us-east-1')
+        checks.equal('it moves the backlog', [bodies(old, 'default/jobs'), bodies(node, 'default/jobs')], [[], ['waiting']])
+
+
+def from_rabbitmq(node: Node, scratch: str) -> None:
+    os.symlink(os.path.abspath(BINARY), scratch + '/burrow')
+    with Rabbit(size=1) as rabbit:
+        url = f'amqp://127.0.0.1:{rabbit.ports[0]}'
+
+        def shell(script: str, purpose: str) -> None:
+            pasted(checks, script, scratch, purpose, PATH=f'{scratch}:{os.environ["PATH"]}',
+                   BURROW_ENDPOINT=f'http://127.0.0.1:{node.admin}', BURROW_DATA=node.data)
+
+        shell(f'amqp-declare-queue --url {url} --durable --queue orders\n'
+              f'seq 100 | amqp-publish --url {url} --routing-key orders --line-buffered', 'RabbitMQ gets a backlog')
+        node.client().call('PATCH', '/v1.0/shop/orders/~settings', {'max_messages': 99})
+        shell(block_with(PAGE, 'amqp-consume').replace('amqp://127.0.0.1:5672', url), 'the RabbitMQ commands run')
+        checks.equal('they move the backlog in order', bodies(node, 'shop/orders'), [f'{n}\n' for n in range(1, 100)])
+        checks.equal('RabbitMQ keeps the message that Burrow refused',
+                     eventually(lambda: run('amqp-get', '--url', url, '--queue', 'orders').stdout, 20), '100\n')
+
+
+def from_celery(node: Node, scratch: str) -> None:
+    worker = CeleryWorker(Sqs(node.http), scratch, 'celery')
+    worker.environment.update(TASKS_SETTINGS=blocks(PAGE, 'python')[0].replace(':9324', f':{node.http}'),
+                              AWS_EC2_METADATA_DISABLED='true')
+    worker.send('plain')
+    worker.start()
+    try:
+        checks.check('Celery runs a task with these settings', eventually(lambda: worker.has_done('plain'), 60))
+    finally:
+        worker.kill()
+
+
+def main() -> int:
+    with tempfile.TemporaryDirectory(prefix='burrow-migrate-') as scratch, sqs_node() as node:
+        node.start()
+        for case in (from_sqs, from_celery, from_rabbitmq):
+            case(node, scratch)
+    return checks.finish()
+
+
+if __name__ == '__main__':
+    sys.exit(main())
