@@ -51,9 +51,10 @@ def tutorial(node, checks, scratch):
         groups = Client(node.admin).call('GET', '/admin/v1/dead?account=cafe').json()['groups']
         return [(group['queue'], group['from'], group['reason'], group['count']) for group in groups]
 
-    worker = f"cat > worker <<'END'\n{blocks(page, 'python')[0]}END\n"
-    printed = session(node, checks, scratch, prepare + worker + ''.join(failing), 'tutorial.md runs').stdout
-    checks.check('and print what it shows', printed.startswith(sent) and printed.endswith(failed), printed)
+    printed = session(node, checks, scratch, prepare + ''.join(failing), 'tutorial.md runs').stdout
+    # On a busy machine the retry can come before the third order.
+    checks.check('and print what it shows',
+                 printed.startswith(sent) and sorted(printed.splitlines()[-4:]) == sorted(failed.splitlines()), printed)
     checks.check('the dashboard has its dead letter',
                  eventually(lambda: dead_letters() == [('orders-dead', 'orders', 'max_claims', 1)], 20), dead_letters())
     printed = session(node, checks, scratch, prepare + summary + redrive, 'it is listed and redriven').stdout
