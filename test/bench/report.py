@@ -134,17 +134,23 @@ def behind(results, name):
                 yield row.subject
 
 
+def where_behind(results: dict) -> str:
+    """One sentence for the rival that syncs and is ahead most often, and one for the other rivals that sync."""
+    ahead = {title(name): ', '.join(behind(results, name)) for name in results['versions'] if name not in ('Burrow', 'NATS-unsynced')}
+    rivals = [f'{name} ({subjects})' for name, subjects in sorted(ahead.items(), key=lambda item: -item[1].count(',')) if subjects]
+    if not rivals:
+        return ''
+    first = f'Among the systems that sync, Burrow is behind {rivals[0]}, in some cases within the spread.'
+    return first + (f' It is also behind {" and ".join(rivals[1:])}.' if rivals[1:] else '')
+
+
 def readme_section(results):
     rows = [row._replace(label=label) for workload, label in HEADLINES.items()
             for row in ROWS if row.workload == workload and row.subject]
     source = (f'Medians of {results["rounds"]} rounds with 1 KiB messages. Machine: {machine(results)}, shared by the client and '
               f'all servers. Versions: {versions(results)}. The loads are short, and rounds differ widely. All systems sync '
               'before they confirm an insert, except "NATS, no sync", which can lose confirmed messages in a power failure.')
-    ahead = {name: ', '.join(behind(results, name)) for name in results['versions'] if name != 'Burrow'}
-    items = [paragraph(f'- **{title(name)}:** {subjects}.', '  ') for name, subjects in ahead.items() if subjects]
-    verdict = ['In the full comparison, these systems have a better median than Burrow, in some cases within the spread:',
-               '\n'.join(items)] if items else []
-    return '\n\n'.join([paragraph(source), table(results, rows, with_spread=False), *verdict])
+    return '\n\n'.join([paragraph(source), table(results, rows, with_spread=False), paragraph(where_behind(results))]).rstrip()
 
 
 def picture(results):

@@ -58,7 +58,9 @@ def tables():
                  '--rounds 3 --seconds 1.5', '(NATS, synced: 31 000)'):
         checks.check(f'the manual states "{fact}"', fact in prose, prose)
     equal('the README names higher rates and lower latencies of rivals, but no ties',
-          [line for line in readme.splitlines() if line.startswith('- ')], ['- **RabbitMQ:** latency.', '- **Redis:** inserts.'])
+          ' '.join(readme.rpartition('|')[2].split()),
+          'Among the systems that sync, Burrow is behind RabbitMQ (latency), in some cases within the spread. '
+          'It is also behind Redis (inserts).')
     results['values']['insert']['Burrow'][1]['errors'] = 5
     checks.check('refused requests are mentioned only if there were some',
                  'refused' not in manual and 'Burrow refused' in ' '.join(report.manual_section(results).split()))
