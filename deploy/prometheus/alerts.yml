@@ -249,6 +249,14 @@ groups:
           summary: '{{ $labels.instance }} cannot validate Keystone tokens.'
           runbook_url: alerts.md#burrowkeystonedown
 
+      - alert: BurrowIssuerDown
+        expr: burrow_oidc_issuer_up == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot fetch the signing keys of {{ $labels.issuer }}.'
+          runbook_url: alerts.md#burrowissuerdown
+
   - name: burrow-clients
     rules:
       - record: cluster:burrow_slow_inserts:ratio_rate5m

@@ -235,6 +235,16 @@ tests:
       - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="BurrowKeystoneDown"}', value: 1}]}
       - {expr: *firing, eval_time: 14m, exp_samples: []}
 
+  - name: a node cannot reach an OpenID Connect issuer
+    interval: 1m
+    input_series:
+      - {series: 'burrow_oidc_issuer_up{instance="n1", issuer="corp"}', values: '1 0x18 1'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 14m, exp_samples: []}
+      - {expr: *firing, eval_time: 18m, exp_samples: [{labels: '{alertname="BurrowIssuerDown"}', value: 1}]}
+      - {expr: *firing, eval_time: 21m, exp_samples: []}
+
   - name: syncs are slow
     interval: 1m
     input_series:

@@ -1,6 +1,7 @@
 import { ask, Refusal, type Order } from "./ask";
 import { h, say, type Child } from "./dom";
 import { brand } from "./me";
+import { providerButtons } from "./sso";
 import { command } from "./place";
 
 /** Says once, also to who does not see it, what came of an order. */
@@ -158,6 +159,10 @@ export function signIn(enter: (id: string, secret: string) => Promise<void>): Pr
         >
           <img src="icon.svg" alt="" width={40} height={40} />
           <h2>Sign in</h2>
+          {providerButtons(text => {
+            say(wrong, text);
+            wrong.hidden = false;
+          })}
           <label>Key id{id}</label>
           <label>
             {brand.keystone ? "Secret or Keystone token" : "Secret"}

@@ -17,6 +17,7 @@ import { queue } from "./pages/queue";
 import { queues } from "./pages/queues";
 import { dashboardOf } from "./reach";
 import { help, search, type Page } from "./search";
+import { accountChooser, finishSignIn, forgetIssuer } from "./sso";
 import { age, zone } from "./text";
 
 const ours: Record<string, Page> = {
@@ -195,11 +196,15 @@ async function meet() {
   } else {
     who.title = me.name;
     who.replaceChildren(
-      <span>{me.name.replace(/ \(.*/, "")}</span>,
+      ...accountChooser(s),
+      <span>{s.user ?? me.name.replace(/ \(.*/, "")}</span>,
       <button
         type="button"
         class="quiet"
-        onClick={() => answer(admin("session"), { method: "DELETE" }).then(() => location.reload())}
+        onClick={() => {
+          forgetIssuer();
+          answer(admin("session"), { method: "DELETE" }).then(() => location.reload());
+        }}
       >
         Sign out
       </button>,
@@ -300,7 +305,8 @@ addEventListener("keydown", e => {
 addEventListener("unhandledrejection", e => {
   if (e.reason instanceof Refusal) (e.preventDefault(), tell(e.reason.message));
 });
-meet()
+finishSignIn()
+  .then(meet)
   .catch(() => {})
   .finally(() => {
     go();

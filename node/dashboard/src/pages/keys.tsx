@@ -141,7 +141,7 @@ export function keyList(at: Place, tenant: string) {
             {state}
             <td>
               <div class="actions">
-                {k.certificate === null && (
+                {k.certificate === null && !k.issuer && (
                   <button type="button" onClick={() => rotate(k)}>
                     Rotate…
                   </button>
@@ -154,7 +154,8 @@ export function keyList(at: Place, tenant: string) {
         ),
         fill: now => {
           off = now.disabled;
-          [now.role, now.label || "–", now.last_used ? when(now.last_used) : "no use recorded"].forEach((text, i) =>
+          const label = now.issuer ? `${now.label} (${now.issuer}: ${now.claims?.join(" ")})` : now.label;
+          [now.role, label || "–", now.last_used ? when(now.last_used) : "no use recorded"].forEach((text, i) =>
             say(cells[i], text),
           );
           const left = now.expires ? (Date.parse(now.expires) - Date.now()) / 1000 : Infinity;
