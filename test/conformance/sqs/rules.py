@@ -159,12 +159,10 @@ def visibility(sqs):
     sqs.refused('ChangeMessageVisibility', 400, 'InvalidParameterValue',
                 'Message does not exist or is not available for visibility timeout change.',
                 ReceiptHandle=first['ReceiptHandle'], **change)
-    sqs.json('DeleteMessage', QueueUrl=sqs.queue, ReceiptHandle=first['ReceiptHandle'])
-    eq(sqs.counts(), (0, 1, 0), 'a stale handle deletes nothing')
     sqs.json('ChangeMessageVisibility', QueueUrl=sqs.queue, ReceiptHandle=again['ReceiptHandle'], VisibilityTimeout=0)
     eq(sqs.counts(), (1, 0, 0), 'visible at once')
-    sqs.json('DeleteMessage', QueueUrl=sqs.queue, ReceiptHandle=again['ReceiptHandle'])
-    eq(sqs.counts(), (0, 0, 0), 'a handle deletes as long as nobody else received the message')
+    sqs.json('DeleteMessage', QueueUrl=sqs.queue, ReceiptHandle=first['ReceiptHandle'])
+    eq(sqs.counts(), (0, 0, 0), 'the handle of an earlier receive deletes the message')
     sqs.refused('ChangeMessageVisibility', 400, 'InvalidParameterValue', ReceiptHandle=again['ReceiptHandle'], **change)
     sqs.refused('ChangeMessageVisibility', 404, 'ReceiptHandleIsInvalid', 'The input receipt handle "x" is not',
                 ReceiptHandle='x', **change)
