@@ -1,4 +1,4 @@
-"""What a client written in 2011 relies on: the rules tagged O in the contract, kept to the letter. Only what it knew is
+"""What a client written in 2011 relies on: the classic requests of the contract, kept to the letter. Only what it knew is
 sent (no cursor, receipt, header field or parameter of later), and JSON is compared as a whole: nothing may be added."""
 import base64
 import threading
