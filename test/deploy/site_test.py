@@ -10,7 +10,7 @@ from support.burrow_node import ROOT, Checks
 from support.manual_pages import run
 
 FIRST_RESULTS = {'migrate': 'migrate', 'disaster': 'disaster-recovery', 'shrink': 'resize', 'checklist': 'checklist',
-                 'nack': 'retries', 'delete queue': 'queues'}
+                 'nack': 'retries', 'delete queue': 'create-queues'}
 RESULTS = 'return [...document.querySelectorAll(".md-search-result__item > a:first-child")].map(link => link.pathname)'
 REMOTE_RESOURCES = 'return performance.getEntriesByType("resource").map(entry => entry.name).filter(url => /^http/.test(url))'
 checks = Checks()
