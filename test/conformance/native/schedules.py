@@ -133,3 +133,17 @@ def queue_rules(t):
     want(put(t, queue=fifo, message=grouped), 201)
     delivery = want(t.post(t.a + '/source/~subscriptions', {'queue': 'copies'}), 201).json()['delivery_queue']
     refused(put(t, queue=f'{t.a}/{delivery}'), 'delivery queue')
+
+
+@check('a schedule runs on request, and its failed job is retried on request')
+def run_and_retry(t):
+    path = t.q + '/~schedules/s/~run'
+    want(t.call('POST', path), 404, 'schedule-not-found')
+    want(put(t, overlap='skip'), 201)
+    sent = want(t.call('POST', path), 201).json()
+    want(t.call('POST', path), 412, 'already-exists')
+    job, = want(t.call('POST', t.q + '?hide=600&detail=full'), 200).json()
+    failure = {'id': sent['id'], 'receipt': job['receipt'], 'outcome': 'retry', 'after': 600}
+    eq(want(t.call('POST', t.q + '/~ack', {'messages': [failure]}), 200).json()['results'][0]['state'], 'delayed')
+    want(t.call('POST', t.q + '/~retry'), 202)
+    want(t.get(t.q + '?wait=30'), 200)
