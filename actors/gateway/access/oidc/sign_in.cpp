@@ -93,7 +93,8 @@ result<void> check_id_token(const verification& token, const ticket& flow) {
   BURROW_ASSERT(token.why == identity::refusal::none);
   if (string_in(token.claims, "nonce") != flow.fields[flow_nonce])
     return error{errc::malformed, "The ID token belongs to another sign-in (nonce)."};
-  if (token.claims.contains("azp") && string_in(token.claims, "azp") != flow.from->config().client_id)
+  const bool needs_party = token.claims.contains("azp") || token.claims.at("aud").size() > 1;
+  if (needs_party && string_in(token.claims, "azp") != flow.from->config().client_id)
     return error{errc::malformed, "The ID token was issued to another client (azp)."};
   return {};
 }

@@ -132,7 +132,7 @@ bool signing_keys::verifies(const jwt& token) const {
     if (!id.empty() && candidate->id != id) return false;
     if (!candidate->algorithm.empty() && candidate->algorithm != algorithm->name) return false;
     if (candidate->curve != algorithm->curve) return false;
-    // cjose sizes its buffers by the signature, so it must never see one of another length than the key's.
+    // cjose checks neither the curve nor the length, and would accept a padded signature.
     if (candidate->signature_bytes != token.signature_bytes) return false;
     return is_signed_with(token.text, *candidate->imported);
   });
