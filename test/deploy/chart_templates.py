@@ -17,6 +17,7 @@ EVERY_OPTION = {
     'image': {'tag': '1', 'digest': 'sha256:' + '0' * 64, 'pullSecrets': [{'name': 'registry'}]},
     'certManager': {'issuerRef': {'name': 'ca'}, 'dnsNames': ['q.example.org'], 'nodeIssuerRef': {'name': 'nodes'}},
     'settings': {'limits.queues': 2000000, 'log.access': True, 'dashboard.name': 'a "b": $(POD_IP)'},
+    'oidc': {'kubernetes': {'enabled': True}, 'secret': 'sso', 'issuers': [{'name': 'a', 'url': 'https://a.invalid', 'audience': 'q'}]},
     'zaqar': {'enabled': True, 'port': 80}, 'storage': {'className': 'fast', **TAGS}, 'headlessService': TAGS, 'statefulSet': TAGS,
     'service': {'type': 'LoadBalancer', 'port': 443, 'nodePort': 30443, 'loadBalancerClass': 'example.org/lb',
                 'loadBalancerSourceRanges': ['10.0.0.0/8'], 'externalTrafficPolicy': 'Local', **TAGS},

@@ -62,6 +62,7 @@ RENDERED = (
 FLAGS = (('settings.log.level=debug', '--log', ['--log-level=debug']), (r'settings.log\.level=null', '--log', []),
          ('settings.limits.requests=0', '--limits', ['--limits-requests=0']), ('settings.auth=', '--auth', ['--auth=keys']),
          ('settings.auth=keystone', '--auth', ['--auth=keystone']), ('settings.sqs=', '--sqs', []),
+         ('oidc.kubernetes.enabled=true', '--auth', ['--auth=keys,oidc']), ('oidc=null', '--oidc', []),
          (r'settings.log.level=warn,settings.log\.level=', '--log', ['--log-level=warn']))
 
 

@@ -70,6 +70,17 @@ certManager:
 #   log.audit: true    # the audit log on standard output
 settings: {}
 
+# OpenID Connect; see deploy/manual/single-sign-on.md and workload-identity.md. Any issuer adds oidc to the setting auth.
+oidc:
+  # Accepts the service account tokens of this Kubernetes cluster, as the issuer k8s.
+  kubernetes:
+    enabled: false
+    audience: burrow
+  # Further issuers, with the fields in deploy/manual/oidc.md. The nodes reload them without a restart.
+  issuers: []
+  # An existing secret to mount at /etc/burrow/oidc, for an issuer's ca and sign_in.secret_file.
+  secret: ""
+
 zaqar:
   # Serves the OpenStack Zaqar API over HTTPS, on this port of the client service.
   enabled: false
@@ -159,7 +170,7 @@ networkPolicy:
   # Further ingress rules, for example for the port of a sidecar.
   extraIngress: []
   # If set, the pods may reach only each other, DNS, and what these rules allow. Include the targets of webhooks and
-  # backups, and the Kubernetes API if zone.source is lookup.
+  # backups, the issuers, and the Kubernetes API if zone.source is lookup or oidc.kubernetes is enabled.
   extraEgress: []
 
 # These need the Prometheus Operator.

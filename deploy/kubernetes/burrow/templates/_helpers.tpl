@@ -158,6 +158,17 @@ projected:
     - configMap: {name: kube-root-ca.crt}
 {{- end }}
 
+{{/* The file oidc.issuers; empty if there is no issuer. */}}
+{{- define "burrow.issuers" -}}
+{{- $issuers := (.Values.oidc).issuers | default list }}
+{{- if ((.Values.oidc).kubernetes).enabled }}
+  {{- $issuers = append $issuers (dict "name" "k8s" "kubernetes" "https://kubernetes.default.svc"
+    "audience" (.Values.oidc.kubernetes.audience | default "burrow")
+    "ca" "/etc/burrow/api/ca.crt" "token_file" "/etc/burrow/api/token") }}
+{{- end }}
+{{- with $issuers }}{{ toJson . }}{{ end }}
+{{- end }}
+
 {{- define "burrow.claimSpec" -}}
 accessModes: {{ .Values.storage.accessModes | default (list "ReadWriteOnce") | toJson }}
 {{- with .Values.storage.className | default (include "burrow.global" . | fromJson).storageClass }}
@@ -203,6 +214,9 @@ resources:
 {{- if (.Values.zaqar).enabled }}
   {{- $_ := set $own "zaqar" "https://[$(POD_IP)]:8888" }}
 {{- end }}
+{{- if include "burrow.issuers" . }}
+  {{- $_ := set $own "oidc-issuers" "/etc/burrow/config/issuers.yaml" }}
+{{- end }}
 {{- $flags := dict }}
 {{- include "burrow.collectSettings" (dict "flags" $flags "settings" .Values.settings "prefix" "") }}
 {{- range keys $flags }}
@@ -211,6 +225,12 @@ resources:
   {{- end }}
 {{- end }}
 {{- $_ := set $flags "auth" ($flags.auth | default "keys") }}
+{{- if hasKey $own "oidc-issuers" }}
+  {{- if not (has (trimSuffix ",oidc" $flags.auth) (list "keys" "keys,keystone")) }}
+    {{- fail "oidc: settings.auth must be keys or keys,keystone" }}
+  {{- end }}
+  {{- $_ := set $flags "auth" (printf "%s,oidc" (trimSuffix ",oidc" $flags.auth)) }}
+{{- end }}
 {{- $_ := set $flags "sqs" (dig "sqs" "127.0.0.1:9324" $flags) }}
 {{- range $key, $value := mergeOverwrite $flags $own }}
 {{- /* An empty value leaves the setting at its default. */}}

@@ -178,6 +178,12 @@ containers:
       {{- if .Values.certManager.nodeIssuerRef }}
       - {name: node-tls, mountPath: /etc/burrow/node-tls, readOnly: true}
       {{- end }}
+      {{- if ((.Values.oidc).kubernetes).enabled }}
+      - {name: api-access, mountPath: /etc/burrow/api, readOnly: true}
+      {{- end }}
+      {{- if (.Values.oidc).secret }}
+      - {name: oidc, mountPath: /etc/burrow/oidc, readOnly: true}
+      {{- end }}
       {{- range .Values.extraVolumeMounts }}
       - {{ toJson . }}
       {{- end }}
@@ -204,7 +210,11 @@ volumes:
   # Survives a restart of the container but not of the pod, as disk.failure_marker requires.
   - name: run
     emptyDir: {medium: Memory, sizeLimit: 1Mi}
-  {{- if eq $zone "lookup" }}
+  {{- with (.Values.oidc).secret }}
+  - name: oidc
+    secret: {secretName: {{ quote . }}, defaultMode: 288}
+  {{- end }}
+  {{- if or (eq $zone "lookup") ((.Values.oidc).kubernetes).enabled }}
   - {{- include "burrow.apiAccessVolume" . | nindent 4 }}
   {{- end }}
   {{- range .Values.extraVolumes }}

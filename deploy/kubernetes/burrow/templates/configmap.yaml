@@ -12,6 +12,8 @@ kind: ConfigMap
 metadata:
   {{- include "burrow.metadata" (dict "root" .) | nindent 2 }}
 data:
+  # Always present, so that removing the last issuer takes effect before the pods are replaced.
+  issuers.yaml: {{ include "burrow.issuers" . | default "[]" | quote }}
   {{- with $later }}
   bootstrap-check: {{ join "," . | quote }}
   {{- end }}
