@@ -147,7 +147,7 @@ set(timing_suites fairness rates weights)
 set(slow_suites account_limits addresses cluster_damage cluster_operate deep_backlog floods foreign_cluster job_failover
   keys_after_removal layout_repair lost_leader_keys many_threads openstack pinned_leader recover repair
   shards_per_account shipped tasks turning_on zone_bodies)
-set(other_suites horizon keystone package prometheus schedule_cluster sqs_move unsaved_map upgrade upgrade_from zone_leaders)
+set(other_suites horizon keystone oidc package prometheus schedule_cluster sqs_move unsaved_map upgrade upgrade_from zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
@@ -166,6 +166,7 @@ foreach(suite ${node_suites})
 endforeach()
 burrow_test(crash_loop PART suites COST 30 COMMAND test/python test/node/crash_loop.py --rounds 10 --seed 1)
 burrow_test(dashboard PART node COST 90 HEAVY COMMAND test/dashboard/browser_test.py)
+burrow_test(oidc PART node COST 10 COMMAND test/node/oidc_test.py)
 burrow_test(generated_types PART node COST 1 COMMAND test/lint/fresh_types.sh)
 burrow_test(generated_settings PART node COST 1 COMMAND test/lint/fresh_settings.sh)
 
@@ -271,6 +272,7 @@ foreach(release 0.2.0 0.3.0)
   burrow_test(upgrade_from:${release} PART scenarios COST 200 ALONE
     COMMAND test/python test/node/upgrade_from_test.py ${release})
 endforeach()
+burrow_test(oidc PART scenarios COST 90 COMMAND test/node/oidc_test.py --full)
 burrow_test(declarations PART scenarios COST 30 COMMAND test/node/declarations_test.py --full)
 burrow_test(backlog PART scenarios COST 90 HEAVY COMMAND test/python test/node/backlog_test.py --full)
 burrow_test(disk_reserve PART scenarios COST 200 HEAVY COMMAND test/python test/node/disk_reserve_test.py --full)
@@ -282,6 +284,7 @@ burrow_test(releases PART scenarios COST 1 TIMEOUT 6000 ALONE COMMAND test/pytho
 set_tests_properties(${scenarios} PROPERTIES DEPENDS scenarios/releases)
 
 burrow_test(keystone PART clients COST 150 COMMAND test/node/keystone_test.py)
+burrow_test(oidc_providers PART clients COST 120 HEAVY COMMAND test/oidc/providers_test.py)
 burrow_test(horizon PART clients COST 150 HEAVY COMMAND test/node/horizon_test.py)
 burrow_test(dev_mode PART clients COST 30 COMMAND test/node/dev_mode_test.py --full)
 burrow_test(migrate PART clients COST 60 COMMAND test/deploy/migrate_test.py)

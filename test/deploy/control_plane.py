@@ -23,7 +23,7 @@ class ControlPlane:
         self.kubeconfig, self.ca = directory + '/kubeconfig', directory + '/apiserver.crt'
         os.makedirs(directory)
 
-    def start(self):
+    def start_api_server(self):
         at = self.directory
         subprocess.run(['openssl', 'genrsa', '-out', at + '/accounts.key', '2048'], check=True, capture_output=True)
         with open(at + '/tokens', 'w') as f:
@@ -44,6 +44,9 @@ class ControlPlane:
                    '--disable-admission-plugins=TaintNodesByCondition',  # no kubelet reports on the machines
                    '--feature-gates=PodTopologyLabelsAdmission=true')  # the default from 1.35 on
         self.wait(self.is_ready, 'the API server')
+
+    def start(self):
+        self.start_api_server()
         common = (f'--kubeconfig={self.kubeconfig}', '--leader-elect=false', '--secure-port=0')
         self.spawn('kube-controller-manager', *common, f'--root-ca-file={self.ca}', '--controllers=' + ','.join(CONTROLLERS))
         self.spawn('kube-scheduler', *common)

@@ -23,11 +23,11 @@ USED = {'button', 'link', 'textbox', 'searchbox', 'combobox', 'checkbox', 'radio
 
 
 class Browser:
-    def __init__(self, url):
+    def __init__(self, url, *flags):
         self.url, self.profile = url, tempfile.mkdtemp(prefix='burrow-browser-')
         options = webdriver.ChromeOptions()
         options.binary_location = '/usr/bin/chromium'
-        for flag in [*FLAGS.split(), '--user-data-dir=' + self.profile]:
+        for flag in [*FLAGS.split(), *flags, '--user-data-dir=' + self.profile]:
             options.add_argument(flag)
         options.set_capability('goog:loggingPrefs', {'browser': 'ALL'})
         self.driver = webdriver.Chrome(service=Service('/usr/bin/chromedriver'), options=options)

@@ -41,7 +41,8 @@ LOCATION = '''
 
 
 class Nginx:
-    """`routes` maps a path prefix ('' or '/live') to a node's URL. `certificates` is a directory of
+    """`routes` maps a path prefix ('' or '/live') to a node's URL, or to several comma-separated addresses after one scheme.
+    `certificates` is a directory of
     `burrow cert server`: then nginx serves HTTPS. Without `keep_alive` it opens a connection per request, as it does by
     default. `host_header` carries the client's Host. A 502 has `X-Connect-Time: -` if nginx could not connect."""
 
@@ -50,7 +51,8 @@ class Nginx:
         upstreams = locations = ''
         for number, (prefix, url) in enumerate(routes.items()):
             scheme, _, address = url.partition('://')
-            upstreams += f'upstream node{number} {{ server {address}; {"keepalive 64;" if keep_alive else ""} }}\n'
+            servers = ' '.join(f'server {one};' for one in address.split(','))
+            upstreams += f'upstream node{number} {{ {servers} {"keepalive 64;" if keep_alive else ""} }}\n'
             locations += LOCATION.format(
                 prefix=prefix, scheme=scheme, name=f'node{number}', path='/' if prefix else '', host_header=host_header,
                 keep_alive='proxy_http_version 1.1; proxy_set_header Connection "";' if keep_alive else '')
@@ -58,7 +60,8 @@ class Nginx:
         with open(os.path.join(self.directory, 'nginx.conf'), 'w', encoding='utf-8') as file:
             file.write(CONFIGURATION.format(port=self.port, tls=tls if certificates else '', upstreams=upstreams,
                                             locations=locations))
-        self.process = subprocess.Popen([PROGRAM, '-p', self.directory, '-c', 'nginx.conf', '-e', 'error.log'],
+        user = ['-g', 'user root;'] if os.geteuid() == 0 else []  # a user namespace has no other user
+        self.process = subprocess.Popen([PROGRAM, '-p', self.directory, '-c', 'nginx.conf', '-e', 'error.log', *user],
                                         stdin=subprocess.DEVNULL)
         self._wait_until_listening()
 

@@ -4,34 +4,30 @@ import json
 import os
 import re
 import subprocess
-import sys
 import tempfile
 
 from support.assertions import eq, that
 from support.burrow_node import ROOT, Client
 from support.conda_tools import conda_tools
+from support.isolation import enter_loopback_namespace
 from support.matrix import corner
 from support.npm import npm_package
 from support.ports import free_ports
 from conformance.sns.urls import NON_ASCII, endpoint_of
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-ISOLATED = 'BURROW_TEST_CLIENTS_ISOLATED'
 JAVASCRIPT_SDK, VALIDATOR = ('@aws-sdk/client-sns', '3.1183.0'), ('sns-validator', '0.3.5')
 OPENTOFU = 'opentofu=1.11.5', 'terraform-provider-aws=6.46.0'
 
 
-def enter_isolated_network():
-    """Installs the clients, and then starts this program again in its own network namespace."""
-    if os.environ.get(ISOLATED):
-        links = json.loads(subprocess.run(['ip', '-json', 'link', 'show', 'up'], capture_output=True, check=True).stdout)
-        eq([link['ifname'] for link in links if link], [], 'interfaces in the namespace')
-        subprocess.run(['ip', 'link', 'set', 'lo', 'up'], check=True)
-        return
+def install_clients():
     npm_package(*(VALIDATOR if corner.tls else JAVASCRIPT_SDK))
     if not corner.tls:
         conda_tools(*OPENTOFU)
-    os.execvpe('unshare', ['unshare', '--map-root-user', '--net', sys.executable, *sys.argv], {**os.environ, ISOLATED: '1'})
+
+
+def enter_isolated_network():
+    enter_loopback_namespace(install_clients)
 
 
 def run(sns, *command, directory=None, seconds=120, **environment):

@@ -1,0 +1,199 @@
+"""Revocation, expiry, rotation, outages, restarts and changes of the configuration."""
+import concurrent.futures
+import json
+import os
+import signal
+import time
+
+from oidc.setting import Setting, admin, checks, create_key, findings, new_setting, oidc_flags
+from oidc.sign_in import Visitor
+from oidc.sts import assume, outcome, use
+from support import releases
+from support.burrow_cluster import Cluster
+from support.burrow_node import BINARY, TREE, Client, Node
+from support.cli_run import burrow, cli
+from support.oidc_issuer import Issuer, Json, SigningKey, replace_file
+from support.ports import free_ports
+from support.waiting import eventually, wait
+
+ISSUER_UP = 'burrow_oidc_issuer_up{issuer="corp"}'
+
+
+def restart(site: Setting, hours_later: float = 0) -> None:
+    wait(lambda: os.path.exists(site.node.data + '/oidc-corp.json'), 'the signing keys to be stored')
+    site.node.kill()
+    site.node.environment = {'LD_PRELOAD': TREE + '/test/clock_offset.so', 'BURROW_CLOCK_OFFSET_MS': str(int(hours_later * 3600_000))}
+    site.node.start()
+
+
+def revocation(site: Setting) -> None:
+    node, token = site.node, site.issuer.token('anna')
+    keys, visitor = assume(node, token)['Credentials'], Visitor(site).sign_in(sub='anna')
+
+    def check(name: str, works: bool) -> None:
+        checks.equal(f'tokens, temporary credentials and cookies {name}',
+                     [site.status(token) == 200, use(node, keys) == 'ok', visitor.call('GET').status == 200], [works] * 3)
+    check('work', True)
+    admin(node, 'keys', action='disable', id=site.anna_key)
+    check('stop with their key', False)
+    admin(node, 'keys', action='enable', id=site.anna_key)
+    admin(node, 'tenants', action='suspend', tenant='shop')
+    check('stop with their tenant', False)
+    admin(node, 'tenants', action='resume', tenant='shop')
+    site.issuer.is_down = True
+    restart(site)
+    check('survive kill -9 while the provider is down', True)
+    checks.check('a metric reports the outage', eventually(lambda: site.metric(ISSUER_UP) == 0))
+    checks.check('and so does doctor', 'stored signing keys are used until' in str(findings(node, 'oidc')))
+    site.configure()
+    check('stop with their issuer', False)
+
+
+def rotation() -> None:
+    with new_setting() as site, concurrent.futures.ThreadPoolExecutor(40) as pool:
+        issuer, old = site.issuer, site.issuer.token('anna')
+        checks.equal('a token of the first signing key is cached', site.status(old), 200)
+        issuer.keys, before, began = [SigningKey('second')], issuer.key_fetches(), time.monotonic()
+        checks.equal('a rotation fails no token', set(pool.map(site.status, [issuer.token('anna') for _ in range(40)])), {200})
+        weak = SigningKey('weak', 1024)
+        issuer.keys += [weak, SigningKey('third')]
+        unknown = [issuer.keys[0].sign(issuer.claims('anna'), kid=str(n)) for n in range(20)]
+        checks.equal('nor does another soon after it; withdrawn, weak and unknown signing keys are 401',
+                     list(pool.map(site.status, [issuer.token('anna'), old, weak.sign(issuer.claims('anna')), *unknown])), [200] + [401] * 22)
+        checks.check('with at most one fetch in ten seconds', issuer.key_fetches() - before <= 1 + (time.monotonic() - began) // 10)
+        waiting = pool.submit(outcome, assume, site.node, unknown[0])
+        concurrent.futures.wait([waiting], 1)
+        checks.equal('a node stops cleanly while a token waits', site.node.kill(signal.SIGTERM), 0)
+
+
+def outage() -> None:
+    with new_setting('--oidc-refresh=1') as site:
+        issuer, node = site.issuer, site.node
+        token = issuer.token('anna', exp=time.time() + 40 * 3600)
+        key = admin(node, 'keys', action='create', tenant='shop', role='owner').json()['token']
+        site.status(token)
+        published, issuer.keys = issuer.keys, []
+        checks.check('a refresh drops the cached tokens of a withdrawn key', eventually(lambda: site.status(token) == 401))
+        issuer.keys, issuer.discovery['token_endpoint_auth_methods_supported'] = published, ['client_secret_post']
+        fetches = issuer.key_fetches()
+        wait(lambda: issuer.key_fetches() > fetches + 2, 'three refreshes')
+        visitor = Visitor(site).sign_in(sub='anna')
+        checks.equal('a provider may require client_secret_post', visitor.call('GET').status, 200)
+        restart(site, -0.2)
+        keys = assume(node, token, DurationSeconds=900)['Credentials']
+        restart(site, 0.2)
+        checks.equal('temporary credentials expire', use(node, keys), '403 ExpiredToken')
+        issuer.is_down = True
+        restart(site, 1.1)
+        checks.equal('a session lasts an hour', visitor.call('GET').status, 401)
+        checks.equal('a sign-in needs the provider', visitor.finish(visitor.start({'sub': 'anna'})).status, 503)
+        restart(site, 23)
+        unknown = SigningKey('new').sign(issuer.claims('anna'))
+        checks.equal('after 23 hours, known signing keys work and others are 503', [site.status(token), site.status(unknown)], [200, 503])
+        restart(site, 25)
+        checks.equal('after oidc.stale, only keys work', [site.status(token), outcome(assume, node, token), site.status(key), node.ready()],
+                     [503, '400 IDPCommunicationError', 200, True])
+        checks.check('doctor says so', 'its tokens get 503' in str(findings(node, 'oidc')))
+        issuer.is_down = False
+        checks.equal('the first token after the outage works', site.status(token), 200)
+
+
+def long_polls() -> None:
+    with new_setting() as site, concurrent.futures.ThreadPoolExecutor() as pool:
+        token, began = site.issuer.token('anna', exp=time.time() - 55), time.monotonic()
+        status = site.call(token, 'POST', 'shop/idle?wait=50&hide=9').status
+        checks.check('a long poll returns empty when its token expires', status == 204 and 4 < time.monotonic() - began < 40, status)
+        checks.check('the cached token is then refused', eventually(lambda: site.status(token) == 401, 1))
+        token = site.issuer.token('anna')
+        site.call(token, 'PUT', 'shop/idle/later?hide=999')
+        poll = pool.submit(site.call, token, 'POST', 'shop/idle?wait=50&hide=9')
+        wait(lambda: site.call(token, 'GET', 'shop/idle/~stats').json()['waiters'], 'the long poll')
+        site.configure()
+        checks.check('the removal of its issuer closes a long poll', isinstance(poll.exception(30), OSError))
+
+
+def configuration() -> None:
+    with new_setting('--oidc-refresh=1') as site, Issuer('east') as east, Issuer('west') as west:
+        node, token = site.node, site.issuer.token('anna')
+        keys = assume(node, token)['Credentials']
+        wrong: list[tuple[Json, str]] = [
+            ({'audience': None}, 'audience is required'), ({'url': 'ftp://127.0.0.1'}, 'must start with https://'),
+            ({'audiance': 'x'}, 'did you mean audience'), ({'token_file': 'x'}, 'needs kubernetes'), ({'name': '../x'}, 'name must'),
+            ({'ca': node.scratch + '/absent'}, 'absent'), ({'max_lifetime': 'long'}, 'max_lifetime must')]
+        for change, reason in wrong:
+            site.write('issuers', json.dumps([site.issuer.entry(**change)]))
+            checks.check(f'a wrong file is reported: {reason}', eventually(lambda: reason in node.log_tail()), node.log_tail(300))
+        checks.equal('the previous issuers stay', [site.status(token), site.metric('burrow_oidc_reload_failing')], [200, 1])
+        for flags, reason in ((oidc_flags(node.scratch + '/issuers'), 'max_lifetime must'), (oidc_flags('x')[:4], 'secret_key_file')):
+            with Node(arguments=flags) as refused:
+                try:
+                    refused.start()
+                except RuntimeError:
+                    pass
+                checks.check(f'a node does not start: {reason}', refused.process.poll() == 2 and reason in refused.log_tail(), refused.log_tail())
+        site.configure(site.issuer.entry(audience='other', max_lifetime='1h'))
+        checks.equal('another audience ends tokens and credentials', [site.status(token), use(node, keys)], [401, '403 InvalidClientTokenId'])
+        checks.equal('max_lifetime applies', [site.status(site.issuer.token('anna', aud='other', exp=time.time() + s)) for s in (3000, 4000)], [200, 401])
+        site.configure(site.issuer.entry(url=site.issuer.url[:-1]))
+        checks.check('discovery must report the same issuer', eventually(lambda: 'calls itself' in str(findings(node, 'oidc'))))
+        site.configure(site.issuer.entry(jwks_url=east.url + 'jwks'))
+        checks.equal('jwks_url replaces discovery', [site.status(east.token('anna', iss=site.issuer.url)), site.status(token)], [200, 401])
+        for cluster in (east, west):
+            cluster.discovery.update(issuer='kubernetes', jwks_uri=site.issuer.url + 'other/jwks')
+        site.configure(*(one.entry(url=None, kubernetes=one.url, token_file=site.write(one.name, one.name)) for one in (east, west)))
+        create_key(node, 'sub=pod', issuer='west')
+        wait(lambda: all(site.metric(f'burrow_oidc_issuer_up{{issuer="{name}"}}') for name in ('east', 'west')), 'both issuers')
+        checks.equal('two Kubernetes clusters with one issuer stay apart', [site.status(one.token('pod')) for one in (east, west)], [403, 200])
+        checks.check('token_file goes only to the API server', ('/openid/v1/jwks', 'Bearer west') in west.requests and
+                     not any(authorization for _, authorization in site.issuer.requests))
+
+
+def beside_keystone() -> None:
+    """The stand-in for Keystone only records requests, so a token that is sent for validation gets 503."""
+    with Issuer() as keystone, Issuer() as issuer, Node() as node:
+        keystone.is_down = True
+        file = replace_file(node.scratch + '/issuers', json.dumps([issuer.entry()]))
+        for auth, expected in (('keys,keystone,oidc', 403), ('keys,keystone', 401)):
+            node.arguments = ['--auth', auth, *oidc_flags(file)[2:], '--keystone-url', keystone.url + 'v3', '--keystone-password-file', file,
+                              '--keystone-ec2=true', f'--sqs=127.0.0.1:{free_ports(1)[0]}']
+            node.start()
+            tokens = issuer.token('anna'), issuer.token('anna', iss='other'), issuer.token('anna', iss=None)
+            checks.equal(f'{auth}: only a JWT without iss goes to Keystone',
+                         [Client(node.http, token=one).call('GET', '/v1.0/shop').status for one in tokens], [expected, 401, 503])
+            checks.equal('and no temporary access id does', use(node, {'AccessKeyId': 'BT_' + 'A' * 18, 'SecretAccessKey': 'x', 'SessionToken': 'x'}),
+                         '403 InvalidClientTokenId')
+            node.kill()
+
+
+def recovery() -> None:
+    with Issuer() as issuer, Cluster(arguments=['--shards=2']) as cluster:
+        node, file = cluster[0], replace_file(cluster.directory + '/issuers', json.dumps([issuer.entry()]))
+        for member in cluster.members:
+            member.arguments += [*oidc_flags(file), f'--sqs=127.0.0.1:{free_ports(1)[0]}']
+        cluster.form()
+        cluster.wait(cluster.settled, 120, 'the cluster')
+        admin(node, 'tenants', action='create', tenant='shop')
+        create_key(node, 'sub=anna', label='app')
+        keys = assume(cluster[1], issuer.token('anna'))['Credentials']
+        checks.equal('temporary credentials work at every node', [use(member, keys) for member in cluster.members], ['ok'] * 3)
+        for member in cluster.members:
+            member.kill(signal.SIGTERM if member is node else signal.SIGKILL)
+        recovered = burrow('recover', node.data, '--reason', 'two zones are lost', '--yes')
+        cluster.grow(last=1)
+        checks.check('and after burrow recover', use(node, keys) == 'ok', recovered)
+
+
+def upgrade() -> None:
+    with Issuer() as issuer, Cluster(1, ['--shards=2', '--upgrade-finalize=manual']) as cluster:
+        node = cluster[0]
+        node.program = releases.program('0.3.0', [])
+        cluster.grow()
+        node.kill(signal.SIGTERM)
+        node.program = BINARY
+        node.arguments += oidc_flags(replace_file(cluster.directory + '/issuers', json.dumps([issuer.entry()])))
+        cluster.grow()
+        refused = admin(node, 'keys', action='create', role='operator', issuer='corp', claims=['sub=anna'])
+        checks.check('such keys wait for a finalized upgrade', refused.status == 503 and b'finalize' in refused.body, refused.body)
+        cli(node, 'upgrade', 'finalize', '--yes')
+        create_key(node, 'sub=anna', role='operator')
+        checks.equal('and then work', Client(node.admin, token=issuer.token('anna')).call('GET', '/admin/v1/keys').status, 200)
