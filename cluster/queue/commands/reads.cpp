@@ -7,6 +7,7 @@
 #include "cluster/queue/commands/partitions/revision_check.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/schedules/schedules.hpp"
+#include "cluster/queue/commands/subscriptions/lifecycle.hpp"
 #include "cluster/queue/commands/subscriptions/views.hpp"
 #include "cluster/queue/commands/sweep.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
@@ -148,7 +149,7 @@ queue_summary summary_of(const queue_state& q) {
   if (s.is_delivery_queue) s.delivery = health_of(q.record);
   if (q.record.rules.is_topic()) s.topic = q.record.incarnation.topic;
   s.schedules = static_cast<std::uint32_t>(q.record.schedules.count);
-  s.subscriptions = static_cast<std::uint32_t>(q.record.fanout.subscribers.size());
+  s.subscriptions = static_cast<std::uint32_t>(std::ranges::count(q.record.fanout.subscribers, false, is_closed));
   const queue_partition& own = q.record.partition;
   s.partition = own.index;
   s.partitions = static_cast<std::uint8_t>(own.layout.partitions());

@@ -79,7 +79,7 @@ checked<queue::subscription_options> endpoint_options(const request& r, std::str
 /// A native queue without settings exists only while it has messages, so it would lose copies whenever its workers have
 /// caught up. Such a queue gets empty settings.
 step keep_queue(const request& r, const std::string& name, const step& then) {
-  if (name.empty()) return then;
+  if (!sqs::is_queue_name(name)) return then; // there is none, or it is hidden from the key
   const queue_ref target{r.by.names.tenant, name};
   const auto store_settings = [&r, target, then](const queue::stats_answer& stats) -> step {
     const queue::queue_summary& found = stats.summary;
@@ -91,7 +91,9 @@ step keep_queue(const request& r, const std::string& name, const step& then) {
       return reply.problem == errc::ok ? then : step(error{reply.problem});
     });
   };
-  return perform<queue::stats_answer>(target, queue::queue_stats{}, store_settings);
+  // The subscription is stored, so a shard that is down must not fail the request.
+  return on_failure(perform<queue::stats_answer>(target, queue::queue_stats{}, store_settings),
+                    [then](const error&) { return then; });
 }
 
 step keep_targets(const request& r, const queue::subscription_options& options, const step& then) {

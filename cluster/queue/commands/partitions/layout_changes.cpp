@@ -66,6 +66,7 @@ layout_plan plan_layout(work& w, queue_state& q, const configure& what, const se
   if (what.action == configure_action::forget && what.deletes_queue) {
     planned.ending = true;
   } else {
+    if (std::ranges::any_of(q.record.fanout.subscribers, is_closed)) return {errc::busy};
     if (!allows_partitions(q, next) || !grow_to(planned, next.rules.partitions.value_or(1), what.new_shards))
       return {errc::invalid_settings};
     if (may_raise_keyed(w, q, what, planned)) planned.keyed = static_cast<std::uint8_t>(planned.shards.size());

@@ -21,6 +21,9 @@ namespace {
 constexpr std::uint16_t version_keeps_backlog = 6;
 /// A subscription that ends still delivers its backlog to a healthy queue, and a deletion counts what it drops.
 constexpr std::uint16_t version_closing = version_0_4;
+constexpr duration closed_check_interval{1000};
+/// The expiry of a closed subscription in the record of its source.
+constexpr instant closed_expiry{1};
 
 message_id parsed_id(const stored_subscription& x) { return message_id::parse26(x.record.id).value(); }
 
@@ -45,8 +48,8 @@ void store_subscription(work& w, const stored_subscription& x, const stored_subs
   queue_state& source = w.open(x.source);
   auto& list = source.record.fanout.subscribers;
   const auto at = std::ranges::lower_bound(list, parsed_id(x), {}, &subscriber::id);
-  const subscriber entry = x.is_closed ? subscriber{parsed_id(x), instant{1}} // expired long ago
-                                       : subscriber{parsed_id(x), expires, copies_arrivals};
+  const subscriber entry =
+      x.is_closed ? subscriber{parsed_id(x), closed_expiry} : subscriber{parsed_id(x), expires, copies_arrivals};
   if (before != nullptr)
     *at = entry;
   else
@@ -129,16 +132,39 @@ bool has_copies_under_way(work& txn, const stored_subscription& stored) {
          !delivery.rules.pause_take.value_or(false) && !delivery.rules.has_rate();
 }
 
+/// Keeps later subscriptions to the same queue from overtaking a closed one, until after its next check.
+void hold_successors(work& txn, const queue_state& source, const message_id& closed_id) {
+  const auto delivery_of = [&](const message_id& id) -> queue_state& {
+    return txn.open({source.ref.tenant, delivery_queue_name(source.ref.queue, id.text26())});
+  };
+  const queue_record& closed = delivery_of(closed_id).record;
+  if (!closed.fanout.target || closed.messages() == 0) return;
+  for (const subscriber& one : source.record.fanout.subscribers) {
+    queue_state& other = delivery_of(one.id);
+    auto& target = other.record.fanout.target;
+    const bool is_later = !is_closed(one) || other.record.incarnation.created > closed.incarnation.created;
+    if (!is_later || !target || target->queue != closed.fanout.target->queue) continue;
+    target->retry_at = std::max(target->retry_at, txn.now() + 2 * closed_check_interval);
+    other.changed = true;
+  }
+}
+
+void wait_for_closed(work& txn, const queue_state& source) {
+  for (const subscriber& one : source.record.fanout.subscribers)
+    if (is_closed(one)) hold_successors(txn, source, one.id);
+}
+
 /// Erases the subscription, or closes it and checks again a second later.
 void end_subscription(work& txn, const stored_subscription& stored) {
   if (!has_copies_under_way(txn, stored)) return erase_subscription(txn, stored);
-  static_cast<void>(txn.open(stored.source));
+  const queue_state& source = txn.open(stored.source);
   if (!txn.ok()) return;
   stored_subscription closed = stored;
   closed.is_closed = true;
   if (!has_expired(stored, txn.now())) closed.record.ttl = duration{0}; // tells a deletion from an expiry
-  closed.record.expires = txn.now() + std::chrono::seconds(1);
+  closed.record.expires = txn.now() + closed_check_interval;
   store_subscription(txn, closed, &stored);
+  hold_successors(txn, source, parsed_id(closed));
 }
 
 bool has_backlog_to_keep(work& txn, const stored_subscription& stored) {
@@ -275,6 +301,9 @@ subscription_reply create_subscription(work& w, queue_state& source, const subsc
   queue_state& q = w.open({source.ref.tenant, delivery_queue_name(source.ref.queue, what.id)});
   if (const auto same = find_same_target(w, source, what)) return {errc::subscription_exists, view_of(w, *same)};
   const errc problem = check_room(w, source, q, what);
+  const bool is_full = problem == errc::too_many_subscriptions || problem == errc::quota_exceeded;
+  if (is_full && std::ranges::any_of(source.record.fanout.subscribers, is_closed))
+    return {errc::busy}; // it will make room
   if (problem != errc::ok || !w.ok()) return {problem};
   stored_subscription x{.source = source.ref, .record = {.id = what.id, .created = w.now()}, .number = w.number()};
   apply_members(w, what, x);
@@ -285,6 +314,7 @@ subscription_reply create_subscription(work& w, queue_state& source, const subsc
   apply_rate(w, q, what);
   configure_delivery(w, q, x, what.paused);
   store_subscription(w, x, nullptr);
+  wait_for_closed(w, source);
   return {errc::ok, view_of(w, x)};
 }
 
@@ -325,10 +355,13 @@ subscription_reply change_subscription(work& w, queue_state& source, const subsc
     follow_source(w, source, q); // the source may have changed before the upgrade
   }
   store_subscription(w, x, &*before);
+  wait_for_closed(w, source);
   return {errc::ok, view_of(w, x)};
 }
 
 } // namespace
+
+bool is_closed(const subscriber& one) { return one.expires == closed_expiry; }
 
 subscription_reply run(work& w, queue_state& source, const subscribe& what) {
   if (what.action == subscribe_action::create) return create_subscription(w, source, what);

@@ -7,6 +7,9 @@
 
 namespace burrow::queue {
 
+/// Whether the subscription has ended, and only remains until its backlog has moved.
+[[nodiscard]] bool is_closed(const subscriber& one);
+
 [[nodiscard]] subscription_reply run(work& w, queue_state& source, const subscribe& what);
 
 /// Deletes the subscriptions of a source, or the subscription of a delivery queue. Check w.ok().

@@ -20,11 +20,15 @@ struct closing_fixture : subscriptions_fixture {
   /// Completes all moves, and returns their number.
   std::size_t complete_moves(bool are_refused = false) {
     std::size_t count = 0;
+    log_index last_entry;
     for (int round = 0; round < 30; ++round) {
       pass(1s);
       tick();
       queue::left command{far, {}};
-      for (const auto& move : leaving().items) command.numbers.push_back(move.number);
+      for (const auto& move : leaving().items) {
+        command.numbers.push_back(move.number);
+        CHECK((are_refused || std::exchange(last_entry, move.what.body.index) <= move.what.body.index));
+      }
       if (are_refused) command.refused = command.numbers;
       run({{{}, {}, command}});
       count += command.numbers.size();
@@ -57,11 +61,14 @@ TEST_CASE_FIXTURE(closing_fixture, "closing: waiting copies reach a healthy queu
   CHECK(stats().discards.empty());
 }
 
-TEST_CASE_FIXTURE(closing_fixture, "closing: the same target can be subscribed again") {
+TEST_CASE_FIXTURE(closing_fixture, "closing: the same target can be subscribed again, without overtaking") {
   add(erase_command(1));
-  add(queue_subscription(2, "target", far));
+  auto successor = queue_subscription(2, "target", far);
+  successor.ttl = 20s;
+  add(successor);
   put(items(1));
-  add(erase_command(2));
+  SUBCASE("and deleted again") { add(erase_command(2)); }
+  SUBCASE("and expire") {}
   CHECK(complete_moves() == copies + 1);
 }
 
