@@ -113,7 +113,7 @@ std::optional<certificate_pair> node_authority(const std::string& directory, int
   return out;
 }
 
-int node(const cli_context& context) {
+int create_node_certificate(const cli_context& context) {
   const auto ca = context.option("ca"), out = context.option("out");
   if (ca.empty() || out.empty())
     return cli_error(exit_usage, "--ca DIRECTORY and --out DIRECTORY are required\n"
@@ -352,7 +352,7 @@ std::vector<cli_command> cert_commands() {
        "Create node certificates (NAME.key, NAME.pem) signed by the cluster's CA. NAME must match burrow serve --node.",
        "  burrow cert node n1 n2 n3 --ca ./certs --out ./certs\n  burrow cert node b --ca ./certs --out ./b --days "
        "90\n",
-       cert_node_flags, 1, 100, node},
+       cert_node_flags, 1, 100, create_node_certificate},
       {"cert server", "burrow cert server NAME... --out DIRECTORY [--ca DIRECTORY] [--days N] [--force | --keep]",
        "Create the HTTPS server certificate (http.key, http.pem). This also creates its CA (http-ca.pem) if there is "
        "none.",
