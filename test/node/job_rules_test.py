@@ -123,7 +123,9 @@ def retry_now(shop: Shop) -> None:
     checks.equal('queue retry succeeds', cli(shop.node, 'queue', 'retry', 'shop/sync').returncode, 0)
     checks.check('exactly the failed jobs become visible',
                  eventually(lambda: {name for name, item in shop.messages('sync').items() if not item['hide']} == failed))
-    checks.equal('a running job keeps its claim', shop.call('POST', 'sync/~ack', {'messages': [running]}).json()['failed'], 0)
+    entries = [{**running, 'outcome': 'Retry'}, {**running, 'outcome': 'retry'}, *({'id': name} for name in failed)]
+    checks.equal('a running job keeps its claim, and ~ack can mix outcomes with deletions',
+                 [result['status'] for result in shop.call('POST', 'sync/~ack', {'messages': entries}).json()['results']], [400] + [204] * 7)
     checks.check('an unused queue has nothing to retry', 'no job' in cli(shop.node, 'queue', 'retry', 'shop/unused').stdout)
 
 

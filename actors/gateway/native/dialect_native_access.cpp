@@ -31,9 +31,12 @@ rate_class native_dialect::rate_class_of(const http_request& head) const {
   if (kind == place_kind::extend) return rate_class::settles;
   if (kind != place_kind::message && kind != place_kind::ack && kind != place_kind::settle) return rate_class::ordinary;
   parameters query;
-  if (read_parameters(head.query, {kind == place_kind::message ? with_detail : with_take}, query) ||
+  if (read_parameters(head.query,
+                      {kind == place_kind::message ? std::uint32_t{with_detail | with_hide} : std::uint32_t{with_take}},
+                      query) ||
       query.detail.value_or(detail_level::none) >= detail_level::body)
     return rate_class::ordinary;
+  if (kind == place_kind::message && head.method == http_method::post && !query.hide) return rate_class::ordinary;
   if (!query.take) return rate_class::settles;
   // A poll with an empty list is only a take.
   constexpr std::string_view shortest = R"({"messages":[{"id":"a"}]})";

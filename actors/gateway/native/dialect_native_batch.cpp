@@ -7,6 +7,7 @@
 #include "actors/gateway/native/export/topic_json.hpp"
 #include "actors/gateway/native/idempotency.hpp"
 #include "actors/gateway/native/settle_json.hpp"
+#include "cluster/base/nearest.hpp"
 #include "cluster/queue/types/retention.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/queue/types/version_needed.hpp"
@@ -128,9 +129,16 @@ http_response batch_response(std::size_t failed, const std::string& results) {
   return out;
 }
 
-/// Whether an entry of ~ack has an outcome other than the deletion that ~ack means.
+/// Whether an entry of ~ack has an outcome other than the deletion that ~ack means, even a misspelt one.
 bool keeps_message(const receipt_entry& entry) {
-  return entry.report.kind().value_or(queue::job_outcome::done) != queue::job_outcome::done;
+  constexpr std::size_t quoted_bytes_max = 16;
+  const auto& report = entry.report;
+  if (const auto kind = report.kind()) return *kind != queue::job_outcome::done;
+  if (!report.outcome.starts_with('"') || report.outcome.size() > quoted_bytes_max) return false;
+  std::string name{report.outcome.substr(1, report.outcome.size() - 2)};
+  for (char& c : name) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 32) : c;
+  const std::vector<std::string> keeping{"retry", "reject", "release"};
+  return nearest(name, keeping).has_value();
 }
 
 /// The first field of the batch that has no effect; empty if there is none.
@@ -314,6 +322,9 @@ plan native_dialect::by_receipts(const http_request& request, const queue_ref& q
         continue;
       }
       r->add_to(target.guard);
+    } else if (context->settles && !has_job_progress(options_)) {
+      context->refused.push_back({i, problem_type::receipt_required});
+      continue;
     }
     if (context->settles) reports.push_back({target.id, target.guard, report.outcome, report.after, report.error});
     targets.push_back(std::move(target));

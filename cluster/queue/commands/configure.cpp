@@ -197,7 +197,8 @@ void change_settings(work& w, queue_state& q, const configure& what, settings_re
   if (what.applies_retention && !forgets && w.version() >= version_retention)
     begin_retention(w, q, before.rules, what.fallback.ttl);
   else if (!r.fanout.is_delivery)
-    out.extends_ttls = extend_retention(w, q, before.rules, what.fallback.ttl);
+    out.extends_ttls =
+        extend_retention(w, q, before.rules, what.fallback.ttl) && (q.exists() || before.rules.partitions);
   if (w.ok()) after_settings_change(w, q, before.rules);
   if (plan.next && w.ok()) commit_layout(w, q, what, *std::move(plan.next));
   out.value = next;

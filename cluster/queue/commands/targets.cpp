@@ -31,6 +31,12 @@ std::optional<held> locate(work& w, queue_state& q, const Target& t) {
   return t.id.empty() ? std::nullopt : find(w, q, t.id);
 }
 
+bool is_about_claim(work&, const target&) { return false; }
+/// A batch of ~ack can mix outcomes with plain deletions.
+bool is_about_claim(work& txn, const settle_target& report) {
+  return report.outcome != job_outcome::done || txn.version() < version_job_progress;
+}
+
 // `refused` is what stands against all of them, whoever they are. `act` may refuse a message, if it changes nothing.
 template <class Target, class Act>
 targets_reply each(work& w, queue_state& q, const std::vector<Target>& targets, errc refused, Act act) {
@@ -53,7 +59,7 @@ targets_reply each(work& w, queue_state& q, const std::vector<Target>& targets, 
     if (result.problem == errc::ok && !h) result.problem = errc::message_not_found;
     const bool is_held = h && h->item().claimed && h->item().hidden_until > w.now();
     if (result.problem == errc::ok && t.guard.held && !is_held) result.problem = errc::receipt_stale;
-    const bool needs_receipt = std::same_as<Target, settle_target> || q.record.rules.require_receipt.value_or(false);
+    const bool needs_receipt = is_about_claim(w, t) || q.record.rules.require_receipt.value_or(false);
     if (result.problem == errc::ok && !t.guard.receipt && needs_receipt) result.problem = errc::receipt_required;
     if (result.problem == errc::ok) result.problem = refused;
     if (result.problem != errc::ok) continue;
@@ -114,7 +120,9 @@ targets_reply run(work& txn, queue_state& queue, const settle& command) {
 }
 
 done_reply run(work& txn, queue_state& queue, const retry_jobs&) {
+  const delivery_health health = queue.record.fanout.health;
   if (queue.exists()) retry_backlog(txn, queue);
+  if (health.is_gone) queue.record.fanout.health = health; // it explains the pause, which stays
   return {};
 }
 

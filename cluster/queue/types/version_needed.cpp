@@ -124,7 +124,10 @@ std::uint16_t version_of(const change& command) {
   return command.due ? version_long_delays : version_for(command.targets);
 }
 std::uint16_t version_of(const retry_jobs&) { return version_job_progress; }
-std::uint16_t version_of(const settle&) { return version_jobs; }
+std::uint16_t version_of(const settle& command) {
+  const auto has_receipt = [](const settle_target& one) { return one.guard.receipt.has_value(); };
+  return std::ranges::all_of(command.targets, has_receipt) ? version_jobs : version_job_progress;
+}
 std::uint16_t version_of(const remove& command) { return version_for(command.targets); }
 std::uint16_t version_of(const purge& command) {
   return command.overflow ? version_whole_queue_limits : version_if(command.forget_ids, version_groups);

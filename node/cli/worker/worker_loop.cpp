@@ -38,9 +38,9 @@ bool is_from_node(const request_status& status) {
   return status.ok() || (!status.type.empty() && status.code != 404 && status.code != 405);
 }
 
-/// One lost worker is usually a crash of its machine, so it counts only if few attempts are left.
+/// One lost worker is usually a crash of its machine, so it counts only before the last attempt.
 bool may_kill_worker(const claimed_message& message, std::uint64_t max_claims) {
-  return message.expired_claims >= (max_claims > 0 && message.attempt + 1 >= max_claims ? 1U : 2U);
+  return message.expired_claims >= (max_claims > 0 && message.attempt >= max_claims ? 1U : 2U);
 }
 
 /// The exit code if no retry can help. 404 is not among these: it comes from a node that is not upgraded yet.
@@ -216,7 +216,9 @@ void worker_loop::isolate_suspect(job_map::iterator first, std::uint64_t max_cla
     const auto& group = job.second.fifo_group;
     return (group.empty() || groups.insert(group).second) && may_kill_worker(*job.second.message, max_claims);
   });
-  if (suspect == jobs_.end()) return;
+  claims_singly_ = suspect != jobs_.end();
+  if (!claims_singly_) return;
+  suspect->second.started = now;
   const bool is_busy =
       std::any_of(jobs_.begin(), first, [](const auto& job) { return job.second.state != phase::finished; });
   // Another job could kill the worker while this one waits, which must not cost it its last attempt.
@@ -316,7 +318,10 @@ void worker_loop::check_deadlines(instant now) {
   if (options_.max_jobs && jobs_run_ >= *options_.max_jobs && unfinished() == 0) stop({}, now);
   for (auto at = jobs_.begin(); at != jobs_.end(); ++at) {
     auto& job = at->second;
-    if (job.state == phase::waiting && grace_ends_) {
+    // Another worker may be idle.
+    const bool yields = job.state == phase::waiting && job.runs_alone && await_time(job.started + options_.hide, now);
+    if (yields) drains_until_ = now + options_.hide;
+    if (yields || (job.state == phase::waiting && grace_ends_)) {
       job.state = phase::finished;
       job.result = {.kind = outcome::release};
     }
@@ -402,7 +407,8 @@ void worker_loop::plan_settlement(instant now) {
   // Outcomes that cannot be reported must not pile up.
   const bool may_claim = !is_polling && jobs_.size() - unfinished() <= entries_max &&
                          (unfinished() == 0 || await_time(drains_until_, now));
-  if (may_claim && await_time(claims_paused_until_, now)) next.limit = claimable();
+  if (may_claim && await_time(claims_paused_until_, now))
+    next.limit = claims_singly_ ? std::min<std::size_t>(claimable(), 1) : claimable();
   if (!next.entries.empty()) {
     next.via = lane::settle; // without a wait, because the results are needed now
   } else if (next.limit == 0) {

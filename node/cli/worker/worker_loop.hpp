@@ -75,7 +75,7 @@ class worker_loop {
     bool runs_alone = false; ///< it may be what killed its earlier workers
     cancel_reason cancelled = cancel_reason::none;
     instant confirmed; ///< when the last request that claimed or extended it was sent
-    instant started;
+    instant started;   ///< or, while it waits to run alone, since when it does
     std::optional<duration> elapsed; ///< set if it ran
     job_result result;
     instant report_at; ///< not before, after a node has refused the outcome
@@ -128,6 +128,7 @@ class worker_loop {
   actions actions_;
   instant wake_at_, claims_paused_until_, keyless_until_;
   instant drains_until_; ///< before that, only an idle worker claims
+  bool claims_singly_ = false; ///< the last claim had a job that must run alone, so the next probably has too
   std::optional<instant> grace_ends_, give_up_at_;
   int first_signal_ = 0;
   instant first_signal_at_;

@@ -185,6 +185,14 @@ TEST_CASE_FIXTURE(progress_fixture, "job progress: a retry that does not fit int
     pass(1min);
     CHECK(dead_letters().at(0).dead_letter.value().reason == "expired");
   }
+  SUBCASE("does so after an expired claim, however late the sweep comes") {
+    rules.retry_delay_s = 10;
+    add_rule();
+    start_job(1s);
+    pass(1min);
+    tick();
+    CHECK(dead_letters().size() == 1);
+  }
   SUBCASE("runs early once without a rule") {
     CHECK(report(start_job(), job_outcome::retry, 10s).delay == 1s);
     pass(1s);

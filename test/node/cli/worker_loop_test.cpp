@@ -157,7 +157,7 @@ TEST_CASE_FIXTURE(driven_loop, "worker loop: a job that has lost its workers run
   CHECK(respond(release, reply_to(release), 1300).requests.empty());
   loop.on_result(1, {}, now);
   const auto done = only_request(1400);
-  CHECK(done.limit == (is_kept ? 0U : 3U));
+  CHECK(done.limit == (is_kept ? 0U : 1U));
   CHECK(respond(done, reply_to(done), 1500).starts.size() == (is_kept ? 1U : 0U));
 }
 

@@ -145,7 +145,7 @@ target_result queue_model::job_rules::settle_one(turn& t, messages::iterator at,
     if (item.hidden_until == no_instant) return {errc::ok, item, settled_state::visible};
     return {errc::ok, item, settled_state::delayed, item.hidden_until - t.now()};
   };
-  if (item.rerun_at != no_instant) {
+  if (item.rerun_at != no_instant && report.guard.receipt) {
     rerun(t.ref, *at, t.now());
     return staying();
   }
@@ -192,7 +192,7 @@ reply queue_model::job_rules::report(turn& t, const queue::settle& command) cons
     const auto found = std::get<targets_reply>(model.targets(t, {{one.id, one.guard}}, &nothing)).items.at(0);
     if (!found.item)
       out.items.push_back(found);
-    else if (!one.guard.receipt)
+    else if (!one.guard.receipt && (one.outcome != job_outcome::done || model.version < 7))
       out.items.push_back({errc::receipt_required, std::nullopt});
     else
       out.items.push_back(settle_one(t, t.at(found.item->place), one));

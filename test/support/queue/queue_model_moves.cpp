@@ -142,12 +142,17 @@ void queue_model::settle_queue(const queue_ref& ref, instant now) {
   const auto rule = rules_of(ref).dead_letter;
   auto& list = queues[ref];
   messages away;
+  const auto ended_in_time = [&](const message& m) { return version >= 7 && m.hidden_until < m.expires; };
+  const auto was_spent = [&](const entry& e) {
+    return sqs_rules{*this}.outlives_expiry(ref, e) ||
+           (ended_in_time(e.m) && is_doomed(ref, e.m) && !sqs_rules{*this}.has_sqs_rule(ref));
+  };
   for (auto at = list.begin(); at != list.end();) {
     entry& e = *at;
     const bool gone = e.m.is_gone(now), due = e.m.hidden_until != no_instant && e.m.hidden_until <= now;
-    const bool moves = gone ? sqs_rules{*this}.outlives_expiry(ref, e) || (rule && rule->expired && may_go_on(e.m))
+    const bool moves = gone ? was_spent(e) || (rule && rule->expired && may_go_on(e.m))
                             : due && is_doomed(ref, e.m) && !sqs_rules{*this}.has_sqs_rule(ref);
-    const bool gives_up = !gone && due && job_rules{*this}.lacks_time(ref, e.m);
+    const bool gives_up = due && (!gone || ended_in_time(e.m)) && job_rules{*this}.lacks_time(ref, e.m);
     if (gives_up) e.m.lateness = late_retry::given_up;
     if (moves || gives_up) away.push_back(e);
     if (gone || moves || gives_up) {
@@ -158,7 +163,7 @@ void queue_model::settle_queue(const queue_ref& ref, instant now) {
     ++at;
   }
   for (auto& e : away) {
-    const bool expired = e.m.is_gone(now) && !sqs_rules{*this}.outlives_expiry(ref, e);
+    const bool expired = e.m.is_gone(now) && !was_spent(e);
     send_off(ref, std::move(e), now, expired);
   }
 }

@@ -4,6 +4,7 @@
 #include "cluster/queue/commands/moves/receiving.hpp"
 #include "cluster/queue/commands/subscriptions/copies.hpp"
 #include "cluster/queue/indexes/message_iterator.hpp"
+#include "cluster/queue/types/back_off.hpp"
 #include "cluster/queue/types/compat/implied_rules.hpp"
 #include "cluster/queue/types/retention.hpp"
 
@@ -39,12 +40,19 @@ bool is_over_limit(work& w, const queue_state& q, const message& m) {
          !lacks_target(w, q);
 }
 
+/// Whether its claim ran out before its ttl did, but the sweep has come only after both.
+bool is_overdue_claim(work& txn, const message& item) {
+  return item.claimed && item.hidden_until < item.ttl_end() && !is_replaced(item) &&
+         txn.version() >= version_job_progress;
+}
+
 /// Why an expired message moves; nothing if it is dropped. One that only waited for the next claim is not lost.
 std::optional<dead_letter_cause> reason_to_move(work& w, const queue_state& q, const held& h) {
   const message& m = h.item();
   const auto& rule = q.record.rules.dead_letter;
   if (m.rejected && can_send_off(w, q, m)) return dead_letter_cause::rejected;
   if (m.lateness == late_retry::given_up && can_send_off(w, q, m)) return dead_letter_cause::expired;
+  if (is_overdue_claim(w, m) && leaves_when_released(w, q.record, m)) return dead_letter_cause::max_claims;
   const bool timed_out = h.now.ended || m.hidden_until <= m.expires;
   // Even if its dead-letter queue refused it earlier: that queue may exist by now.
   if (rule && timed_out && follows_retention(source_under_rule(q.record.rules, *rule, m)) && is_over_limit(w, q, m))
@@ -53,6 +61,8 @@ std::optional<dead_letter_cause> reason_to_move(work& w, const queue_state& q, c
 }
 
 void move_or_drop(work& w, queue_state& q, held& h) {
+  if (is_overdue_claim(w, h.item()) && is_back_off_late(q.record, h.item()) && can_send_off(w, q, h.item()))
+    h.item().lateness = late_retry::given_up;
   const auto why = reason_to_move(w, q, h);
   if (!w.ok()) return;
   if (why)
@@ -147,6 +157,11 @@ bool leaves_when_released(work& w, const queue_record& q, const message& m) {
 
 bool can_send_off(work& txn, const queue_state& queue, const message& item) {
   return queue.record.rules.dead_letter && may_be_dead_lettered(item) && !lacks_target(txn, queue) && txn.ok();
+}
+
+bool is_back_off_late(const queue_record& queue, const message& item) {
+  return item.lateness != late_retry::unknown && item.claimed && queue.rules.has_back_off() &&
+         !is_doomed(queue, item) && !fits_ttl(back_off(queue.rules, item), item, item.hidden_until);
 }
 
 bool is_spent(work& w, const queue_state& q, const held& h) {

@@ -42,4 +42,7 @@ std::optional<move_key> move_on(work& txn, queue_state& source, const held& load
 /// `messages_max` of them.
 void advance_lines(work& w, std::size_t messages_max);
 
+/// Whether the back-off after a claim that has run out does not fit into the ttl.
+[[nodiscard]] bool is_back_off_late(const queue_record& queue, const message& item);
+
 } // namespace burrow::queue

@@ -5,8 +5,9 @@
 namespace burrow::queue {
 namespace {
 
-bool all_have_receipts(const std::vector<target>& targets) {
-  return std::ranges::all_of(targets, [](const target& one) { return one.guard.receipt.has_value(); });
+template <class Target>
+bool all_have_receipts(const std::vector<Target>& targets) {
+  return std::ranges::all_of(targets, [](const Target& one) { return one.guard.receipt.has_value(); });
 }
 
 /// Whether the layout decides where a request has to go. A claim or task stays on its shard whatever the layout
@@ -14,7 +15,7 @@ bool all_have_receipts(const std::vector<target>& targets) {
 struct depends_on_layout {
   bool operator()(const change& x) const { return !all_have_receipts(x.targets); }
   bool operator()(const remove& x) const { return !all_have_receipts(x.targets); }
-  bool operator()(const settle&) const { return false; } // it acts only with a receipt
+  bool operator()(const settle& x) const { return !all_have_receipts(x.targets); }
   bool operator()(const renew&) const { return false; }
   bool operator()(const unclaim&) const { return false; }
   bool operator()(const get_claim&) const { return false; }

@@ -26,9 +26,10 @@ class claim_ending {
   void release(duration delay) {
     if (item_.claims > 0) --item_.claims;
     restart_default_ttl(delay);
-    // The webhook sender releases what it has not tried.
-    if (!queue_.record.fanout.is_delivery && !is_past_ttl() && lacks_time_for(delay)) return give_up();
-    wait(delay);
+    if (delay > duration{0}) item_.expired_claims = 0;        // it has run, and its worker has survived
+    const bool is_untried = queue_.record.fanout.is_delivery; // by the webhook sender
+    if (!is_untried && !is_past_ttl() && lacks_time_for(delay)) return give_up();
+    wait(delay, is_untried);
     mark_postponed(txn_, loaded_);
     save(txn_, queue_, loaded_);
   }
@@ -74,9 +75,9 @@ class claim_ending {
   }
 
   /// The receipt becomes stale, so a late heartbeat cannot shorten the delay.
-  void wait(duration delay) {
+  void wait(duration delay, bool must_run_again = false) {
     const instant now = txn_.now();
-    if (txn_.version() < version_job_progress) {
+    if (txn_.version() < version_job_progress || must_run_again) {
       delay = cut_to_ttl(delay, item_, now);
     } else if (!fits_ttl(delay, item_, now) && item_.lateness != late_retry::shortened) {
       delay = cut_to_ttl(delay, item_, now);
@@ -112,17 +113,11 @@ class claim_ending {
   target_result& result_;
 };
 
-/// Whether the back-off after a claim that has run out does not fit into the ttl.
-bool is_back_off_late(const queue_record& queue, const message& item) {
-  return item.lateness != late_retry::unknown && item.claimed && queue.rules.has_back_off() &&
-         !is_doomed(queue, item) && !fits_ttl(back_off(queue.rules, item), item, item.hidden_until);
-}
-
 } // namespace
 
 errc apply_outcome(work& txn, queue_state& queue, held& loaded, const settle_target& report, target_result& result) {
   message& item = loaded.item();
-  if (is_replaced(item)) { // the outcome is that of the previous body
+  if (is_replaced(item) && report.guard.receipt) { // the outcome is that of the previous body
     rerun(txn, queue, loaded);
     report_delay(item, txn.now(), result);
     return errc::ok;

@@ -35,8 +35,8 @@ class Claim {
     this.fifoGroup = isFifo ? this.job.group : null;
     this.confirmedAt = sentAt; // of the last request that claimed or extended it
     this.receivedAt = receivedAt;
-    // It has to run alone. One lost worker is usually a crash of its machine, and counts only if few attempts are left.
-    this.isSuspect = (message.expired_claims ?? 0) >= (maxClaims && this.job.attempt + 1 >= maxClaims ? 1 : 2);
+    // It has to run alone. One lost worker is usually a crash of its machine, and counts only for a last attempt.
+    this.isSuspect = (message.expired_claims ?? 0) >= (this.job.isLastAttempt ? 1 : 2);
   }
 
   /** @param {Outcome} outcome */

@@ -71,6 +71,7 @@ class Consumer {
   #graceEnds = Infinity;
   #giveUpAt = Infinity;
   #hasReachedNode = false;
+  #claimsSingly = false; // the last claim had a job that must run alone, so the next probably has too
   #lastWarning = '';
 
   /**
@@ -113,10 +114,10 @@ class Consumer {
    */
   claim(now, limit, wait) {
     const exchange = settlement(this.claims.reportable(now), now);
-    exchange.limit = limit;
+    exchange.limit = this.#claimsSingly ? 1 : limit;
     exchange.wait = exchange.claims.length ? 0 : wait;
     exchange.reportsAll = exchange.claims.length === this.claims.held.size;
-    exchange.request.path += `?take=true&hide=${this.#options.hide}&limit=${limit}&wait=${exchange.wait}`;
+    exchange.request.path += `?take=true&hide=${this.#options.hide}&limit=${exchange.limit}&wait=${exchange.wait}`;
     exchange.request.headers['Idempotency-Key'] = crypto.randomUUID();
     exchange.request.headers.Prefer = 'one-per-group, outlive-ttl';
     this.#claiming = exchange;
@@ -256,7 +257,12 @@ class Consumer {
       sentAt: exchange.createdAt,
       receivedAt: now,
     };
-    for (const message of document.messages) this.claims.held.add(new Claim(message, delivery));
+    this.#claimsSingly = false;
+    for (const message of document.messages) {
+      const claim = new Claim(message, delivery);
+      this.claims.held.add(claim);
+      this.#claimsSingly ||= claim.isSuspect;
+    }
     this.#lastWarning = '';
     this.hasBacklog = document.messages.length > 0;
     if (!this.hasBacklog && exchange.reportsAll) this.foundEmptyAt = exchange.createdAt;

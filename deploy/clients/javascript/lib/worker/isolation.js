@@ -28,11 +28,13 @@ class Isolation {
     if (!this.suspect || this.suspect.outcome) {
       this.suspect = this.#queues.flatMap((claims) => claims.startable(now)).find((claim) => claim.isSuspect);
       if (!this.suspect) return;
-      // Another job could kill the worker while this one waits, which must not cost it its last attempt.
-      if (this.suspect.job.isLastAttempt && this.#isBusy()) {
-        this.suspect = undefined;
-        this.#drainsUntil = now + this.#hide;
-      }
+    }
+    // Another job could kill the worker, which must not cost a last attempt. And another worker may be idle.
+    const { suspect } = this;
+    const mustNotWait = suspect.job.isLastAttempt || now >= suspect.receivedAt + this.#hide;
+    if (mustNotWait && this.#queues.some(({ running }) => running.size && !running.has(suspect))) {
+      this.suspect = undefined;
+      this.#drainsUntil = now + this.#hide;
     }
     for (const claims of this.#queues) {
       for (const claim of claims.unfinished()) {

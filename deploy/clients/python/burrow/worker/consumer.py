@@ -70,6 +70,7 @@ class Consumer:
         self._grace_ends = math.inf
         self._give_up_at = math.inf
         self._has_reached_node = False
+        self._claims_singly = False  # the last claim had a job that must run alone, so the next probably has too
         self._last_warning = ''
 
     def can_claim(self, now: float) -> bool:
@@ -88,7 +89,7 @@ class Consumer:
     def claim(self, now: float, limit: int, wait: int) -> None:
         """Prepares a claim. If there are outcomes, it carries them and does not wait."""
         exchange = self._claiming = self._settlement(self.claims.reportable(now), now)
-        exchange.limit = limit
+        exchange.limit = limit = 1 if self._claims_singly else limit
         exchange.wait = 0 if exchange.claims else wait
         exchange.reports_all = len(exchange.claims) == len(self.claims.held)
         exchange.request.path += f'?take=true&hide={self._options.hide}&limit={limit}&wait={exchange.wait}'
@@ -211,6 +212,7 @@ class Consumer:
         for message in messages:
             job = Job(message, is_fifo, exchange.created_at, max_claims=max_claims)
             self.claims.held.append(Claim(job, message['receipt'], now, may_kill_worker(message, max_claims)))
+        self._claims_singly = any(may_kill_worker(message, max_claims) for message in messages)
         self.has_backlog = bool(messages)
         if not messages and exchange.reports_all:
             self.found_empty_at = exchange.created_at

@@ -9,9 +9,9 @@ from .claims import RELEASE, Claim, Claims
 
 
 def may_kill_worker(message: Mapping[str, Any], max_claims: int | None) -> bool:
-    """One lost worker is usually a crash of its machine, so it counts only if few attempts are left."""
+    """One lost worker is usually a crash of its machine, so it counts only before the last attempt."""
     expired_claims: int = message.get('expired_claims', 0)
-    return expired_claims >= (1 if max_claims and message['claims'] + 1 >= max_claims else 2)
+    return expired_claims >= (1 if max_claims and message['claims'] >= max_claims else 2)
 
 
 class Isolation:
@@ -30,10 +30,11 @@ class Isolation:
             self.suspect = next((claim for claim in startable if claim.is_suspect), None)
             if not self.suspect:
                 return
-            # Another job could kill the worker while this one waits, which must not cost it its last attempt.
-            if self.suspect.job.is_last_attempt and self._is_busy():
-                self.suspect = None
-                self._drains_until = now + self._hide
+        # Another job could kill the worker, which must not cost a last attempt. And another worker may be idle.
+        must_not_wait = self.suspect.job.is_last_attempt or now >= self.suspect.received_at + self._hide
+        if must_not_wait and any(claims.running - {self.suspect} for claims in self._queues):
+            self.suspect = None
+            self._drains_until = now + self._hide
         for claims in self._queues:
             for claim in claims.unfinished():
                 if claim is not self.suspect and claim not in claims.running:
