@@ -198,6 +198,9 @@ def names_and_defaults(node: Node) -> None:
     exported = {one['queue']: one['settings'] for one in as_operator(node, 'export')['queues']}
     checks.equal('it orders only a new queue that allows it',
                  [exported[f'shop/{name}.fifo']['groups'] for name in ('new', 'old', 'plain', 'ranked')], ['fifo', None, None, None])
+    call(node, 'PUT', 'shop/used.fifo/a', 'x')
+    applies(node, 'a later file', HEAD + 'queues: [{queue: shop/new.fifo, settings: {partitions: 2}}, {queue: shop/used.fifo}]')
+    checks.equal('changes no mode', [settings(node, queue)['groups'] == 'fifo' for queue in ('new.fifo', 'used.fifo')], [True, False])
     checks.equal('for SQS too', attributes(aws(node, 'sqs'), 'new.fifo')['FifoQueue'], 'true')
     call(node, 'PUT', 'shop/unmarked/~settings', {'default_ttl': 120})  # all that Zaqar stored in 0.3.0
     fails(checks, 'the plan points out a default that may be from Zaqar',
@@ -237,13 +240,14 @@ def paused_schedules(node: Any, backup: str) -> None:
         return [one['name'] for one in call(node, 'GET', f'{account}/q/~schedules').json() if one['paused']]
     file = HEAD + 'schedules:\n' + ''.join(f'- {{queue: mall/q, name: {name}, every: 1h}}\n' for name in ('broken', 'fine'))
     applies(node, 'a file with schedules', file)
-    exported = json.dumps({'burrow_definitions': 1, 'schedules': as_operator(node, 'export')['schedules']})
+    exported = cli(node, 'export').stdout
     as_operator(node, 'schedule', 'pause', 'mall/q', 'broken')
     as_operator(node, 'backup', 'create', backup)
     as_operator(node, 'restore', '--from', backup, '--tenant', 'mall', '--as', 'copy')
     wait(lambda: 'restore: 1 (copy/q fine)' in cli(node, 'doctor').stdout, 'the doctor to list the schedule', interval=0.5)
     as_operator(node, 'schedule', 'pause', 'mall', '--all', '--yes')
     applies(node, 'an earlier export', exported, 8)
+    applies(node, 'an export of 0.3.0', exported.replace('"overlap": "allow",', '"overlap": "allow", "paused": false,'), 8)
     checks.check('pause --all survives a PUT', call(node, 'PUT', 'mall/q/~schedules/fine', {'every': 3600, 'message': {}}).json()['paused'])
     fails(checks, 'resume --all warns', cli(node, 'schedule', 'resume', '--all', '--yes'), 0, 'copy/q broken stays paused')
     checks.equal('and leaves only what was paused by name', [paused('mall'), paused('copy')], [['broken'], ['broken']])

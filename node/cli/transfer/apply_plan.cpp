@@ -298,19 +298,15 @@ bool has_ungrouped_schedule(const definitions& all, const std::string& name) {
          });
 }
 
-/// As in SQS, the suffix .fifo orders a queue. That never changes an existing queue, or makes a valid file fail.
-void order_by_name(const std::string& name, const definitions& current, const definitions& wanted, apply_json& settings,
-                   apply_plan& plan) {
+/// As in SQS, the suffix .fifo orders a queue. That never changes an existing queue, or makes a new one invalid.
+bool is_ordered_by_name(const std::string& name, const apply_json& settings, const definitions& current,
+                        const definitions& wanted, const apply_options& options) {
   const auto& queues = current.queues.value();
-  const bool exists_unordered = queues.contains(name) && queues.at(name).value("groups", apply_json()) != "fifo";
+  if (queues.contains(name)) return queues.at(name).value("groups", apply_json()) == "fifo";
   const bool excludes_groups = settings.value("order", apply_json()) == "lifo" ||
-                               settings.value("priorities", apply_json()) > 1 || partitions_in(settings) > 1 ||
-                               defines_topic(settings) || has_ungrouped_schedule(current, name) ||
+                               settings.value("priorities", apply_json()) > 1 || defines_topic(settings) ||
                                has_ungrouped_schedule(wanted, name);
-  if (exists_unordered || excludes_groups)
-    plan.notes.push_back(fmt::format("queue {} is not ordered; to make it a FIFO queue of SQS, add sqs: {{}}", name));
-  else
-    settings["groups"] = "fifo";
+  return !excludes_groups && !options.existing_queues.contains(name);
 }
 
 void plan_queues(const definitions& current, const definitions& wanted, const apply_options& options,
@@ -346,7 +342,10 @@ void plan_queues(const definitions& current, const definitions& wanted, const ap
     const bool exists = found != current.queues->end();
     auto body = exists ? keeping_partitions(name, found->second, settings, plan) : settings;
     if (exists) body = with_kept_settings(name, found->second, std::move(body), plan);
-    if (name.ends_with(".fifo") && !body.contains("groups")) order_by_name(name, current, wanted, body, plan);
+    if (name.ends_with(".fifo") && is_ordered_by_name(name, body, current, wanted, options))
+      body.emplace("groups", "fifo");
+    if (name.ends_with(".fifo") && !body.contains("groups"))
+      plan.notes.push_back(fmt::format("queue {} is not ordered; to make it a FIFO queue of SQS, add sqs: {{}}", name));
     if (exists && options.serves_zaqar) note_unmarked_zaqar_defaults(name, found->second, body, plan);
     auto detail = differences(exists ? without_holds(found->second) : apply_json::object(), body);
     if (exists && detail.empty()) continue;

@@ -319,7 +319,7 @@ int apply_definitions(const cli_context& context) {
   const std::int64_t planned_unix = std::time(nullptr);
   auto plan = plan_apply(*current, *wanted,
                          {context.has("prune"), context.has("keys-to"), planned_unix,
-                          facts->version >= identity::version_aliases, facts->serves_zaqar});
+                          facts->version >= identity::version_aliases, facts->serves_zaqar, facts->queues});
   change_own_key_last(context, plan);
   print_apply_plan(context, plan);
   if (const auto refused = find_refused_step(*current, *facts, plan))
@@ -367,9 +367,9 @@ result<void> apply_unattended(cli_client& client, const definitions& wanted, con
   if (!current || !facts)
     return error{errc::unavailable, "cannot read the node's definitions through its first admin address"};
   const std::int64_t planned_unix = std::time(nullptr);
-  const auto plan = plan_apply(
-      *current, wanted,
-      {false, !keys_to.empty(), planned_unix, facts->version >= identity::version_aliases, facts->serves_zaqar});
+  const auto plan = plan_apply(*current, wanted,
+                               {false, !keys_to.empty(), planned_unix, facts->version >= identity::version_aliases,
+                                facts->serves_zaqar, facts->queues});
   if (const auto refused = find_refused_step(*current, *facts, plan))
     return error{errc::config_invalid, refused_step_text(*refused)};
   for (const auto& warning : plan.warnings) spdlog::warn("definitions: {}", one_line(warning, 400));

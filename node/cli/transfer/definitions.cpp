@@ -336,6 +336,19 @@ bool has_known_format(std::vector<document>& documents) {
   return is_named;
 }
 
+/// 0.3.0 exported `"paused": false` for every running schedule, and did not resume one for it. Such a file has every
+/// section, and each schedule ends with the same three fields.
+void forget_exported_pauses(definition& root) {
+  for (const char* const section : {"tenants", "keys", "queues", "subscriptions", "schedules"})
+    if (!root.contains(section)) return;
+  for (auto& item : root.at("schedules")) {
+    std::string fields;
+    for (const auto& field : item.items()) fields += ' ' + field.key();
+    if (fields.ends_with(" overlap paused message") && item.value("paused", definition()) == false)
+      item.erase("paused");
+  }
+}
+
 /// Adds the items of one document to those of the earlier ones.
 std::string document_mistake(document& file, definitions& to) {
   const auto list = definition::array();
@@ -348,6 +361,7 @@ std::string document_mistake(document& file, definitions& to) {
     const auto line = file.lines.emplace('/' + field.key(), file.lines[""]).first->second;
     if (const auto why = field_mistake(alone, sections); !why.empty()) return fmt::format("line {}: {}", line, why);
   }
+  forget_exported_pauses(file.root);
   std::string why;
   const auto read = [&](const char* name, auto& section, const definition& defaults, auto add) {
     if (!why.empty() || !file.root.contains(name)) return;

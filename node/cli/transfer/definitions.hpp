@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -65,6 +66,7 @@ struct apply_options {
   std::int64_t now_unix = 0;
   bool has_aliases = true; ///< identity::version_aliases is in force
   bool serves_zaqar = false;
+  std::set<std::string> existing_queues{}; ///< ACCOUNT/QUEUE, also of those without settings
 };
 
 /// `current` must have all sections.
