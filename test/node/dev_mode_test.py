@@ -117,10 +117,11 @@ def resetting(node: DevNode) -> None:
 
 
 def one_node() -> None:
-    with project(QUEUES + MORE) as home, DevNode(home, BURROW_DATA='real', BURROW_CONFIG='real.conf') as node:
+    with project(QUEUES + MORE) as home, DevNode(home, BURROW_DATA='real', BURROW_CONFIG='real.conf', BURROW_BACKUP_TO=f'{home}/real') as node:
         checks.check('every API is on, on loopback', sorted(node.facts['urls']) == ['admin', 'http', 'sqs', 'zaqar'] and
                      node.call('zaqar', 'GET', '/').status < 400 and '0.0.0.0' not in node.log.read_text())
         checks.check('the variables are printed', f'export AWS_ENDPOINT_URL_SNS={node.facts["urls"]["sqs"]}\n' in node.log.read_text())
+        checks.check("it has no real node's backups", 'schedule' not in node.call('admin', 'GET', '/admin/v1/backup').json())
         publishing(node)
         resetting(node)
         fails(checks, 'the CLI works with those variables', burrow('export', env=node.facts['env']), 0, 'steps.fifo')
@@ -148,6 +149,11 @@ def directories() -> None:
             checks.equal('--data keeps messages after a kill', node.bodies('orders'), ['x'])
             node.call('admin', 'POST', RESET)
             checks.check("a reset leaves the user's files", node.bodies('orders') == [] and (home / 'kept/notes').exists())
+        (home / 'kept/DEV').write_text('resetting\n')
+        (home / 'kept/rocks/CURRENT').unlink()
+        refuses(home, 'did not finish', '--data', 'kept')
+        with DevNode(home, '--data', 'kept') as node:
+            checks.equal('an interrupted reset is completed', node.bodies('orders'), [])
         with Node(str(home / 'kept')) as real:
             real.start()
         for directory in 'kept', '.':
@@ -185,6 +191,10 @@ def without_dev() -> None:
             checks.equal('there is no reset', Client(node.admin).call('POST', RESET).status, 404)
             node.kill()
             (home / 'queues.yaml').write_text(QUEUES)
+        (home / 'queues.yaml').write_text(QUEUES + 'schedules: [{queue: default/orders, name: s, every: 1h, message: {body: ' + 'x' * 5000 + '}}]')
+        node.arguments += ['--limits-stored-bytes', '1024']
+        node.start()
+        checks.check('a step that fails does not keep an existing node down', 'then run burrow apply' in node.log_tail(), node.log_tail())
 
 
 def run_example(home: Path, summary: str, *command: str) -> None:

@@ -125,6 +125,9 @@ result<void> dev_directory::write_marker(std::string_view state) {
 result<void> remove_dev_marker(const std::string& directory) {
   const work::descriptor marker(::open((directory + '/' + dev_marker_file).c_str(), O_RDONLY | O_CLOEXEC));
   if (marker.get() < 0 || has_foreign_data(directory)) return {};
+  if (read_dev_state(directory) == dev_state_resetting)
+    return error{errc::config_invalid,
+                 fmt::format("data: a reset of {} did not finish; start it once with --dev", directory)};
   if (::flock(marker.get(), LOCK_EX | LOCK_NB) == 0) return remove_file(directory, dev_marker_file);
   return error{errc::config_invalid, fmt::format("data: another node has {} open", directory)};
 }

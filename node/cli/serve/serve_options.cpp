@@ -62,6 +62,12 @@ result<void> add_dev_defaults(serve_options& options, std::vector<std::string> a
   if (options.has_temporary_data) arguments.push_back("--data=" + temporary_data_parent());
   auto loaded = load_settings(arguments, environment);
   if (!loaded) return loaded.error();
+  // A variable or file may be that of a real node, whose backups and marker a test must not touch.
+  if (chosen.source_of("backup.to") != "--backup-to") {
+    loaded->values.backup_to.clear();
+    loaded->values.backup_every = 0;
+  }
+  if (!chosen.source_of("disk.failure_marker").starts_with("--")) loaded->values.disk_failure_marker.clear();
   if (loaded->values.shards > 1)
     loaded->warnings.emplace_back("with several shards, a published message may reach its queues after the response");
   options.loaded = std::move(*loaded);

@@ -74,6 +74,8 @@ result<node::facts> served_node::start() {
   const std::lock_guard lock(replacing_node_);
   const auto began = std::chrono::steady_clock::now();
   const auto& with = options_.loaded.values;
+  std::error_code ignored;
+  has_served_ = std::filesystem::exists(with.data + '/' + last_settings_file, ignored);
   auto done = options_.is_dev ? prepare_dev() : remove_dev_marker(with.data);
   if (done) done = open_node();
   if (!done) return done.error();
@@ -144,8 +146,12 @@ result<void> served_node::open_node() {
   if (!opened) return opened.error();
   node_ = std::move(*opened);
   if (!definitions_) return {};
-  if (const auto applied = load_definitions(*definitions_); !applied)
-    return error{applied.code(), fmt::format("{}: {}", options_.definitions_file, applied.error().context)};
+  if (const auto applied = load_definitions(*definitions_); !applied) {
+    const auto reason = fmt::format("{}: {}", options_.definitions_file, applied.error().context);
+    // A node with a damaged shard or a full disk must still start, or it could not be drained.
+    if (options_.is_dev || applied.code() != errc::unavailable || !has_served_) return error{applied.code(), reason};
+    spdlog::error("{}. The node serves without the rest of the file; fix the cause, then run burrow apply", reason);
+  }
   node_->admit_clients();
   return {};
 }

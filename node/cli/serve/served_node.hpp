@@ -42,6 +42,7 @@ class served_node {
   std::unique_ptr<dev_directory> directory_; ///< null without --dev, like `resets_`
   std::list<work::descriptor> reserved_ports_;
   bool has_ports_file_ = false;
+  bool has_served_ = false;   ///< an earlier start in this data directory succeeded
   std::mutex replacing_node_; ///< a reset can be requested before start() has returned
   std::unique_ptr<node> node_;
   std::unique_ptr<background_thread> resets_;
