@@ -104,9 +104,15 @@ class Move:
         by_id = {message['Id']: message for message in messages}
         entries = [entry_of(message, self.is_fifo, self.origin_of(message)) for message in messages]
         outcome = self.target.send_message_batch(QueueUrl=self.name, Entries=entries)
+        again = []
         for failure in outcome.get('Failed', []):
-            self.report(by_id[failure['Id']], failure.get('Message') or failure['Code'])
-        confirmed = []
+            if 'The only message system attribute' in failure.get('Message', '') and self.origin_of(by_id[failure['Id']]):
+                again.append(by_id[failure['Id']])
+            else:
+                self.report(by_id[failure['Id']], failure.get('Message') or failure['Code'])
+        if again:
+            self.find_origin = lambda queue, arn: None  # the target is older than 0.4.0
+        confirmed = self.send_batch(again) if again else []
         for success in outcome.get('Successful', []):
             message = by_id[success['Id']]
             if success['MD5OfMessageBody'] != hashlib.md5(message['Body'].encode(), usedforsecurity=False).hexdigest():

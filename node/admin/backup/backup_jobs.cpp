@@ -329,9 +329,10 @@ result<nlohmann::ordered_json> cluster_backups::restore_from(leased_job& work, b
   if (!counts) return counts.error();
   const auto tenant_now = tenant_in_service(request.as);
   if (!tenant_now) return tenant_now.error();
-  const auto number_warning = restore_account_numbers(from, *manifest, request, *tenant_now);
+  const bool was_deleted = *tenant != 0 && *tenant_now != *tenant;
+  const auto number_warning = was_deleted ? "" : restore_account_numbers(from, *manifest, request, *tenant_now);
   if (auto finished = journal.finish(); !finished) return finished.error();
-  if (*tenant != 0 && *tenant_now != *tenant)
+  if (was_deleted)
     return error{errc::unavailable, "tenant " + request.as + " was deleted during the restore, with the messages"};
   json fields{{"id", manifest->id},
               {"created", time_text(manifest->created.ms / 1000)},
