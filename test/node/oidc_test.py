@@ -14,7 +14,7 @@ def main() -> int:
             if slow.__name__ in sys.argv or len(sys.argv) == 2:
                 slow()
         return int(checks.finish())
-    with new_setting('--oidc-refresh=1') as site:
+    with new_setting('--oidc-refresh=1', '--log-access=true') as site:
         for case in (bearer.signatures, bearer.claim_rules, bearer.matching, bearer.roles, bearer.commands, bearer.definitions,
                      sts.credentials, sts.refusals, sign_in.sessions, sign_in.refusals, bearer.logs, changes.revocation):
             case(site)

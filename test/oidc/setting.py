@@ -38,7 +38,7 @@ class Setting:
         self.node, self.issuer = node, issuer
         secret_file = self.write('client-secret', CLIENT_SECRET + '\n')
         self.entry = issuer.entry(sign_in={'client_id': CLIENT_ID, 'secret_file': secret_file, 'scopes': ['groups']})
-        node.arguments += [*oidc_flags(self.write('issuers', json.dumps([self.entry]))), '--shards=2', '--log-access=true',
+        node.arguments += [*oidc_flags(self.write('issuers', json.dumps([self.entry]))), '--shards=2',
                            '--http-dashboard=true', f'--sqs=127.0.0.1:{free_ports(1)[0]}', *flags]
         node.start()
         for tenant in ('shop', 'lab'):
