@@ -82,7 +82,9 @@ const table::credential_ptr& choose_key(const table& all, const key_list& keys, 
     const auto current = all.find(key->id);
     const bool is_usable = current && judge(all, *current, now) == refusal::none;
     const bool is_allowed = allows(all, *key, request) == refusal::none;
-    return std::tuple{is_usable && is_allowed, is_usable, is_allowed, is_of_service(key->role) == on_admin_listener};
+    const bool lists_all = request.need == right::read && request.queue.empty() && key->queues.empty();
+    return std::tuple{is_usable && is_allowed, is_usable, is_allowed, is_of_service(key->role) == on_admin_listener,
+                      lists_all};
   });
 }
 

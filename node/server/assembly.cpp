@@ -270,7 +270,7 @@ result<std::vector<seal_key>> running_node::find_keys(const shard_reach& shards)
 result<void> running_node::start_providers(shard_reach shards) {
   if (uses_oidc(with_.values)) {
     providers_.oidc = std::make_unique<oidc_service>();
-    if (auto started = providers_.oidc->start(with_.values, identities_, registry_); !started) return started;
+    if (auto started = providers_.oidc->start(with_.values, identities_, registry_, audit_); !started) return started;
   }
   if (!uses_keystone(with_.values)) return {};
   const auto spreader = cluster_ ? cluster_->identity_spreader() : caf::actor{};

@@ -15,7 +15,7 @@ void check_token(std::string_view text, const oidc::signing_keys& keys) {
   const auto token = oidc::parse_jwt(text);
   if (!token) return;
   std::ignore = oidc::names_issuer(text);
-  BURROW_ASSERT(!keys.verifies(*token));
+  BURROW_ASSERT(keys.signer_of(*token).empty());
   constexpr instant now{1'000'000};
   const auto checks = oidc::check_claims(*token, {"burrow", std::chrono::hours{1}}, now);
   if (std::ranges::all_of(checks, [](const auto& check) { return check.failure.empty(); }))

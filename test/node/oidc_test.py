@@ -16,7 +16,8 @@ def main() -> int:
         return int(checks.finish())
     with new_setting('--oidc-refresh=1', '--log-access=true') as site:
         for case in (bearer.signatures, bearer.claim_rules, bearer.matching, bearer.roles, bearer.commands, bearer.definitions,
-                     sts.credentials, sts.refusals, sign_in.sessions, sign_in.refusals, bearer.logs, changes.revocation):
+                     sts.credentials, sts.expiring_keys, sts.refusals, sign_in.sessions, sign_in.refusals, bearer.logs,
+                     changes.revocation):
             case(site)
     return int(checks.finish())
 

@@ -72,6 +72,12 @@ def matching(site: Setting) -> None:
     create_key(node, 'sub=several', role='producer', tenant='lab')
     requests = (('PUT', 'shop/mail/a'), ('GET', 'shop/orders'), ('PUT', 'lab/q/a'), ('PUT', 'shop/orders/a'), ('GET', 'lab/q'))
     checks.equal('each key counts, and none are combined', [site.status(several, *one) for one in requests], [200, 200, 200, 403, 403])
+    checks.check('a list uses the key without patterns', b'orders' in site.call(several, 'GET', 'shop').body)
+    create_key(node, 'sub=several', role='consumer', tenant='lab')
+    client = Client(node.http, token=several)
+    checks.equal("an account's views use the key for their queue", [
+        *(client.call('GET', '/admin/v1/messages?' + query).status for query in ('account=shop&queue=orders', 'account=lab&queue=q')),
+        client.call('POST', '/admin/v1/purge', {'account': 'lab', 'queue': 'q', 'dry_run': True}).status], [200] * 3)
     admin(node, 'keys', action='disable', id=narrow)
     checks.equal('a disabled key leaves the others', [site.status(several, method, 'shop/mail/a') for method in ('PUT', 'GET')], [403, 200])
     checks.equal('such a key has no secret', site.status(f'brw_{site.anna_key}_{"0" * 40}'), 401)

@@ -55,10 +55,11 @@ def rotation() -> None:
         checks.equal('a token of the first signing key is cached', site.status(old), 200)
         issuer.keys, before, began = [SigningKey('second')], issuer.key_fetches(), time.monotonic()
         checks.equal('a rotation fails no token', set(pool.map(site.status, [issuer.token('anna') for _ in range(40)])), {200})
+        issuer.failing_path = '/.well-known/openid-configuration'
         weak = SigningKey('weak', 1024)
         issuer.keys += [weak, SigningKey('third')]
         unknown = [issuer.keys[0].sign(issuer.claims('anna'), kid=str(n)) for n in range(20)]
-        checks.equal('nor does another soon after it; withdrawn, weak and unknown signing keys are 401',
+        checks.equal('nor does another soon after it, without discovery; withdrawn, weak and unknown signing keys are 401',
                      list(pool.map(site.status, [issuer.token('anna'), old, weak.sign(issuer.claims('anna')), *unknown])), [200] + [401] * 22)
         checks.check('with at most one fetch in ten seconds', issuer.key_fetches() - before <= 1 + (time.monotonic() - began) // 10)
         waiting = pool.submit(outcome, assume, site.node, unknown[0])
@@ -99,15 +100,25 @@ def outage() -> None:
 
 
 def long_polls() -> None:
-    with new_setting() as site, concurrent.futures.ThreadPoolExecutor() as pool:
+    with new_setting('--oidc-refresh=1') as site, concurrent.futures.ThreadPoolExecutor() as pool:
         token, began = site.issuer.token('anna', exp=time.time() - 55), time.monotonic()
         status = site.call(token, 'POST', 'shop/idle?wait=50&hide=9').status
         checks.check('a long poll returns empty when its token expires', status == 204 and 4 < time.monotonic() - began < 40, status)
         checks.check('the cached token is then refused', eventually(lambda: site.status(token) == 401, 1))
-        token = site.issuer.token('anna')
-        site.call(token, 'PUT', 'shop/idle/later?hide=999')
-        poll = pool.submit(site.call, token, 'POST', 'shop/idle?wait=50&hide=9')
-        wait(lambda: site.call(token, 'GET', 'shop/idle/~stats').json()['waiters'], 'the long poll')
+
+        def start_poll(queue: str) -> concurrent.futures.Future[int]:
+            current = site.issuer.token('anna')
+            site.call(current, 'PUT', f'shop/{queue}/later?hide=999')
+            started = pool.submit(site.status, current, 'POST', f'shop/{queue}?wait=50&hide=9')
+            wait(lambda: site.call(current, 'GET', f'shop/{queue}/~stats').json()['waiters'], 'the long poll')
+            return started
+        survivor, poll = start_poll('orders'), start_poll('withdrawn')
+        site.configure(site.issuer.entry(max_lifetime='1d'))
+        site.call(site.issuer.token('anna'))
+        checks.equal("a change of the issuer's options leaves a long poll open", survivor.result(30), 200)
+        site.issuer.keys = [SigningKey('second')]
+        checks.check('the withdrawal of its signing key closes it', isinstance(poll.exception(30), OSError))
+        poll = start_poll('removed')
         site.configure()
         checks.check('the removal of its issuer closes a long poll', isinstance(poll.exception(30), OSError))
 
@@ -138,6 +149,10 @@ def configuration() -> None:
         checks.check('discovery must report the same issuer', eventually(lambda: 'calls itself' in str(findings(node, 'oidc'))))
         site.configure(site.issuer.entry(jwks_url=east.url + 'jwks'))
         checks.equal('jwks_url replaces discovery', [site.status(east.token('anna', iss=site.issuer.url)), site.status(token)], [200, 401])
+        west.is_down = True
+        site.configure(west.entry(url=None, kubernetes=west.url), site.entry)
+        checks.equal('an unreachable cluster does not affect other issuers', site.status(SigningKey('x').sign(site.issuer.claims('anna'))), 401)
+        west.is_down = False
         for cluster in (east, west):
             cluster.discovery.update(issuer='kubernetes', jwks_uri=site.issuer.url + 'other/jwks')
         site.configure(*(one.entry(url=None, kubernetes=one.url, token_file=site.write(one.name, one.name)) for one in (east, west)))

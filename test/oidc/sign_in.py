@@ -51,6 +51,10 @@ def sessions(site: Setting) -> None:
     bea.cookies['burrow-choice'] = 'shop'
     checks.equal('a member chooses an account, and has its role',
                  [bea.call('GET').json()['account'], bea.call('PUT', '/v1.0/shop/q/a').status], ['shop', 403])
+    create_key(node, 'sub=dora', role='producer')
+    dora = Visitor(site).sign_in(sub='dora', groups=['team'])
+    dora.cookies['burrow-choice'] = 'shop'
+    checks.equal('the page learns all roles in the account', dora.call('GET').json()['roles'], ['producer', 'reader'])
     checks.equal('another site cannot use the cookie', bea.call('GET', origin='cross-site').status, 401)
     operator = Visitor(site, 'admin')
     operator.cookies['burrow'] = bea.cookies['burrow-account']

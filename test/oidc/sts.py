@@ -12,6 +12,7 @@ import botocore.exceptions
 from oidc.setting import Setting, admin, checks, create_key
 from support.burrow_node import Client
 from support.oidc_issuer import Json
+from support.waiting import eventually
 
 os.environ.update(AWS_EC2_METADATA_DISABLED='true', AWS_CONFIG_FILE=os.devnull, AWS_SHARED_CREDENTIALS_FILE=os.devnull)
 CONFIG = botocore.config.Config(retries={'max_attempts': 0}, proxies={}, parameter_validation=False)
@@ -74,6 +75,16 @@ def credentials(site: Setting) -> None:
     checks.equal('another key with the same id does not revive them', use(node, other), '403 InvalidClientTokenId')
     checks.equal('a session token beside an ordinary key is ignored',
                  use(node, {'AccessKeyId': limited, 'SecretAccessKey': 's' * 32, 'SessionToken': 'anything'}), 'ok')
+
+
+def expiring_keys(site: Setting) -> None:
+    def seconds_left() -> float:
+        return float(assume(site.node, site.issuer.token('short'))['Credentials']['Expiration'].timestamp() - time.time())
+    create_key(site.node, 'sub=short', label='app', expires_s=1000)
+    checks.check('credentials do not outlast their key', seconds_left() <= 1000)
+    create_key(site.node, 'sub=short', label='app', role='worker')
+    checks.check('its replacement is preferred', seconds_left() > 3000)
+    checks.check('the audit log has them', eventually(lambda: 'short with app (BK' in site.audit_log()))
 
 
 def refusals(site: Setting) -> None:

@@ -70,6 +70,7 @@ class Issuer:
 
     def __init__(self, name: str = 'corp') -> None:
         self.name, self.keys, self.is_down = name, [SigningKey('first')], False
+        self.failing_path = ''
         self.requests: list[tuple[str, str]] = []
         self._grants: dict[str, Json] = {}
         issuer = self
@@ -116,7 +117,7 @@ class Issuer:
 
     def _respond(self, path: str, authorization: str, form: dict[str, str]) -> tuple[int, Json]:
         self.requests.append((path, authorization))
-        if self.is_down:
+        if self.is_down or path == self.failing_path:
             return 503, {}
         if path == '/token':
             return self._redeem(authorization, form)

@@ -95,7 +95,10 @@ void admin_api::handle(const http_request& request, std::function<void(http_resp
   const auto turn = calls_issuer          ? issuer_turns_.begin(std::string{request.client})
                     : call.request.viewer ? views_.begin(call.request.viewer->account)
                                           : nullptr;
-  auto work = [this, call = std::move(call), done, turn]() mutable {
+  auto work = [this, call = std::move(call), done, turn, calls_issuer, queued = read_clocks().steady]() mutable {
+    if (calls_issuer && read_clocks().steady - queued > std::chrono::seconds{10})
+      return done(
+          admin_error(call.request, problem_type::unavailable, "A provider is responding slowly. Retry later."));
     done(dispatch_admin_call(context_, std::move(call)));
   };
   if ((turn || &thread == &own_) && thread.add(std::move(work))) return;

@@ -112,6 +112,7 @@ http_response serve_session(admin_context& admin, const admin_request& request) 
   if (const auto holder = request.key ? request.key->holder : nullptr) {
     body["user"] = holder->name.empty() ? holder->subject : holder->name;
     body["accounts"] = holder->accounts;
+    body["roles"] = request.roles;
   }
   return session_response(request, body);
 }

@@ -94,6 +94,16 @@ void read_sign_in_headers(const admin_context& /*admin*/, const http_request& ht
   request.sign_in_flow = cookie_named(http, request.cookies.sign_in_name());
 }
 
+void read_session_roles(const admin_context& admin, const http_request& http, admin_request& request) {
+  const auto& facts = admin.facts;
+  if (!request.key || !request.key->holder || request.key->holder->accounts.empty()) return;
+  const auto opened =
+      open_session(*facts.identities->keys(), facts.identity.cluster, session_cookie(http), http.received);
+  if (!opened) return;
+  if (const auto keys = oidc::check_session(*facts.oidc, opened->secret, http).keys)
+    for (const auto& key : *keys) request.roles.emplace_back(to_string(key->role));
+}
+
 http_response serve_sign_in_start(admin_context& admin, const admin_request& request) {
   order_reader reader(request.body);
   const auto issuer = reader.text("issuer"), redirect_uri = reader.text("redirect_uri");

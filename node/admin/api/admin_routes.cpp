@@ -287,7 +287,8 @@ const admin_route admin_route_table[] = {
     {.method = get, .path = "/admin/v1/session", .handler = serve_session, .id = "session",
      .need = right::operate, .tenant_need = right::known,
      .summary = "Show the caller's identity",
-     .success = {200, "Session", "The caller's name and role"}},
+     .success = {200, "Session", "The caller's name and role"},
+     .read_headers = read_session_roles},
 
     {.method = post, .path = "/admin/v1/session", .handler = serve_session, .id = "sessionBegin",
      .need = right::operate, .tenant_need = right::known,

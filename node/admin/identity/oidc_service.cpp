@@ -2,6 +2,7 @@
 
 #include "actors/gateway/access/oidc/authenticator.hpp"
 #include "actors/transport/tls/certificate_reload.hpp"
+#include "node/admin/identity/identity_audit.hpp"
 #include "node/admin/identity/oidc_issuers.hpp"
 #include "node/base/files/durable_file.hpp"
 #include "node/base/node_process.hpp"
@@ -33,7 +34,7 @@ oidc_service::~oidc_service() {
 }
 
 result<void> oidc_service::start(const settings& with, std::shared_ptr<const identity_store> identities,
-                                 std::shared_ptr<prometheus::Registry> registry) {
+                                 std::shared_ptr<prometheus::Registry> registry, std::shared_ptr<audit_log> audit) {
   const auto watch = std::make_shared<certificate_reload>(std::vector{with.oidc_issuers});
   const auto issuers = read_oidc_issuers(with.oidc_issuers);
   if (!issuers) return issuers.error();
@@ -54,7 +55,13 @@ result<void> oidc_service::start(const settings& with, std::shared_ptr<const ide
         spdlog::warn("oidc: cannot store the signing keys of {}: {}", name, stored.error().context);
     });
   };
-  authenticator_ = std::make_shared<oidc::authenticator>(options, std::move(identities));
+  const auto audit_role = [audit, identities](const http_request& request, const std::string& subject,
+                                              const identity::credential* key) {
+    const auto who = audit_name(key != nullptr ? identity::shown_name(*key) : subject, request.client);
+    audit_session(*audit, *identities, {"assume-role", who, key != nullptr ? "done" : "refused", request.request_id},
+                  key);
+  };
+  authenticator_ = std::make_shared<oidc::authenticator>(options, identities, audit_role);
   return authenticator_->tokens().start(*issuers);
 }
 

@@ -4,6 +4,7 @@
 
 #include "actors/gateway/access/oidc/access.hpp"
 #include "node/base/background_thread.hpp"
+#include "node/base/files/audit.hpp"
 #include "node/base/settings/settings.hpp"
 
 namespace prometheus {
@@ -22,7 +23,7 @@ class oidc_service {
 
   /// Does not wait for any issuer. Errors: config_invalid, unavailable.
   [[nodiscard]] result<void> start(const settings& with, std::shared_ptr<const identity_store> identities,
-                                   std::shared_ptr<prometheus::Registry> registry);
+                                   std::shared_ptr<prometheus::Registry> registry, std::shared_ptr<audit_log> audit);
   [[nodiscard]] const std::shared_ptr<oidc::authenticator>& authenticator() const { return authenticator_; }
 
  private:

@@ -184,6 +184,7 @@ async function meet() {
     auth: s.auth,
     name: s.name ?? "",
     role: s.role,
+    roles: s.roles ?? [],
     node: s.node,
     account: s.account ?? "",
     bodies: s.bodies,

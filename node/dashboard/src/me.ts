@@ -1,7 +1,7 @@
 // Who looks, and at which node: filled before the first page is made. And what the service is called here.
 import type { admin as api } from "./api";
 
-export const me = { auth: "none", name: "", role: "", node: "", account: "", bodies: true };
+export const me = { auth: "none", name: "", role: "", roles: [] as string[], node: "", account: "", bodies: true };
 
 /** What the node's settings say. `accounts`: this is the dashboard of an account's own people, who see that account
  *  alone. */
@@ -18,4 +18,4 @@ const rights: Record<string, string> = {
 };
 /** The server decides; what is refused anyway is not offered. */
 export const may = (what: "read" | "insert" | "take" | "manage") =>
-  !brand.accounts || (rights[me.role] ?? "").includes(what);
+  !brand.accounts || [me.role, ...me.roles].some(role => rights[role]?.includes(what));

@@ -24,9 +24,11 @@ authn::check_result check_token(authenticator& tokens, std::string_view token, c
   return tokens.check(token, hash, source);
 }
 
-authenticator::authenticator(const verifier_options& options, std::shared_ptr<const identity_store> identities)
+authenticator::authenticator(const verifier_options& options, std::shared_ptr<const identity_store> identities,
+                             role_auditor audit)
     : clock_(options.clock)
     , identities_(std::move(identities))
+    , audit_(std::move(audit))
     , verifier_(options, [this] {
       const std::lock_guard lock{mutex_};
       cache_.clear();
@@ -59,7 +61,7 @@ void authenticator::finish(const identity::secret_hash& hash, verification verif
   token_cache::token_ptr token;
   if (verified.why == identity::refusal::none) {
     const auto& signer = *verified.signer;
-    const identity::token_holder holder{printable(string_in(verified.claims, "sub")), verified.expires, signer.trust()};
+    const identity::token_holder holder{printable(string_in(verified.claims, "sub")), verified.expires, verified.trust};
     token = with_current_keys({.issuer_name = signer.config().name,
                                .facts = std::move(verified.facts),
                                .holder = std::make_shared<const identity::token_holder>(holder),
@@ -87,7 +89,7 @@ verification authenticator::verify_and_wait(std::string token, std::string sourc
   verifier_.verify({std::move(token), std::move(source),
                     [decided](verification verified) { decided->set_value(std::move(verified)); },
                     std::move(sign_in_issuer)});
-  return outcome.wait_for(std::chrono::seconds{15}) == std::future_status::ready ? outcome.get() : verification{};
+  return outcome.wait_for(std::chrono::seconds{22}) == std::future_status::ready ? outcome.get() : verification{};
 }
 
 identity::key_list authenticator::keys_for(const verification& token) const {

@@ -7,14 +7,19 @@
 
 namespace burrow::oidc {
 
+/// Records a request for temporary credentials with a valid token. `key` is null if it was denied. It must not block.
+using role_auditor =
+    std::function<void(const http_request& request, const std::string& subject, const identity::credential* key)>;
+
 class authenticator {
  public:
-  authenticator(const verifier_options& options, std::shared_ptr<const identity_store> identities);
+  authenticator(const verifier_options& options, std::shared_ptr<const identity_store> identities,
+                role_auditor audit = nullptr);
 
   /// Answers from the cache, or returns a validation that all requests with this token share.
   [[nodiscard]] authn::check_result check(std::string_view token, const identity::secret_hash& hash,
                                           std::string_view source);
-  /// For the admin API: blocks until the verifier has decided, but not for more than 15 seconds.
+  /// For the admin API: blocks until the verifier has decided, but not for more than 22 seconds.
   [[nodiscard]] verification verify_and_wait(std::string token, std::string source, std::string sign_in_issuer = {});
   /// The keys that match a token with a good signature.
   [[nodiscard]] identity::key_list keys_for(const verification& token) const;
@@ -22,6 +27,7 @@ class authenticator {
   [[nodiscard]] verifier& tokens() { return verifier_; }
   [[nodiscard]] const verifier& tokens() const { return verifier_; }
   [[nodiscard]] const identity_store& identities() const { return *identities_; }
+  [[nodiscard]] const role_auditor& auditor() const { return audit_; }
   [[nodiscard]] instant now() const { return clock_().wall; }
   /// False if this node may have missed a change of keys.
   [[nodiscard]] bool has_current_keys() const { return identities_->is_fresh(clock_().steady); }
@@ -34,6 +40,7 @@ class authenticator {
 
   const clock_source clock_;
   const std::shared_ptr<const identity_store> identities_;
+  const role_auditor audit_;
   std::mutex mutex_; ///< guards the next two
   token_cache cache_{cache_bytes_max};
   std::map<identity::secret_hash, std::shared_ptr<authn::validation>> pending_;

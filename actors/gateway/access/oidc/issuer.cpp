@@ -107,7 +107,13 @@ void issuer::fetch(const completion& done) const {
   pool_->post([this, done] {
     if (!config_.jwks_url.empty() && config_.client_id.empty()) return fetch_keys(json::object(), done);
     const auto url = url_with_path(config_.address(), "/.well-known/openid-configuration");
-    get_object(url, done, [this, done](const json& discovery) {
+    // The signing keys may be reachable although the discovery document is not.
+    const auto use_last_discovery = [this, done](result<issuer_documents> failed) {
+      const auto last = documents();
+      if (last->discovery.empty()) return done(std::move(failed));
+      fetch_keys(last->discovery, done);
+    };
+    get_object(url, use_last_discovery, [this, done](const json& discovery) {
       const auto reported = string_in(discovery, "issuer");
       if (!reported.empty() && (config_.url.empty() || reported == config_.url)) return fetch_keys(discovery, done);
       done(error{errc::config_invalid,
@@ -132,11 +138,35 @@ void issuer::record(result<issuer_documents> fetched) {
   const std::lock_guard lock{mutex_};
   failure_ = fetched ? std::string{} : fetched.error().context;
   if (fetched) documents_ = std::make_shared<const issuer_documents>(std::move(*fetched));
+  for (const auto& [signer, is_trusted] : trust_by_signer_) *is_trusted = documents_->keys.contains(signer);
+  std::erase_if(trust_by_signer_, [](const auto& entry) { return !*entry.second; });
+}
+
+std::shared_ptr<const std::atomic<bool>> issuer::trust_in(const std::string& signer) {
+  const std::lock_guard lock{mutex_};
+  auto& is_trusted = trust_by_signer_[signer];
+  if (!is_trusted) is_trusted = std::make_shared<std::atomic<bool>>(true);
+  return is_trusted;
+}
+
+bool issuer::hand_over(issuer& next) {
+  const auto& other = next.config_;
+  if (other.name != config_.name || other.url != config_.url || other.audience != config_.audience ||
+      key_source_of(other) != key_source_of(config_))
+    return false;
+  pool_->stop();
+  const std::lock_guard lock{mutex_};
+  next.is_trusted_ = is_trusted_;
+  next.documents_ = documents_;
+  next.trust_by_signer_ = trust_by_signer_;
+  return true;
 }
 
 void issuer::retire() {
   *is_trusted_ = false;
   pool_->stop();
+  const std::lock_guard lock{mutex_};
+  for (const auto& entry : trust_by_signer_) *entry.second = false;
 }
 
 } // namespace burrow::oidc

@@ -5,6 +5,7 @@
 #include "actors/transport/outbound/http_pool.hpp"
 
 #include <atomic>
+#include <map>
 #include <mutex>
 
 namespace burrow::oidc {
@@ -36,7 +37,7 @@ struct issuer_documents {
   instant fetched{};
 };
 
-/// Thread-safe. Call retire() before releasing it.
+/// Thread-safe. Call retire() or hand_over() before releasing it.
 class issuer {
  public:
   using completion = std::function<void(result<issuer_documents>)>;
@@ -48,6 +49,8 @@ class issuer {
   [[nodiscard]] http_pool& pool() const { return *pool_; }
   /// Becomes false with retire().
   [[nodiscard]] std::shared_ptr<const std::atomic<bool>> trust() const { return is_trusted_; }
+  /// Also becomes false when the issuer withdraws this signing key (signing_keys::signer_of).
+  [[nodiscard]] std::shared_ptr<const std::atomic<bool>> trust_in(const std::string& signer);
   /// Never null.
   [[nodiscard]] std::shared_ptr<const issuer_documents> documents() const;
   /// Why the last fetch failed; empty if it did not.
@@ -61,6 +64,9 @@ class issuer {
   void record(result<issuer_documents> fetched);
   /// Ends all access that came from this issuer, and drops its requests.
   void retire();
+  /// If `next`, which is not yet in use, is the same issuer with other options, it takes over the signing keys and all
+  /// access, and this one drops its requests.
+  [[nodiscard]] bool hand_over(issuer& next);
 
  private:
   void get_object(const std::string& url, const completion& failed, std::function<void(json)> then) const;
@@ -68,10 +74,11 @@ class issuer {
   [[nodiscard]] issuer_documents documents_of(const json& discovery, const json& key_set) const;
 
   const issuer_config config_;
-  const std::shared_ptr<std::atomic<bool>> is_trusted_ = std::make_shared<std::atomic<bool>>(true);
-  mutable std::mutex mutex_; ///< guards the next two
+  std::shared_ptr<std::atomic<bool>> is_trusted_ = std::make_shared<std::atomic<bool>>(true);
+  mutable std::mutex mutex_; ///< guards the next three
   std::shared_ptr<const issuer_documents> documents_;
   std::string failure_;
+  std::map<std::string, std::shared_ptr<std::atomic<bool>>> trust_by_signer_;
   const std::unique_ptr<http_pool> pool_;
 };
 

@@ -38,6 +38,7 @@ problem sign_in_failure(const error& why) {
 
 /// Errors: unavailable; malformed, if the provider has refused.
 result<json> call_provider(const issuer& provider, std::string_view endpoint_name, outbound_request request) {
+  if (!*provider.trust()) return error{errc::unavailable, "The node is stopping, or the issuer was removed."};
   const auto arrived = std::make_shared<std::promise<result<outbound_response>>>();
   auto pending = arrived->get_future();
   const auto patience = request.timeout + duration{1000};

@@ -100,6 +100,7 @@ struct signing_keys::key {
   std::string id, algorithm, curve; ///< each may be empty
   std::size_t signature_bytes = 0;
   std::shared_ptr<cjose_jwk_t> imported;
+  std::string members;
 };
 
 bool has_accepted_algorithm(const jwt& token) {
@@ -120,15 +121,16 @@ signing_keys::signing_keys(const json& key_set) {
                                                     .algorithm = string_in(entry, "alg"),
                                                     .curve = string_in(jwk->members, "crv"),
                                                     .signature_bytes = jwk->signature_bytes,
-                                                    .imported = {imported, cjose_jwk_release}}));
+                                                    .imported = {imported, cjose_jwk_release},
+                                                    .members = text}));
   }
 }
 
-bool signing_keys::verifies(const jwt& token) const {
+std::string signing_keys::signer_of(const jwt& token) const {
   const auto* const algorithm = find_algorithm(&signature_algorithm::name, string_in(token.header, "alg"));
-  if (algorithm == nullptr) return false;
+  if (algorithm == nullptr) return {};
   const auto id = string_in(token.header, "kid");
-  return std::ranges::any_of(keys_, [&](const std::shared_ptr<const key>& candidate) {
+  const auto found = std::ranges::find_if(keys_, [&](const std::shared_ptr<const key>& candidate) {
     if (!id.empty() && candidate->id != id) return false;
     if (!candidate->algorithm.empty() && candidate->algorithm != algorithm->name) return false;
     if (candidate->curve != algorithm->curve) return false;
@@ -136,6 +138,11 @@ bool signing_keys::verifies(const jwt& token) const {
     if (candidate->signature_bytes != token.signature_bytes) return false;
     return is_signed_with(token.text, *candidate->imported);
   });
+  return found == keys_.end() ? std::string{} : (*found)->members;
+}
+
+bool signing_keys::contains(const std::string& signer) const {
+  return std::ranges::any_of(keys_, [&](const auto& candidate) { return candidate->members == signer; });
 }
 
 bool signing_keys::has_key_of(const jwt& token) const {

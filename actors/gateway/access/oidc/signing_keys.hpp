@@ -19,7 +19,9 @@ class signing_keys {
   /// Reads a JWK Set. It skips entries that are malformed, too weak, of another type, or not meant for signatures.
   explicit signing_keys(const json& key_set);
 
-  [[nodiscard]] bool verifies(const jwt& token) const;
+  /// A text that identifies the key which has signed the token; empty if none has.
+  [[nodiscard]] std::string signer_of(const jwt& token) const;
+  [[nodiscard]] bool contains(const std::string& signer) const;
   /// Whether the token has a key id, and it is in this set.
   [[nodiscard]] bool has_key_of(const jwt& token) const;
   [[nodiscard]] std::size_t size() const { return keys_.size(); }

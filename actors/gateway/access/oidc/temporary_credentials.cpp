@@ -38,10 +38,16 @@ std::string session_token_in(const http_request& head) {
 
 } // namespace
 
-temporary_credentials assume_role(const authenticator& tokens, const verification& token, const role_request& request) {
+temporary_credentials assume_role(const authenticator& tokens, const verification& token, const role_request& request,
+                                  const http_request& http) {
   if (!tokens.has_current_keys()) return {identity::refusal::stale};
   const auto now = tokens.now();
-  const auto keys = tokens.keys_for(token);
+  // SDKs keep credentials until their stated expiry, so that must not be later than the key's.
+  const auto expiry_with = [end = now + request.lifetime](const identity::table::credential_ptr& one) {
+    return one->has_expired(end) ? one->expires : end;
+  };
+  auto keys = tokens.keys_for(token);
+  std::ranges::stable_sort(keys, std::greater{}, expiry_with);
   const auto key = tokens.identities().read([&](const identity::table& all) -> identity::table::credential_ptr {
     for (const auto& one : keys) {
       const auto owner = all.tenant_of(one->tenant);
@@ -51,6 +57,11 @@ temporary_credentials assume_role(const authenticator& tokens, const verificatio
     }
     return nullptr;
   });
+  const auto subject = printable(string_in(token.claims, "sub"));
+  const auto holder =
+      std::make_shared<const identity::token_holder>(identity::token_holder{subject, token.expires, token.trust});
+  if (const auto& audit = tokens.auditor())
+    audit(http, subject, key ? identity::held_by({key}, holder).front().get() : nullptr);
   if (!key) return {};
   key->used.note(now);
   temporary_credentials issued{identity::refusal::none};
@@ -59,8 +70,7 @@ temporary_credentials assume_role(const authenticator& tokens, const verificatio
   issued.secret = unpredictable_text();
   issued.arn = fmt::format("arn:aws:sts::{}:assumed-role/{}/{}", key->tenant, request.role, request.session_name);
   issued.role_id = key->id + ':' + request.session_name;
-  issued.expires = now + request.lifetime;
-  const auto subject = printable(string_in(token.claims, "sub"));
+  issued.expires = expiry_with(key);
   issued.session_token = seal_ticket(tokens, temporary_purpose(issued.access_id),
                                      {token.signer, issued.expires, {key->id, subject, issued.arn, issued.secret}});
   return issued;

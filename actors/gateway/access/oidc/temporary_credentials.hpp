@@ -21,6 +21,6 @@ struct temporary_credentials {
 
 /// `token` is valid.
 [[nodiscard]] temporary_credentials assume_role(const authenticator& tokens, const verification& token,
-                                                const role_request& request);
+                                                const role_request& request, const http_request& http);
 
 } // namespace burrow::oidc

@@ -57,8 +57,9 @@ void verifier::stop() {
   if (std::exchange(is_stopped_, true) || !thread_) return;
   lock.unlock();
   thread_->stop();
+  for (const auto& tracked : tracked_) tracked->remote->retire();
   for (const auto& tracked : tracked_)
-    for (const auto& waiting : retire(*tracked)) finish(waiting, without_capacity());
+    for (const auto& waiting : take_jobs(*tracked)) finish(waiting, without_capacity());
   while (const auto waiting = next_job()) finish(*waiting, without_capacity());
 }
 
@@ -101,20 +102,23 @@ result<void> verifier::configure(const std::vector<issuer_config>& configured) {
     wanted.push_back(std::make_shared<tracked_issuer>());
     wanted.back()->remote = std::make_shared<issuer>(config, std::move(pool).value(), options_.load(config.name));
   }
+  auto replaced = tracked_;
+  std::erase_if(replaced, [&](const auto& one) { return std::ranges::count(wanted, one) > 0; });
+  for (const auto& tracked : replaced)
+    if (std::ranges::none_of(wanted, [&](const auto& next) { return tracked->remote->hand_over(*next->remote); }))
+      tracked->remote->retire();
   std::unique_lock lock{mutex_};
-  const auto previous = std::exchange(tracked_, std::move(wanted));
+  tracked_ = std::move(wanted);
   lock.unlock();
-  for (const auto& tracked : previous) {
-    if (std::ranges::count(tracked_, tracked) > 0) continue;
+  for (const auto& tracked : replaced) {
     keys_changed_();
     metrics_.remove_issuer(tracked->remote->config().name);
-    for (const auto& waiting : retire(*tracked)) run({waiting.request});
+    for (const auto& waiting : take_jobs(*tracked)) run({waiting.request});
   }
   return {};
 }
 
-std::vector<verifier::job> verifier::retire(tracked_issuer& tracked) {
-  tracked.remote->retire();
+std::vector<verifier::job> verifier::take_jobs(tracked_issuer& tracked) {
   auto jobs = std::exchange(tracked.for_this_fetch, {});
   while (auto waiting = tracked.for_next_fetch.pop()) jobs.push_back(std::move(*waiting));
   return jobs;
@@ -212,6 +216,9 @@ void verifier::check_signature(const job& current, const jwt& token, verificatio
     const auto url = tracked->remote->documents()->url;
     return (url.empty() || url == claimed) && (only.empty() || only == tracked->remote->config().name);
   });
+  // A cluster that has not reported its issuer yet must not delay the tokens of other providers.
+  const auto is_cluster = [](const tracked_ptr& tracked) { return tracked->remote->config().url.empty(); };
+  if (!std::ranges::all_of(candidates, is_cluster)) std::erase_if(candidates, is_cluster);
   if (candidates.empty())
     return finish(current, failing_rule(outcome, "issuer", "No issuer has the URL \"" + printable(claimed) + "\"."));
   outcome.checks.push_back({"issuer", {}});
@@ -222,7 +229,9 @@ void verifier::check_signature(const job& current, const jwt& token, verificatio
     const auto documents = tracked->remote->documents();
     if (now >= usable_until(*documents)) continue;
     is_key_known = is_key_known || documents->keys.has_key_of(token);
-    if (!documents->keys.verifies(token)) continue;
+    const auto key = documents->keys.signer_of(token);
+    if (key.empty()) continue;
+    outcome.trust = tracked->remote->trust_in(key);
     outcome.signer = tracked->remote;
     return finish(current, judge_claims(std::move(outcome), token, !only.empty(), now));
   }

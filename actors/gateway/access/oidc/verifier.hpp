@@ -29,6 +29,7 @@ struct verification {
   json claims{};                     ///< even of an invalid token; null if it is malformed
   // The others are set once the signature is good.
   std::shared_ptr<const issuer> signer{};
+  std::shared_ptr<const std::atomic<bool>> trust{}; ///< in its signing key
   std::vector<std::string> facts{};
   instant expires{};
 };
@@ -86,8 +87,7 @@ class verifier {
   void tick();
   void fetch_if_due(const tracked_ptr& tracked);
   void finish_fetch(const tracked_ptr& tracked, result<issuer_documents> fetched);
-  /// Returns the jobs that were waiting for it.
-  [[nodiscard]] static std::vector<job> retire(tracked_issuer& tracked);
+  [[nodiscard]] static std::vector<job> take_jobs(tracked_issuer& tracked);
   [[nodiscard]] std::optional<job> next_job();
   void run(const job& current);
   void check_signature(const job& current, const jwt& token, verification outcome);

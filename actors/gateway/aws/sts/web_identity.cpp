@@ -74,7 +74,7 @@ http_response assumed_role_response(const oidc::authenticator& tokens, const oid
     return sts_error(http, token.why == refusal::issuer ? "IDPCommunicationError" : if_decided, 400,
                      token.cause.empty() ? detail(token.why) : token.cause);
   }
-  const auto issued = oidc::assume_role(tokens, token, role);
+  const auto issued = oidc::assume_role(tokens, token, role, http);
   if (issued.why == refusal::stale) return sts_error(http, "ServiceUnavailable", 503, detail(issued.why));
   if (issued.why != refusal::none)
     return sts_error(http, "AccessDenied", 403,

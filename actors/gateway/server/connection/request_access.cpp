@@ -7,6 +7,7 @@
 #include "actors/gateway/access/queue_rights.hpp"
 #include "actors/gateway/access/session.hpp"
 #include "actors/gateway/api/names.hpp"
+#include "actors/text/json_members.hpp"
 #include "cluster/identity/token.hpp"
 #include "cluster/queue/types/machine_limits.hpp"
 
@@ -15,6 +16,7 @@
 #include <algorithm>
 #include <charconv>
 #include <ctime>
+#include <tuple>
 #include <utility>
 
 namespace burrow {
@@ -34,7 +36,7 @@ void leave_keys_to_senders(const http_request& request, const queue::dedupe_boun
 }
 
 /// Above the time that a validation can take in its queue and at its provider, so exceeding it counts as an outage.
-constexpr duration validation_wait_max{15'000};
+constexpr duration keystone_wait_max{15'000}, issuer_wait_max{22'000};
 
 /// The secret of the key that a signature names. The signature is refused if there is none.
 signing_secret secret_for(const gate& by, request_signature& signature, const http_request& head) {
@@ -78,6 +80,28 @@ identity::demand demand_of_unsigned(const http_request& head, const gate& by, co
   identity::demand out;
   out.need = by.account_right(head).value_or(by.admin_right(head));
   return out;
+}
+
+/// The account and queue that a request below /admin/ names in its query or body. Its handler checks them.
+identity::demand demand_of_view(const http_request& request, identity::right need) {
+  identity::demand named;
+  named.need = need;
+  const auto note = [&named](std::string_view name, std::optional<std::string> value) {
+    if (value && name == "account") named.account = *value;
+    if (value && name == "queue") named.queue = *value;
+  };
+  for (auto rest = request.query; !rest.empty();) {
+    const auto parameter = rest.substr(0, rest.find('&'));
+    rest.remove_prefix(std::min(rest.size(), parameter.size() + 1));
+    const auto equals = parameter.find('=');
+    note(parameter.substr(0, equals), percent_decoded(parameter.substr(equals + 1), true));
+  }
+  json_scan scan{request.body};
+  std::ignore = json_object(scan, [&](std::string_view name, std::string_view value) {
+    if (value.starts_with('"')) note(name, json_unquoted(value));
+    return true;
+  });
+  return named;
 }
 
 } // namespace
@@ -241,6 +265,11 @@ void request_access::admit_again(const dialect& spoken) {
 
 void request_access::take_viewer() {
   if (!admitted_.who || home_.gate().is_local(*admitted_.who)) return;
+  if (const auto& keys = checked_.known.keys; keys && keys->size() > 1 && !request_.admin) {
+    auto fitting = home_.gate().admit_validated(checked_.known, demand_of_view(request_, needed_), false);
+    if (fitting.why == identity::refusal::none && fitting.who->tenant != 0) admitted_ = std::move(fitting);
+    request_.who = identity::shown_name(*admitted_.who);
+  }
   request_.viewer = admitted_.who;
   // The handler refuses a request on a public listener that has no tenant.
   if (const auto owner = home_.gate().tenant_of(*admitted_.who)) request_.tenant = owner->name;
@@ -401,7 +430,8 @@ bool request_access::conclude_signature() {
 
 io_task<void> request_access::await_validation() {
   const auto checked = std::exchange(checked_, {});
-  const auto timer = std::make_shared<steady_timer>(home_.io(), validation_wait_max);
+  const auto wait_max = checked.known.why == identity::refusal::issuer ? issuer_wait_max : keystone_wait_max;
+  const auto timer = std::make_shared<steady_timer>(home_.io(), wait_max);
   // The waiter ends with this coroutine, so nothing is posted to a thread that is gone.
   const auto wake = [&io = home_.io(), weak = std::weak_ptr<steady_timer>{timer}] {
     net::post(io, [weak] {

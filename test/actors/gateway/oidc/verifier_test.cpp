@@ -114,9 +114,9 @@ TEST_CASE("oidc: a token needs its type, audience, subject and expiry") {
 TEST_CASE("oidc: a signing key must be strong, and meant for the token's algorithm") {
   const auto key = new_ec_key();
   const auto token = parse_jwt(signed_token(key)).value();
-  CHECK(signing_keys(key_set_of(key, R"({"alg": "ES256", "use": "sig"})")).verifies(token));
+  CHECK_FALSE(signing_keys(key_set_of(key, R"({"alg": "ES256", "use": "sig"})")).signer_of(token).empty());
   for (const auto* const other : {R"({"alg": "ECDH-ES"})", R"({"use": "enc"})", R"({"key_ops": ["deriveKey"]})"})
-    CHECK_FALSE(signing_keys(key_set_of(key, other)).verifies(token));
+    CHECK(signing_keys(key_set_of(key, other)).signer_of(token).empty());
   const auto usable_with = [](char first_byte) {
     std::string modulus;
     base64url_append(modulus, first_byte + std::string(255, '\x7F'));
