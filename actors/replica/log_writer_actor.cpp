@@ -42,7 +42,7 @@ public:
           queue_.fence(m.shard, m.start);
           replicas_[m.shard] = m.from;
           self_->send(m.from, fenced{m.shard, m.start});
-          if (disk_.low || disk_.stop) self_->send(m.from, disk_);
+          if (disk_.low || disk_.stop || lacks_files_) self_->send(m.from, reported_disk());
           if (state_.busy || state_.under_pressure) self_->send(m.from, state_);
         },
         [this](tick_atom) { tick(); },
@@ -155,9 +155,16 @@ private:
     const writer_state now{queue_.overloaded(), pressure != insert_pressure::none,
                            pressure == insert_pressure::slow_store ? allowance_ : nullptr};
     if (now.under_pressure) arm(o_.pressure_check_every);
+    const bool lacks_files = pressure == insert_pressure::no_files;
+    if (std::exchange(lacks_files_, lacks_files) != lacks_files) tell_disk();
     if (now == state_) return;
     state_ = now;
     for (const auto& [shard, replica] : replicas_) self_->send(replica, state_);
+  }
+
+  [[nodiscard]] disk_state reported_disk() const { return {disk_.low || lacks_files_, disk_.stop}; }
+  void tell_disk() {
+    for (const auto& [shard, replica] : replicas_) self_->send(replica, reported_disk());
   }
 
   void check_disk() {
@@ -173,7 +180,7 @@ private:
       o_.activity->low = now.low;
       o_.activity->full = now.stop;
       if (o_.when_disk_changes) o_.when_disk_changes(now, space);
-      for (const auto& [shard, replica] : replicas_) self_->send(replica, disk_);
+      tell_disk();
     }
     if (disk_.low || disk_.stop) arm(o_.disk_check_every);
   }
@@ -214,6 +221,7 @@ private:
   writer_queue queue_{queue_limits(o_)};
   std::map<shard_id, caf::actor> replicas_; ///< the living one of each shard, as its fence said
   disk_state disk_;
+  bool lacks_files_ = false;
   std::shared_ptr<shared_insert_allowance> allowance_ = std::make_shared<shared_insert_allowance>();
   writer_state state_;
   std::optional<duration> armed_;

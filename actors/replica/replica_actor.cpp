@@ -17,9 +17,9 @@ bool adds_bodies(const queue::action& command) {
   return queue::grows_store(command) || std::holds_alternative<queue::arrive>(command);
 }
 
-/// Arrivals belong to no single tenant, and wait at their source.
+/// Arrivals name no tenant, so they share one bucket.
 bool take_allowance(const writer_state& writer, const proposal& proposed, duration now) {
-  if (!writer.allowance || std::holds_alternative<queue::arrive>(proposed.what.what)) return false;
+  if (!writer.allowance) return false;
   constexpr std::uint64_t record_bytes = 256;
   std::uint64_t bytes = record_bytes;
   for (const auto& body : proposed.bodies) bytes += record_bytes + body.size();

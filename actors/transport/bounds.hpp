@@ -20,7 +20,7 @@ inline constexpr std::size_t strange_peers_max = 64;     ///< nodes of our clust
 inline constexpr std::size_t frame_bytes_max = limits::peer_message_bytes_max + 1 * mib; ///< both streams: an install
                                                                                          ///< holds whole bodies too
 inline constexpr std::size_t fast_waiting_max = 64 * mib; ///< for one peer, being written included
-inline constexpr std::size_t bulk_waiting_max = 16 * mib; ///< or one frame; holds the windows of two snapshots
+inline constexpr std::size_t bulk_waiting_max = 64 * mib; ///< or one frame; holds the windows of eight snapshots
 inline constexpr std::size_t probe_room = 64 * kib;       ///< probes are taken so far beyond fast_waiting_max
 inline constexpr std::size_t frame_cost = 64;             ///< what a waiting frame counts besides its bytes
 inline constexpr std::size_t write_bytes_max = 256 * kib; ///< of one write, or one frame: probes come in between

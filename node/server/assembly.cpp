@@ -20,6 +20,7 @@
 #include "node/base/text.hpp"
 #include "node/server/audited_requests.hpp"
 #include "node/server/check_member.hpp"
+#include "node/base/resources/file_guard.hpp"
 #include "node/server/cluster_services.hpp"
 #include "node/server/damage_watch.hpp"
 #include "node/server/dialects.hpp"
@@ -297,6 +298,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, std::shared
   options.buffered_bytes_max = resources_.sizes().http_buffer_bytes;
   options.before_metrics = [this] { resources_.refresh_metrics(); };
   options.connections_max = s.http_connections;
+  options.unopened_files = [data = s.data] { return count_unopened_blob_files(data); };
   options.idle_max = std::chrono::seconds(s.http_idle);
   options.zone = s.zone;
   options.routing = routing();

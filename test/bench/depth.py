@@ -104,12 +104,13 @@ def main() -> int:
     parser.add_argument('--fifo', action='store_true', help='use an SQS FIFO queue')
     parser.add_argument('--cold', action='store_true', help='drain with a cold page cache')
     parser.add_argument('--neighbour', type=int, metavar='MESSAGES', help='also measure a busy tenant, before and after the fill')
+    parser.add_argument('--shards', default='64', help='with 1, all tenants share a shard')
     options = parser.parse_args()
     if not 0 < options.step <= options.messages or options.step % Backlog.batch:
         parser.error('--step must be a multiple of 100, and at most --messages')
     print('| Step | Messages/s | Bytes written per byte | CPU per message, µs | Of that, flush and compaction | Disk, MiB | Files '
           '| Peak memory, MiB |\n|---' + '|--:' * 7 + '|')
-    with Node(arguments=['--limits-stored-bytes', '0', '--sqs', '127.0.0.1:0']) as node:
+    with Node(arguments=['--shards', options.shards, '--limits-stored-bytes', '0', '--sqs', '127.0.0.1:0']) as node:
         node.start()
         return 0 if measure(node, options) else 1
 

@@ -1,8 +1,10 @@
 #!/usr/bin/env test/python
 """A backlog that reaches the limit of open files. With --full: what status says while a node copies a backlog, and
 backlogs that move between this program and 0.3.0."""
+import functools
 import json
 import os
+import random
 import shutil
 import signal
 import sys
@@ -44,6 +46,25 @@ def file_limit() -> None:
         backlog.drain(len(backlog.deliveries))
         checks.check('the node restarts and drains', backlog.came_out_once())
         checks.check('inserts resume', eventually(lambda: node.client().call('PUT', QUEUE + '/again', 'x').status == 201, 60))
+
+
+def followers_lack_files() -> None:
+    with Cluster(3, ['--shards', '1', '--store-wal', '8MiB']) as cluster:
+        cluster[1].prefix = cluster[2].prefix = ['prlimit', '--nofile=160']
+        cluster.grow()
+        cluster.wait(cluster.settled, 120, 'the cluster')
+        for name in 'n2', 'n1':  # the second transfer pins the leader, wherever it was
+            cluster.wait(functools.partial(transfer, cluster[0], name), 60, f'{name} to lead')
+        client, body = cluster[0].client(), random.Random(1).randbytes(MIB)
+        refused = any(client.call('POST', QUEUE + '/~raw', body).status == 507 for _ in range(1500))
+        checks.check('a leader refuses inserts before its followers run out of files',
+                     refused and all(member.alive() for member in cluster.members))
+
+
+def transfer(member: Member, to: str) -> bool:
+    member.admin_client().call('POST', '/admin/v1/cluster', {'action': 'transfer', 'shard': 1, 'to': to})
+    page = member.ask('/admin/v1/shards')
+    return bool(page and page['shards'][1]['leader'] == to)
 
 
 def status_of(member: Member) -> Any:
@@ -119,6 +140,7 @@ def with_previous_release(old: str) -> None:
 
 if __name__ == '__main__':
     if '--full' in sys.argv:
+        followers_lack_files()
         catching_up()
         with_previous_release(releases.program('0.3.0', sys.argv[1:]))
     else:

@@ -46,12 +46,12 @@ class Backlog:
         return b'%0*d%b' % (NUMBER_DIGITS, number, self.bodies[number % len(self.bodies)])
 
     def send(self, client: Client, first: int) -> bool:
-        """Sends one batch. Returns False if the node is overloaded."""
+        """Sends one batch. Returns False if the node is overloaded or full."""
         entries = b'"},{"body":"'.join(map(self.body, range(first, first + self.batch)))
         response = client.call('POST', self.queue + '/~messages', b'{"messages":[{"body":"%b"}]}' % entries, JSON_TYPE)
-        if response.status != 503 and not response.body.startswith(b'{"failed": 0'):
+        if response.status not in (503, 507) and not response.body.startswith(b'{"failed": 0'):
             raise RuntimeError(f'insert: {response.status} {response.body[:300]!r}')
-        return bool(response.status != 503)
+        return response.status not in (503, 507)
 
     def receive(self, client: Client, limit: int) -> list[bytes]:
         """Takes and acknowledges messages, and returns their numbers."""

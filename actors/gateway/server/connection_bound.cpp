@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace burrow {
 namespace {
@@ -25,8 +26,9 @@ std::size_t files_open() {
 
 } // namespace
 
-connection_bound::connection_bound(std::size_t connections_max)
+connection_bound::connection_bound(std::size_t connections_max, std::function<std::size_t()> unopened_files)
     : connections_max_(connections_max)
+    , unopened_files_(std::move(unopened_files))
     , most_(connections_max) {
   measure(0);
 }
@@ -36,7 +38,8 @@ void connection_bound::measure(std::size_t connections) {
   const auto open = files_open();
   if (open == 0 || ::getrlimit(RLIMIT_NOFILE, &files) != 0) return;
   const std::size_t all = files.rlim_cur, others = open - std::min(open, connections);
-  const std::size_t spare = std::max(spare_min, all / 8), kept = others + spare;
+  const std::size_t spare = std::max(spare_min, all / 8),
+                    kept = others + spare + (unopened_files_ ? unopened_files_() : 0);
   overflow_max_ = std::min(spare / 4, overflow_connections_max);
   most_ = std::min(connections_max_, std::max(connections_min, all - std::min(all, kept)));
 }

@@ -4,12 +4,13 @@
 
 #include <atomic>
 #include <cstddef>
+#include <functional>
 
 namespace burrow {
 
 class connection_bound {
  public:
-  explicit connection_bound(std::size_t connections_max);
+  connection_bound(std::size_t connections_max, std::function<std::size_t()> unopened_files);
 
   /// All listeners share it; those of administration may go a few beyond.
   [[nodiscard]] std::size_t most(bool admin) const { return most_.load(std::memory_order_relaxed) + (admin ? 16 : 0); }
@@ -20,6 +21,7 @@ class connection_bound {
 
  private:
   const std::size_t connections_max_;
+  const std::function<std::size_t()> unopened_files_; ///< may be null
   std::atomic<std::size_t> most_, overflow_max_{16};
 };
 

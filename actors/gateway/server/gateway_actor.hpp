@@ -81,6 +81,8 @@ struct gateway_options {
   std::function<void(const result<bool>&)> tls_changed;
   unsigned threads = 1;
   std::size_t connections_max = limits::http_connections_max; ///< the process's open files may allow fewer
+  /// Counts the files that the store has yet to open, which connections must leave free. May block, and may be null.
+  std::function<std::size_t()> unopened_files{};
   std::size_t buffered_bytes_max =
       limits::http_buffered_bytes_max;               ///< of large requests and answers, in all connections
   duration idle_max{75'000};                         ///< no connection without a request is closed sooner

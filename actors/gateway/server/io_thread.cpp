@@ -32,7 +32,7 @@ std::vector<std::string_view> routes_of_dialects(const dialect_list& dialects) {
 gateway_shared::gateway_shared(gateway_options given)
     : options(std::move(given))
     , metrics(options.registry, routes_of_dialects(options.dialects))
-    , bound(options.connections_max)
+    , bound(options.connections_max, options.unopened_files)
     , buffers(options.buffered_bytes_max)
     , keep_alive("\r\nConnection: keep-alive\r\nKeep-Alive: timeout=" +
                  std::to_string(std::chrono::duration_cast<std::chrono::seconds>(options.idle_max).count())) {

@@ -15,14 +15,16 @@ namespace burrow {
 enum class insert_pressure : std::uint8_t {
   none,
   slow_store, ///< inserts are limited to the allowance
-  exhausted,  ///< memory or files are short: all inserts are refused
+  no_memory,  ///< all inserts are refused
+  no_files,   ///< likewise. This lasts, so other leaders are told, as of a disk that is low
 };
 
-/// A token bucket for each tenant, and one for the node.
+/// A token bucket for each tenant, and one for the node. A tenant whose bucket is nearly full is quiet. It may
+/// overdraw that bucket, so that a large request passes, and half of the node's is reserved for such tenants.
 class insert_allowance {
  public:
   static constexpr std::uint64_t tenant_bytes_per_s = 64 * limits::kib, node_bytes_per_s = limits::mib;
-  /// A bucket holds the tokens of this time, so that a message of 256 KiB fits.
+  /// A bucket holds the tokens of this time.
   static constexpr std::chrono::seconds burst{5};
 
   /// Returns false, and takes nothing, if either bucket has too little. `now` is a steady time.

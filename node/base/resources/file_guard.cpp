@@ -7,16 +7,34 @@
 #include <utility>
 
 namespace burrow {
+namespace {
 
-std::uint64_t count_store_files(const std::string& data) {
+template <class Predicate>
+std::uint64_t count_paths(const std::string& directory, Predicate matches) {
   std::uint64_t count = 0;
   std::error_code cause;
-  for (std::filesystem::directory_iterator file(data + "/rocks", cause), end; !cause && file != end;
-       file.increment(cause)) {
-    const auto& name = file->path().native();
-    if (name.ends_with(".sst") || name.ends_with(".blob")) ++count;
-  }
+  for (std::filesystem::directory_iterator file(directory, cause), end; !cause && file != end; file.increment(cause))
+    if (matches(file->path())) ++count;
   return count;
+}
+
+bool is_blob_path(const std::filesystem::path& path) { return path.native().ends_with(".blob"); }
+
+} // namespace
+
+std::uint64_t count_store_files(const std::string& data) {
+  return count_paths(data + "/rocks",
+                     [](const auto& path) { return path.native().ends_with(".sst") || is_blob_path(path); });
+}
+
+std::uint64_t count_unopened_blob_files(const std::string& data) {
+  const auto all = count_paths(data + "/rocks", is_blob_path);
+  if (all == 0) return 0;
+  const auto opened = count_paths("/proc/self/fd", [](const auto& descriptor) {
+    std::error_code closed;
+    return is_blob_path(std::filesystem::read_symlink(descriptor, closed));
+  });
+  return all - std::min(all, opened);
 }
 
 std::uint64_t store_files_max(std::uint64_t file_limit) {

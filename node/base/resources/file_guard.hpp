@@ -13,6 +13,8 @@ namespace burrow {
 /// The number of them at which inserts are refused. The rest of the limit is for connections, and for the tables that
 /// a drain writes.
 [[nodiscard]] std::uint64_t store_files_max(std::uint64_t file_limit);
+/// The blob files that this process has not opened yet, but will when their messages are taken.
+[[nodiscard]] std::uint64_t count_unopened_blob_files(const std::string& data);
 
 class file_guard {
  public:

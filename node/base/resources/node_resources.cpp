@@ -42,7 +42,6 @@ insert_pressure node_resources::check_pressure() {
   metrics_.inserts_paused(stalled, lacks_memory, lacks_files);
   const bool is_exhausted = lacks_memory || lacks_files;
   if (!stalled && !is_exhausted) return insert_pressure::none;
-  const auto pressure = is_exhausted ? insert_pressure::exhausted : insert_pressure::slow_store;
   if (auto& warned_at = is_exhausted ? exhaustion_warned_at_ : stall_warned_at_;
       now - warned_at >= pressure_warned_every) {
     warned_at = now;
@@ -54,7 +53,8 @@ insert_pressure node_resources::check_pressure() {
       spdlog::warn("inserts of busy accounts are refused for now, because the disk cannot keep up with the writes. "
                    "Takes and acknowledgements continue");
   }
-  return pressure;
+  if (lacks_files) return insert_pressure::no_files;
+  return lacks_memory ? insert_pressure::no_memory : insert_pressure::slow_store;
 }
 
 void node_resources::refresh_metrics() {

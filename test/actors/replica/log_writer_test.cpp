@@ -179,7 +179,7 @@ TEST_CASE("pressure is reported to the replicas, and withdrawn without a further
   log_writer_options options;
   options.data = std::shared_ptr<store>(&w.disk(), [](store*) {});
   options.clock = [&w] { return w.now(); };
-  options.check_pressure = [&pressure] { return pressure ? insert_pressure::exhausted : insert_pressure::none; };
+  options.check_pressure = [&pressure] { return pressure ? insert_pressure::no_memory : insert_pressure::none; };
   const auto writer = spawn_log_writer(w.system(), std::move(options), false);
   w.keep(writer);
   const auto replica = w.probe([](const persisted&) {}, [](const disk_state&) {},

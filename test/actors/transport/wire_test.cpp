@@ -133,7 +133,8 @@ TEST_CASE("a lane is full by what waits and what is being written, and empties w
   CHECK(box.close(fast) == 2);
   CHECK(box.push({2}, replica_frame(1)) == outbox::pushed::down);
   const frame large{frame_kind::bulk, {1}, shared_bytes(std::string(bounds::frame_bytes_max, 'x'))};
-  CHECK(box.push({2}, large) != outbox::pushed::full); // alone, however large
-  CHECK(box.push({2}, {frame_kind::bulk, {1}, shared_bytes("x")}) == outbox::pushed::full);
+  for (std::size_t n = 0; n < bounds::bulk_waiting_max / bounds::frame_bytes_max; ++n)
+    CHECK(box.push({2}, large) != outbox::pushed::full);
+  CHECK(box.push({2}, large) == outbox::pushed::full);
   CHECK(box.push({3}, large) == outbox::pushed::down);
 }

@@ -5,13 +5,15 @@
 
 TEST_CASE("insert allowance: a flood gets its rate, and a quiet tenant is never refused") {
   burrow::insert_allowance allowance;
-  int flood_kib = 0;
+  int flood_kib = 0, large_mib = 0;
   for (burrow::duration now{0}; now <= std::chrono::seconds(60); now += burrow::duration{100}) {
-    CHECK_FALSE(allowance.take("large", burrow::limits::mib, now));
+    large_mib += allowance.take("large", burrow::limits::mib, now) ? 1 : 0;
+    CHECK_FALSE(allowance.take("huge", 4 * burrow::limits::mib, now));
     for (int n = 0; n < 100; ++n) flood_kib += allowance.take("flood", 1024, now) ? 1 : 0;
     CHECK(allowance.take("quiet", 2048, now));
   }
   CHECK(flood_kib == 65 * 64);
+  CHECK(large_mib == 4);
 }
 
 TEST_CASE("insert allowance: many tenants together get the rate of the node") {
