@@ -77,7 +77,7 @@ def matching(site: Setting) -> None:
     client = Client(node.http, token=several)
     checks.equal("an account's views use the key for their queue", [
         *(client.call('GET', '/admin/v1/messages?' + query).status for query in ('account=shop&queue=orders', 'account=lab&queue=q')),
-        client.call('POST', '/admin/v1/purge', {'account': 'lab', 'queue': 'q', 'dry_run': True}).status], [200] * 3)
+        client.call('POST', '/admin/v1/purge', {'account': 'lab', 'queue': 'q', 'older_than_s': 0, 'dry_run': True}).status], [200] * 3)
     admin(node, 'keys', action='disable', id=narrow)
     checks.equal('a disabled key leaves the others', [site.status(several, method, 'shop/mail/a') for method in ('PUT', 'GET')], [403, 200])
     checks.equal('such a key has no secret', site.status(f'brw_{site.anna_key}_{"0" * 40}'), 401)
@@ -131,7 +131,7 @@ def definitions(site: Setting) -> None:
     node = site.node
     file = site.write('keys.yaml', 'burrow_definitions: 1\nkeys:\n- {tenant: shop, issuer: corp, claims: [sub=declared]}\n')
     for _ in range(2):
-        applied = cli(node, 'apply', '-f', file, '--keys-to', node.scratch + '/keys', '--yes')
+        applied = cli(node, 'apply', '-f', file, '--keys-to', node.scratch, '--yes')
     checks.check('apply creates such a key', site.status(site.issuer.token('declared')) == 200, applied)
     exported = json.loads(cli(node, 'export').stdout)['keys']
     checks.equal('once, and export shows it', [key['issuer'] for key in exported if key.get('claims') == ['sub=declared']], ['corp'])

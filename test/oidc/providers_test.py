@@ -44,11 +44,12 @@ class Site:
         self.stack, self.tools, self.ca, self.hours = stack, install(), certificates() + '/http-ca.pem', 0
         self.cluster: Any = stack.enter_context(Cluster(arguments=['--shards=2']))
         self.provider_port, *ports = free_ports(7)
+        self.clock = {'LD_PRELOAD': compiled(ROOT + '/test/chaos/clock_jump.c'), 'BURROW_CLOCK_FILE': self.write('clock', '\0' * 16)}
         self.port = stack.enter_context(Nginx({
             '': 'https://' + ','.join(f'127.0.0.1:{port}' for port in ports[:3]),
-            '/operators': 'http://' + ','.join(f'127.0.0.1:{node.admin}' for node in self.cluster.members)}, certificates())).port
+            '/operators': 'http://' + ','.join(f'127.0.0.1:{node.admin}' for node in self.cluster.members)},
+            certificates(), environment=self.clock)).port  # SDKs adjust their clocks to its Date header
         self.url = f'https://127.0.0.1:{self.port}'
-        self.clock = {'LD_PRELOAD': compiled(ROOT + '/test/chaos/clock_jump.c'), 'BURROW_CLOCK_FILE': self.write('clock', '\0' * 16)}
         self.issuers = [self._start_provider(), self._start_kubernetes()]
         for node, https, sqs in zip(self.cluster.members, ports, ports[3:]):
             node.more_listeners, node.environment = f',https://127.0.0.1:{https}', self.clock

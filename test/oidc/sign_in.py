@@ -1,6 +1,4 @@
 """The requests of a sign-in to the dashboard. providers_test.py runs them in a browser."""
-import http.client
-import json
 from typing import Any
 
 from oidc.setting import Setting, checks, create_key
@@ -17,14 +15,12 @@ class Visitor:
         self.cookies: dict[str, str] = {}
 
     def call(self, method: str, path: str = '/admin/v1/session', body: Json | None = None, origin: str = 'same-origin') -> Answer:
-        connection = http.client.HTTPConnection('127.0.0.1', getattr(self.site.node, self.listener), timeout=60)
-        connection.request(method, path, body and json.dumps(body) or None, {
-            'Content-Type': 'application/json', 'Sec-Fetch-Site': origin, 'Cookie': '; '.join(map('='.join, self.cookies.items()))})
-        response = connection.getresponse()
-        for cookie in response.headers.get_all('Set-Cookie', []):
+        response = Client(getattr(self.site.node, self.listener)).call(
+            method, path, body, {'Sec-Fetch-Site': origin, 'Cookie': '; '.join(map('='.join, self.cookies.items()))})
+        for cookie in response.cookies:
             name, value = cookie.split(';')[0].split('=', 1)
             self.cookies[name] = value
-        return Answer(response)
+        return response
 
     def start(self, user: Json, **id_token: Any) -> Json:
         started = self.call('POST', '/admin/v1/session/start', {'issuer': 'corp', 'redirect_uri': 'http://localhost/ui/'})
@@ -54,7 +50,7 @@ def sessions(site: Setting) -> None:
     create_key(node, 'sub=dora', role='producer')
     dora = Visitor(site).sign_in(sub='dora', groups=['team'])
     dora.cookies['burrow-choice'] = 'shop'
-    checks.equal('the page learns all roles in the account', dora.call('GET').json()['roles'], ['producer', 'reader'])
+    checks.equal('the page learns all roles in the account', dora.call('GET').json().get('roles'), ['producer', 'reader'])
     checks.equal('another site cannot use the cookie', bea.call('GET', origin='cross-site').status, 401)
     operator = Visitor(site, 'admin')
     operator.cookies['burrow'] = bea.cookies['burrow-account']

@@ -37,6 +37,7 @@ class Answer:
     def __init__(self, response):
         self.status, self.body = response.status, response.read()
         self.headers = {k.lower(): v for k, v in response.getheaders()}
+        self.cookies = [v for k, v in response.getheaders() if k.lower() == 'set-cookie']
 
     def json(self):
         return json.loads(self.body)

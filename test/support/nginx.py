@@ -46,7 +46,7 @@ class Nginx:
     `burrow cert server`: then nginx serves HTTPS. Without `keep_alive` it opens a connection per request, as it does by
     default. `host_header` carries the client's Host. A 502 has `X-Connect-Time: -` if nginx could not connect."""
 
-    def __init__(self, routes, certificates=None, keep_alive=False, host_header='Host'):
+    def __init__(self, routes, certificates=None, keep_alive=False, host_header='Host', environment=None):
         self.directory, (self.port,) = tempfile.mkdtemp(prefix='burrow-nginx-'), free_ports(1)
         upstreams = locations = ''
         for number, (prefix, url) in enumerate(routes.items()):
@@ -62,7 +62,7 @@ class Nginx:
                                             locations=locations))
         user = ['-g', 'user root;'] if os.geteuid() == 0 else []  # a user namespace has no other user
         self.process = subprocess.Popen([PROGRAM, '-p', self.directory, '-c', 'nginx.conf', '-e', 'error.log', *user],
-                                        stdin=subprocess.DEVNULL)
+                                        stdin=subprocess.DEVNULL, env={**os.environ, **(environment or {})})
         self._wait_until_listening()
 
     def _wait_until_listening(self):
