@@ -289,7 +289,7 @@ burrow_test(horizon PART clients COST 150 HEAVY COMMAND test/node/horizon_test.p
 burrow_test(dev_mode PART clients COST 30 COMMAND test/node/dev_mode_test.py --full)
 burrow_test(migrate PART clients COST 60 COMMAND test/deploy/migrate_test.py)
 burrow_test(site PART clients COST 40 COMMAND test/deploy/site_test.py)
-burrow_test(sqs_move PART clients COST 15 COMMAND test/python test/node/sqs_move_test.py)
+burrow_test(sqs_move PART clients COST 40 COMMAND test/python test/node/sqs_move_test.py)
 burrow_test(standardwebhooks PART clients COST 10 COMMAND test/python test/node/webhooks_test.py --library)
 burrow_test(job_clients PART clients COST 90 COMMAND test/python test/node/job_clients_test.py --full)
 burrow_test(job_clients PART timing COST 240 ALONE COMMAND test/python test/node/job_clients_test.py --timing)

@@ -13,7 +13,7 @@ from typing import Any
 import boto3
 from botocore.exceptions import ClientError
 
-from support.backup_drills import as_operator, call, contents, fails, fill, run_drills
+from support.backup_drills import as_operator, call, fails, fill, run_drills
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, Checks, Client, Node
 from support.cli_run import burrow, cli
@@ -175,13 +175,13 @@ def store_copy(node: Node) -> None:
     call(node, 'PUT', 'shop/purged/~schedules/tick', {'every': 3600, 'message': {}})
     fill(node, 'shop/purged', 150, 5000)
     call(node, 'DELETE', 'shop/purged?limit=20')
-    before = contents(node, 'shop', 'purged')
+    before = stored(node.http, 'shop', 'purged', 'body')
     as_operator(node, 'backup', 'create', copy)
     call(node, 'DELETE', 'shop/purged/~settings?purge=true')
     restore = ('restore', '--from', copy, '--queue', 'shop/purged')
     fails(checks, 'a dry run reads a copy of the store', cli(node, *restore, '--dry-run'), 0, 'would restore 130 messages')
     fails(checks, 'a restore names the missing schedules', cli(node, *restore), 0, '1 schedule of the backup: tick')
-    checks.check('and undoes the purge', contents(node, 'shop', 'purged') == before)
+    checks.check('and undoes the purge', stored(node.http, 'shop', 'purged', 'body') == before)
     checks.check('the copy is unchanged', as_operator(node, 'backup', 'verify', copy)['good'])
     fails(checks, 'a copy of the store is listed', cli(node, 'backup', 'list', copy), 0, 'copy of a store')
     checks.check('a second one gets advice', '--incremental' in cli(node, 'backup', 'create', copy).stderr)

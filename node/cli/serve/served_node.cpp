@@ -19,6 +19,7 @@
 #include <chrono>
 #include <cstring>
 #include <filesystem>
+#include <future>
 
 namespace burrow {
 namespace {
@@ -71,7 +72,15 @@ result<void> served_node::read_files() {
 }
 
 result<node::facts> served_node::start() {
-  const std::lock_guard lock(replacing_node_);
+  if (!options_.is_dev) return start_first_node();
+  dev_thread_ = std::make_unique<background_thread>(SIZE_MAX); // each waiting reset needs a connection
+  const auto started = std::make_shared<std::promise<result<node::facts>>>();
+  auto outcome = started->get_future();
+  static_cast<void>(dev_thread_->add([this, started] { started->set_value(start_first_node()); }));
+  return outcome.get();
+}
+
+result<node::facts> served_node::start_first_node() {
   const auto began = std::chrono::steady_clock::now();
   const auto& with = options_.loaded.values;
   std::error_code ignored;
@@ -91,14 +100,13 @@ result<node::facts> served_node::start() {
 }
 
 void served_node::stop() {
-  if (resets_) resets_->stop();
   if (std::exchange(has_ports_file_, false)) ::unlink(options_.ports_file.c_str());
+  if (dev_thread_ && dev_thread_->add([this] { node_.reset(); })) dev_thread_->stop();
   if (node_) node_->stop();
   directory_.reset();
 }
 
 result<void> served_node::prepare_dev() {
-  constexpr std::size_t waiting_resets_max = 64;
   auto& with = options_.loaded.values;
   directory_ = std::make_unique<dev_directory>();
   auto done = options_.has_temporary_data ? directory_->create_temporary(with.data) : directory_->open_named(with.data);
@@ -107,7 +115,6 @@ result<void> served_node::prepare_dev() {
   if (!done) return done;
   with.data = directory_->path();
   if (definitions_) adapt_definitions_to_dev(*definitions_, with);
-  resets_ = std::make_unique<background_thread>(waiting_resets_max);
   return {};
 }
 
@@ -138,9 +145,9 @@ result<void> served_node::reserve_free_ports(std::string& addresses) {
 
 result<void> served_node::open_node() {
   start_options extras{.defers_clients = definitions_.has_value()};
-  if (resets_)
+  if (dev_thread_)
     extras.reset = [this](int socket) {
-      if (!resets_->add([this, socket] { reset(socket); })) respond_to_reset(socket, "503 Service Unavailable");
+      if (!dev_thread_->add([this, socket] { reset(socket); })) respond_to_reset(socket, "503 Service Unavailable");
     };
   auto opened = node::open(options_.loaded, extras);
   if (!opened) return opened.error();
@@ -175,7 +182,7 @@ result<void> served_node::load_definitions(const definitions& wanted) {
 }
 
 void served_node::reset(int socket) {
-  const std::lock_guard lock(replacing_node_);
+  if (!node_) return respond_to_reset(socket, "503 Service Unavailable");
   node_.reset();
   auto done = directory_->clear();
   if (done) done = open_node();

@@ -31,6 +31,7 @@ class served_node {
   [[nodiscard]] const serve_options& options() const { return options_; }
 
  private:
+  [[nodiscard]] result<node::facts> start_first_node();
   [[nodiscard]] result<void> prepare_dev();
   [[nodiscard]] result<void> reserve_free_ports(std::string& addresses);
   [[nodiscard]] result<void> open_node();
@@ -39,13 +40,14 @@ class served_node {
 
   serve_options options_;
   std::optional<definitions> definitions_;
-  std::unique_ptr<dev_directory> directory_; ///< null without --dev, like `resets_`
+  std::unique_ptr<dev_directory> directory_; ///< null without --dev, like `dev_thread_`
   std::list<work::descriptor> reserved_ports_;
   bool has_ports_file_ = false;
   bool has_served_ = false;   ///< an earlier start in this data directory succeeded
-  std::mutex replacing_node_; ///< a reset can be requested before start() has returned
   std::unique_ptr<node> node_;
-  std::unique_ptr<background_thread> resets_;
+  /// Starts, resets and stops the node of --dev. CAF's actor system waits for ever unless the thread that created it
+  /// also destroys it, because that thread holds a reference to its logger.
+  std::unique_ptr<background_thread> dev_thread_;
 };
 
 } // namespace burrow
