@@ -274,7 +274,11 @@ result<http_reply> http_client::send_to_port(std::string_view method, std::strin
     if (!referred) return reply;
     client_port_ = std::make_unique<http_client>(std::move(*referred));
   }
-  return client_port_->send_once(method, target, body, headers, timeout_s);
+  auto reply = client_port_->send_once(method, target, body, headers, timeout_s);
+  if (reply || reply.code() != errc::config_invalid) return reply;
+  return error{errc::config_invalid,
+               reply.error().context +
+                   ". That is the local node's client port; to use the name in its certificate, pass --endpoint"};
 }
 
 result<http_reply> http_client::call(std::string_view method, std::string_view target, std::string_view body,

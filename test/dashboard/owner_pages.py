@@ -157,6 +157,7 @@ def large_flow(b: Browser, check: Check, client: Client) -> None:
     for source, target in ('ab', 'ba', 'bc', 'ac', 'dc', 'db'):
         client.call('POST', f'/v1.0/loop/{source}/~subscriptions', {'queue': target})
     define(client, 'loop/c/yearly', '0 0 29 2 *')
+    b.open('#queues')
     b.until(lambda: 'schedules' in json.dumps(b.json('admin/v1/queues?account=loop')), 'the survey')
     b.open('#flow/big')
     check('a large account opens at the stuck queue', b.shows('q377', '.station[aria-current=true]'))

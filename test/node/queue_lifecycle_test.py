@@ -70,7 +70,11 @@ def creation(node: Node, sqs_port: int, zaqar_port: int) -> None:
     expect(node, 'queue show default/orders', 0, 'state active', 'backlog 0 visible', 'after 1 day',
            'dead letters go to failed after 5 claims', 'problems none')
     equal('a misspelt queue has no figures', expect(node, 'queue show default/odrers', 0, 'did you mean default/orders?'), '')
-    expect(node, 'queue pause default/odrers', 0, 'did you mean default/orders?', 'burrow queue delete default/odrers')
+    expect(node, 'queue pause default/odrers', 0, 'did you mean default/orders?', 'default/odrers --defaults')
+    expect(node, 'queue put other/live x')
+    expect(node, 'queue create other/live default_ttl=1h', 5, 'already exists')
+    expect(node, 'queue take other/live --ack')
+    equal('an empty queue in use is not unknown', cli(node, 'queue', 'pause', 'other/live').stderr, '')
 
 
 def topics(node: Node, sqs_port: int) -> None:
@@ -107,6 +111,10 @@ def deletion(node: Node, sqs_port: int) -> None:
     expect(node, 'queue delete default/orders --yes', 3)
     expect(node, 'topic delete default/signup --yes', 0, 'the subscription to inbox')
     check('SNS no longer lists it', 'signup' not in sns(sqs_port, 'ListTopics'))
+    for line, code in (('topic create two/t', 0), ('topic create two/t --sns', 0), ('queue create two/q --dead-letter t', 2),
+                       ('topic delete two/t --yes', 5), ('topic delete two/t --yes --native', 0),
+                       ('topic delete two/t --yes --native', 3), ('topic show two/t', 0)):
+        expect(node, line, code)
     for line in ('queue put default/bare x', 'subscription create default/bare --queue inbox',
                  'schedule set default/bare nightly x --every 300d', 'queue delete default/bare --yes'):
         expect(node, line)

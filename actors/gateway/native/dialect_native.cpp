@@ -86,10 +86,11 @@ struct native_steps final : step_sequence {
   }
 };
 
-/// With `Prefer: publish`, an insert fails unless its queue is a topic, and SNS subscriptions get their envelopes.
+/// With `publish=true`, an insert fails unless its queue is a topic, and SNS subscriptions get their envelopes.
 bool mark_as_publish(const http_request& request, plan& planned) {
   auto* const insert = planned.what ? std::get_if<queue::insert>(&planned.what->what) : nullptr;
-  if (insert == nullptr || !has_preference(request, "publish")) return false;
+  if (insert == nullptr || request.query.empty()) return false;
+  if (parameters given; read_parameters(request.query, {with_publish}, given) || !given.publish) return false;
   for (auto& item : insert->items) {
     if (item.refused != errc::ok || item.attributes.topic) continue;
     auto& origin = item.attributes.topic.emplace();

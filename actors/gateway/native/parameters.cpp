@@ -40,6 +40,7 @@ constexpr std::array known_names = {
     name_bit{"purge", with_purge},
     name_bit{"copies", with_copies},
     name_bit{"keep_origin", with_keep_origin},
+    name_bit{"publish", with_publish},
     name_bit{"at", with_at},
     name_bit{"if_claimed", with_if_claimed},
 };
@@ -131,6 +132,7 @@ bool set(std::uint32_t bit, std::string& value, std::uint32_t known, parameters&
   case with_purge: return set_bool(value, out.purge);
   case with_copies: return set_bool(value, out.copies);
   case with_keep_origin: return set_bool(value, out.keep_origin);
+  case with_publish: return set_bool(value, out.publish);
   default: return false;
   }
 }
@@ -153,6 +155,7 @@ std::string allowed(std::uint32_t bit, std::uint32_t known) {
   case with_purge:
   case with_copies:
   case with_keep_origin:
+  case with_publish:
   case with_include_empty: return "must be true or false.";
   case with_order: return "must be fifo or lifo.";
   case with_on_empty: return "must be 404 or 200.";

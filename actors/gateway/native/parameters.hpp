@@ -45,6 +45,7 @@ enum parameter_name : std::uint32_t {
   with_if_claimed = 1U << 23U,
   /// `hide` is the delay of an insert, which can be longer than a claim.
   hide_is_delay = 1U << 24U,
+  with_publish = 1U << 25U,
 };
 
 struct parameters {
@@ -65,6 +66,7 @@ struct parameters {
   bool purge = false;
   bool copies = true;
   bool keep_origin = false;
+  bool publish = false;
   bool waits_if_claimed = false;
   std::vector<std::pair<std::string, std::string>> match_meta;
   std::string ignored; ///< the first name in the query that was not read

@@ -109,7 +109,7 @@ http_response serve_endpoints(admin_context& admin, const admin_request& request
   return json_response(200, {{"account", account.empty() ? json() : json(account)},
                              {"account_number", tenant && !is_open ? json(std::to_string(tenant->number)) : json()},
                              {"sqs_account", is_open ? json(config.sqs_account) : json()},
-                             {"region", config.sqs_region},
+                             {"region", config.sqs_region == "client" ? settings{}.sqs_region : config.sqs_region},
                              {"urls", std::move(urls)}});
 }
 

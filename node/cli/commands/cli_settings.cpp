@@ -136,7 +136,7 @@ int set_pause(const cli_context& context, const cli_json& to) {
   const auto done = client->call("PATCH", *path + "/~settings", cli_json{{"paused", paused}}.dump(), fields);
   if (!done) return client->code();
   if (is_new)
-    fmt::print(stderr, "note: it exists now; to undo that, run burrow queue delete {}\n",
+    fmt::print(stderr, "note: it exists now; to undo that, run burrow queue settings {} --defaults\n",
                one_line(context.words[0], 512));
   const auto now = parse_answer(*done);
   if (!now || !now->contains("paused")) return exit_failed;

@@ -105,6 +105,24 @@ int check_existing_queue(cli_client& client, const named_queue& target, const cl
                                              target.shown(), one_line(difference, 400)));
 }
 
+/// Whether the queue is new. Nothing after an error, whose exit code is then in `code`.
+std::optional<bool> create_unless_different(cli_client& client, const named_queue& target, const cli_json& wanted,
+                                            bool is_topic, int& code) {
+  const auto stats = cluster_reader(client).get(target.path() + "/~stats");
+  code = failure_code(client);
+  if (!stats) return std::nullopt;
+  // A queue that its messages have created must keep its behaviour too.
+  const bool is_used = count_in(*stats, "visible") + count_in(*stats, "delayed") + count_in(*stats, "claimed") > 0 ||
+                       (is_topic && count_in(*stats, "waiters") > 0);
+  code = is_used ? check_existing_queue(client, target, wanted, is_topic) : int{exit_done};
+  if (code != exit_done) return std::nullopt;
+  const auto is_stored = store_first_settings(client, target, wanted);
+  code = client.code();
+  if (!is_stored) return std::nullopt;
+  if (!*is_stored) code = check_existing_queue(client, target, wanted, is_topic);
+  return code == exit_done ? std::optional{*is_stored && !is_used} : std::nullopt;
+}
+
 int create_queue_command(const cli_context& context) {
   const auto target = named_queue::parse(context.words[0]);
   auto wanted = settings_in_arguments(context);
@@ -216,10 +234,9 @@ int create_with_settings(const cli_context& context, cli_client& client, const n
       return cli_error(exit_usage, "--fifo and names that end in .fifo require groups=fifo");
     wanted["groups"] = "fifo";
   }
-  const auto is_new = store_first_settings(client, target, wanted);
-  if (!is_new) return client.code();
-  if (!*is_new)
-    if (const int code = check_existing_queue(client, target, wanted, is_topic); code != exit_done) return code;
+  int code = exit_done;
+  const auto is_new = create_unless_different(client, target, wanted, is_topic, code);
+  if (!is_new) return code;
   std::string text = fmt::format("{}{}{}\n", *is_new ? "created " : "", described_queue(target, is_topic),
                                  *is_new ? "" : " already exists");
   if (wanted.contains("dead_letter") && wanted.at("dead_letter").contains("queue")) {
@@ -257,7 +274,9 @@ int confirm_and_delete(const cli_context& context, cli_client& client, const nam
       effects.contents.push_back(fmt::format("{} ({}){}", human_count(stored, "message"),
                                              human_size(count_in(*stats, "bytes")),
                                              claimed > 0 ? ", of which workers hold " + human_count(claimed) : ""));
-    if (!find_deletion_effects(client, target, effects)) return failure_code(client);
+    if (!find_deletion_effects(client, target, effects))
+      return cli_error(failure_code(client),
+                       "nothing was deleted; --yes --quiet skips the search for what is affected");
     print_deletion_effects(subject, effects);
   }
   if (!cli_confirm_name(context, "", own_topic_name(target.name)))

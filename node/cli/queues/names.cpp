@@ -52,6 +52,7 @@ int add_default_account(const cli_command& command, cli_context& context) {
     auto client = cli_client::make(context, code);
     if (!client) return code;
     if (!client->connection().has_credential()) return exit_done;
+    if (command.name == "work") client->retry(cli_client::retries::startup);
     client->allow_403();
     client->allow_404();
     const auto reply = client->call("GET", "/admin/v1/endpoints");
@@ -110,6 +111,11 @@ std::string unknown_name_text(cli_client& client, const named_queue& target, std
 bool note_unknown_queue(const cli_context& context, cli_client& client) {
   const auto target = named_queue::parse(context.words[0]);
   if (context.quiet || !target || !is_unknown_queue(client, *target)) return false;
+  // A queue without settings is not listed while it is empty, although it may be in use.
+  const auto stats = client.try_get(target->path() + "/~stats");
+  if (count_in(stats, "waiters") > 0) return false;
+  for (const auto& rate : stats.value("per_second", cli_json::object()))
+    if (rate.get<double>() > 0) return false;
   fmt::print(stderr, "note: {}\n", unknown_name_text(client, *target, "queue"));
   return true;
 }

@@ -161,10 +161,8 @@ void print_queue_summary(const cli_context& context, cli_client& client, const n
   const auto rules = client.try_get(target.path() + "/~settings");
   const auto rates = rate_summary(stats);
   auto problems = problem_summary(stats, rules);
-  // A queue without settings is not listed while it is empty, although it may be in use.
-  const bool is_in_use = !rates.empty() || !problems.empty() || count_in(stats, "waiters") > 0;
   const bool is_topic = stats.contains("topic");
-  if (!is_topic && !is_in_use && note_unknown_queue(context, client)) return;
+  if (!is_topic && problems.empty() && note_unknown_queue(context, client)) return;
 
   const auto subscriptions = client.try_get_list(target.path() + "/~subscriptions");
   for (const auto& one : subscriptions)

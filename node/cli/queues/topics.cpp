@@ -19,11 +19,19 @@ std::vector<named_queue> topic_candidates(const cli_context& context, const name
   const named_queue of_sns{written.account, own_topic_name(written.name) + sns_topic_suffix()};
   if (context.has("sns") || is_sns_topic(written.name)) return std::vector<named_queue>(1, of_sns);
   std::vector<named_queue> candidates(1, written);
-  if (of_sns.name.size() <= queue::subscribed_name_bytes_max) candidates.push_back(of_sns);
+  if (!context.has("native") && of_sns.name.size() <= queue::subscribed_name_bytes_max) candidates.push_back(of_sns);
   return candidates;
 }
 
 bool is_forbidden_reply(const http_reply& reply) { return reply.status == 403; }
+
+/// False if the key's patterns do not cover the name. Nothing after an error.
+std::optional<bool> is_visible_topic(cli_client& client, const named_queue& candidate) {
+  client.allow(is_forbidden_reply);
+  const auto stats = cluster_reader(client).get(candidate.path() + "/~stats");
+  client.allow(nullptr);
+  return stats ? std::optional{stats->contains("topic")} : std::nullopt;
+}
 
 using topic_action = std::function<int(cli_client&, const named_queue&, const cli_json& stats)>;
 
@@ -62,8 +70,11 @@ int create_topic_command(const cli_context& context) {
   const auto candidates = topic_candidates(context, *written);
   auto target = candidates.front();
   // A new native topic would hide the SNS topic of that name.
-  for (auto at = candidates.rbegin(); at != candidates.rend(); ++at)
-    if (client->try_get(at->path() + "/~stats").contains("topic")) target = *at;
+  for (auto at = candidates.rbegin(); at != candidates.rend(); ++at) {
+    const auto exists = is_visible_topic(*client, *at);
+    if (!exists) return failure_code(*client);
+    if (*exists) target = *at;
+  }
   if (is_sns_topic(target.name)) {
     const auto name = own_topic_name(target.name);
     if (const auto accepted = settings_of_aws_attributes(name, true, {}); !accepted)
@@ -139,7 +150,14 @@ int show_topic_command(const cli_context& context) {
 }
 
 int delete_topic_command(const cli_context& context) {
+  if (context.has("sns") && context.has("native")) return cli_error(exit_usage, "specify either --sns or --native");
   return with_topic(context, [&](cli_client& client, const named_queue& topic, const cli_json& /*stats*/) {
+    // Otherwise a repeated command would delete the second one too.
+    if (const auto candidates = topic_candidates(context, topic); candidates.size() > 1) {
+      const auto has_twin = is_visible_topic(client, candidates.back());
+      if (!has_twin) return failure_code(client);
+      if (*has_twin) return cli_error(exit_refused, "a native and an SNS topic have this name; add --native or --sns");
+    }
     return confirm_and_delete(context, client, topic);
   });
 }
@@ -152,7 +170,7 @@ int publish_command(const cli_context& context) {
     return cli_error(exit_usage, "a FIFO topic requires --group");
   auto outgoing = message_in_arguments(context);
   if (!outgoing) return exit_usage;
-  outgoing->headers.emplace_back("Prefer", "publish");
+  outgoing->headers.emplace_back("Prefer", "handling=strict"); // an older node must not ignore `publish`
   int code = exit_done;
   auto client = cli_client::make(context, code);
   if (!client) return code;
@@ -162,7 +180,7 @@ int publish_command(const cli_context& context) {
   std::string refusal;
   bool was_allowed = false;
   for (const auto& candidate : topic_candidates(context, *written)) {
-    const auto reply = client->call("POST", candidate.path() + "/~raw", outgoing->body, outgoing->headers);
+    const auto reply = client->call("POST", candidate.path() + "/~raw?publish=true", outgoing->body, outgoing->headers);
     const auto response = reply ? parse_answer(*reply) : std::nullopt;
     if (!reply || !response) return failure_code(*client);
     if (is_forbidden_reply(*reply)) refusal = explain(*reply);
@@ -178,6 +196,7 @@ int publish_command(const cli_context& context) {
 
 constexpr cli_flag sns_topic_flag{"sns", "", "Use the SNS topic even if a native topic has the same name."};
 constexpr cli_flag topic_name_flags[] = {sns_topic_flag};
+constexpr cli_flag topic_delete_flags[] = {sns_topic_flag, {"native", "", "Delete only a native topic."}};
 constexpr cli_flag topic_create_flags[] = {
     {"sns", "", "Create a topic that SNS clients see too. It is stored as TOPIC:topic."},
     {"fifo", "", "Deliver the messages of each group in order. A name that ends in .fifo implies this."},
@@ -219,10 +238,10 @@ std::vector<cli_command> topic_commands() {
        "  burrow topic publish shop/events 'order 17' --meta kind=order\n"
        "  burrow topic publish shop/events --type application/json --file event.json\n",
        topic_publish_flags, 1, 2, publish_command},
-      {"topic delete", "burrow topic delete ACCOUNT/TOPIC [--sns] [--yes]",
+      {"topic delete", "burrow topic delete ACCOUNT/TOPIC [--sns | --native] [--yes]",
        "Delete a topic with its subscriptions and schedules. The subscribed queues stay. The command asks for "
        "confirmation.",
-       "  burrow topic delete shop/events\n  burrow topic delete shop/signups --yes\n", topic_name_flags, 1, 1,
+       "  burrow topic delete shop/events\n  burrow topic delete shop/signups --yes\n", topic_delete_flags, 1, 1,
        delete_topic_command},
   };
 }

@@ -15,7 +15,7 @@ from conformance.native.harness import KNOWN, Case, check, want
 # of info) is not used here; schemas became JSON Schema 2020-12, which they are checked against by themselves.
 ENVELOPE = '/usr/share/openapi-specification/schemas/v3.0/schema.yaml'
 NAMES = ('ttl hide limit marker match_hidden detail wait persistent order priority cursor on_empty receipt prefix '
-         'include_empty match_meta take purge copies keep_origin at if_claimed').split()
+         'include_empty match_meta take purge copies keep_origin publish at if_claimed').split()
 
 
 def without_schemas(value):

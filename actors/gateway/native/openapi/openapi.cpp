@@ -47,6 +47,8 @@ constexpr named_bit parameter_rows[] = {
     {with_purge, "purge", R"({"type": "boolean"})",
      "Delete the whole queue: its messages, subscriptions, schedules and partitions too"},
     {with_copies, "copies", R"({"type": "boolean"})", "false makes no copies for subscribers; needs the role owner"},
+    {with_publish, "publish", R"({"type": "boolean"})",
+     "true requires a topic, and gives SNS subscribers their envelopes"},
     {with_keep_origin, "keep_origin", R"({"type": "boolean"})",
      "Store the `dead_letter`, `last_error` and `topic` of each message; needs the role owner"},
     {with_match_meta, "match_meta", R"({"type": "array", "items": {"type": "string", "pattern": "^[^:]+:"}})",

@@ -21,6 +21,19 @@ async function storeFirstSettings(account: string, queue: string, settings: obje
   }
 }
 
+/** A queue can hold messages without having settings. A native and an SNS topic of one name would look alike. */
+async function isInUse(account: string, queue: string, asTopic: boolean): Promise<boolean> {
+  const statsOf = (name: string) => ask<native.Stats>(`${queuePath(account, name)}/~stats`);
+  const stats = await statsOf(queue);
+  if (!asTopic) return backlog(stats) > 0;
+  const twin = await statsOf(queue.endsWith(snsSuffix) ? topicName(queue) : queue + snsSuffix).catch(
+    (error: Refusal) => {
+      if (error.status !== 403) throw error;
+    },
+  );
+  return backlog(stats) + stats.waiters > 0 || !!twin?.topic;
+}
+
 function commonFields(accountName: string) {
   const account = textField("account", me.account || accountName, "", true),
     name = textField("name", "", "", true),
@@ -36,7 +49,10 @@ function commonFields(accountName: string) {
     ],
     words: () => [`${account.value || "ACCOUNT"}/${name.value || "NAME"}`, order.value && "--fifo"],
     async create(queue: string, settings: object) {
-      if (!(await storeFirstSettings(nameIn(account), queue, { ...settings, groups: order.value || undefined })))
+      if (
+        (await isInUse(nameIn(account), queue, "topic" in settings)) ||
+        !(await storeFirstSettings(nameIn(account), queue, { ...settings, groups: order.value || undefined }))
+      )
         throw new Refusal(412, "The name is taken", `A queue or topic named ${topicName(queue)} already exists.`);
       location.hash = link(["queue", nameIn(account), queue]);
     },

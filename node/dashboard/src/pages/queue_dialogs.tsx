@@ -49,7 +49,7 @@ export function put(path: string, full: string, isTopic: boolean) {
       ),
     order: async () => {
       // Sent as a batch of one: ~messages would read a JSON body as a batch itself.
-      await ask(`${path}/~messages`, {
+      await ask(`${path}/~messages${isTopic ? "?publish=true" : ""}`, {
         method: "POST",
         body: {
           atomic: true,
@@ -63,7 +63,6 @@ export function put(path: string, full: string, isTopic: boolean) {
             },
           ],
         },
-        fields: isTopic ? { Prefer: "publish" } : {},
       });
       again();
       return `Sent 1 message to ${full}`;
