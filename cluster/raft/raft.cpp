@@ -176,6 +176,18 @@ void raft::state::announce_role() {
   out.role = std::move(now);
 }
 
+namespace {
+
+bool is_empty_output(const raft_output& out) {
+  // With a new member, this binding no longer compiles.
+  const auto& [send_now, persist, send_persisted, committed, reads, fetch, installs, offer, damaged, reports, role] =
+      out;
+  return send_now.empty() && persist.empty() && send_persisted.empty() && committed.empty() && reads.empty() &&
+         !fetch && installs.empty() && !offer && damaged.empty() && reports.empty() && !role;
+}
+
+} // namespace
+
 raft_output raft::take_output() {
   auto& s = *state_;
   s.start_read_round();
@@ -185,6 +197,7 @@ raft_output raft::take_output() {
   s.announce_role();
   // Alone or asleep nobody is behind, so nothing is kept for anybody.
   s.entries.release(s.handed_out, s.alone() || s.is_asleep() ? 0 : s.options.tail_bytes_max);
+  if (is_empty_output(s.out)) return {}; // the usual case, in which the exchange would be most of the cost
   return std::exchange(s.out, {});
 }
 
