@@ -137,6 +137,7 @@ void placement_shell::plan() {
     if (n.node != o_.self.node) continue;
     auto mine = o_.self;
     mine.state = n.state;
+    if (placement::find_name(nodes, mine.name) != nullptr) mine.name = n.name;
     if (mine != n) n = std::move(mine);
   }
   if (nodes != lead_->nodes) return write(lead_->map, std::move(nodes), {}, nullptr);

@@ -124,6 +124,11 @@ result<void> cluster_services::start_transport(node_identity self) {
   o.registry = registry_;
   o.seed = random_number();
   if (auto original = map_ ? check_not_copied(with_, *map_, o) : result<void>{}; !original) return original;
+  if (const auto* const holder = map_ ? placement::find_name(map_->nodes, with_.node) : nullptr;
+      holder != nullptr && holder->node != o.self.node)
+    spdlog::warn(
+        "node: the name {} belongs to the node at {}, so the cluster does not use it for this one. Choose another name",
+        with_.node, holder->cluster);
   auto made = start_peer_transport(std::move(o));
   if (!made) return made.error();
   transport_ = std::move(made).value();
