@@ -9,6 +9,7 @@
 #include "node/cli/cluster_reader.hpp"
 #include "node/cli/commands/subscription_output.hpp"
 #include "node/cli/progress.hpp"
+#include "node/cli/queues/names.hpp"
 
 #include <fmt/format.h>
 
@@ -54,6 +55,7 @@ int request_subscription(const cli_context& context, const char* method, const c
   int code = exit_done;
   auto client = cli_client::make(context, code);
   if (!client) return code;
+  if (context.words.size() == 1) warn_of_sns_name(context, *client);
   const auto reply = body.is_null() ? client->call(method, *path) : client->send_json(method, *path + suffix, body);
   if (!reply) return client->code();
   code = print_subscription_reply(context, *reply);

@@ -120,4 +120,14 @@ bool note_unknown_queue(const cli_context& context, cli_client& client) {
   return true;
 }
 
+void warn_of_sns_name(const cli_context& context, cli_client& client) {
+  const auto target = named_queue::parse(context.words[0]);
+  if (!target || !is_unknown_queue(client, *target)) return;
+  const named_queue topic{target->account, target->name + sns_topic_suffix()};
+  const auto first = queues_with_prefix(client, topic.account, topic.name, 1);
+  if (!first.empty() && text_of(first.front(), "id") == topic.name)
+    fmt::print(stderr, "warning: {} is a new queue here; for the SNS topic, write {}\n", target->shown(),
+               topic.shown());
+}
+
 } // namespace burrow

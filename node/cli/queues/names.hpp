@@ -39,5 +39,7 @@ struct named_queue {
 [[nodiscard]] std::string unknown_name_text(cli_client& client, const named_queue& target, std::string_view kind);
 /// Prints that text as a note if the first argument names an unknown queue. With --quiet it returns false at once.
 bool note_unknown_queue(const cli_context& context, cli_client& client);
+/// Warns if the first argument names no queue, but an SNS topic.
+void warn_of_sns_name(const cli_context& context, cli_client& client);
 
 } // namespace burrow

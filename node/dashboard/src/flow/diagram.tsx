@@ -6,7 +6,9 @@ import { layOut, type Cell, type Layout } from "./layout";
 
 // In pixels, as in the rule for .station.
 const box = { width: 184, height: 68 },
-  pitch = { x: 268, y: 84 };
+  pitch = { x: 296, y: 84 },
+  labelWidth = 60,
+  headLength = 8;
 
 function svg(tag: string, attributes: Record<string, string>): SVGElement {
   const element = document.createElementNS("http://www.w3.org/2000/svg", tag);
@@ -14,26 +16,29 @@ function svg(tag: string, attributes: Record<string, string>): SVGElement {
   return element;
 }
 
-/** `shift` separates several arrows between the same two boxes. */
-function shapeOf(route: Cell[], shift: number) {
-  const direction = Math.sign(route[1].column - route[0].column);
+/** The label is on a level part of the arrow, at one of its ends. `shift` moves the arrow away from another. */
+function shapeOf(route: Cell[], labelsSource: boolean, shift: number) {
+  const direction = Math.sign(route[1].column - route[0].column),
+    [first, second] = route,
+    last = route[route.length - 1];
   const edge = (cell: Cell, side: number) => cell.column * pitch.x + (box.width * (1 + side * direction)) / 2,
     middle = (cell: Cell) => cell.row * pitch.y + box.height / 2 + shift;
   const curves = route.slice(1).map((to, i) => {
-    const [x0, y0, x1, y1] = [edge(route[i], 1), middle(route[i]), edge(to, -1), middle(to)],
+    const x0 = edge(route[i], 1) + direction * (labelsSource ? labelWidth : 0),
+      x1 = edge(to, -1) - direction * (headLength + (labelsSource ? 0 : labelWidth)),
       x = (x0 + x1) / 2;
-    return {
-      path: `${i ? "L" : "M"}${x0} ${y0}C${x} ${y0} ${x - 8 * direction} ${y1} ${x1 - 8 * direction} ${y1}`,
-      x,
-      y: (y0 + y1) / 2,
-    };
+    return `H${x0}C${x} ${middle(route[i])} ${x} ${middle(to)} ${x1} ${middle(to)}`;
   });
-  const last = route[route.length - 1];
+  const isLong = second !== last; // it has a cell of its own
   return {
-    line: curves.map(curve => curve.path).join(""),
-    head: `M${edge(last, -1)} ${middle(last)}l${-8 * direction} -4v8z`,
-    x: curves[0].x,
-    y: curves[0].y,
+    line: `M${edge(first, 1)} ${middle(first)}${curves.join("")}H${edge(last, -1)}`,
+    head: `M${edge(last, -1)} ${middle(last)}l${-headLength * direction} -4v8z`,
+    x: isLong
+      ? edge(second, 0)
+      : labelsSource
+        ? edge(first, 1) + (direction * labelWidth) / 2
+        : edge(last, -1) - direction * (headLength + labelWidth / 2),
+    y: middle(labelsSource && !isLong ? first : second),
   };
 }
 
@@ -62,17 +67,22 @@ export class Diagram {
   set(graph: Graph, centre?: Station) {
     this.centre = centre;
     this.layout = layOut(graph, Math.max(1, Math.floor(Math.min(innerWidth, 1200) / pitch.x)));
-    const cells = [...this.layout.cells.values()];
+    const cells = [...this.layout.cells.values(), ...this.layout.routes.values()].flat();
     this.sheet.style.width = `${Math.max(0, ...cells.map(cell => cell.column)) * pitch.x + box.width}px`;
     this.sheet.style.height = `${Math.max(0, ...cells.map(cell => cell.row)) * pitch.y + box.height}px`;
     this.boxes.set([...this.layout.cells.keys()]);
     this.lines.replaceChildren();
     this.labels.replaceChildren();
-    const labelled = new Set<string>();
+    const drawn: { x: number; y: number }[] = [];
     for (const [arrow, route] of this.layout.routes) {
-      const shapes = [0, 22, -22].map(shift => shapeOf(route, shift)),
-        shape = shapes.find(({ x, y }) => !labelled.has(`${x} ${y}`)) ?? shapes[0];
-      labelled.add(`${shape.x} ${shape.y}`);
+      // Label the end that fewer arrows share.
+      const sharing = (end: "from" | "to") => graph.arrows.filter(other => other[end] === arrow[end]).length,
+        labelsSource = sharing("from") <= sharing("to") && sharing("to") > 1;
+      const shapes = [0, 26, -26].map(shift => shapeOf(route, labelsSource, shift)),
+        shape =
+          shapes.find(({ x, y }) => !drawn.some(other => other.y === y && Math.abs(other.x - x) < labelWidth)) ??
+          shapes[0];
+      drawn.push(shape);
       this.draw(arrow, shape);
     }
   }

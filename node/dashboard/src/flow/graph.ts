@@ -50,7 +50,7 @@ const stationOf = (q: api.Queue): Station => ({
   name: shortName(q),
   detail: q.topic
     ? `${rate(q.per_second.insert)} published`
-    : `${count(backlog(q))} held · ${rate(q.per_second.delete)} done`,
+    : `${count(backlog(q))} stored · ${rate(q.per_second.delete)} out`,
   page: [q.queue],
   problem: problemOf(q),
   row: q,

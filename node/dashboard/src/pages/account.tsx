@@ -69,7 +69,9 @@ export function account(at: Place) {
   });
   const state = <span class="state" data-tone="bad" />,
     refused = <p />,
-    tiles = Object.fromEntries(["Messages", "Queues", "Size", "Rejected (1 h)"].map(title => [title, <b>–</b>]));
+    tiles = Object.fromEntries(
+      ["Messages", "Queues and subscriptions", "Size", "Rejected (1 h)"].map(title => [title, <b>–</b>]),
+    );
   const now = new Part(
     <div>
       <div class="tiles small">

@@ -38,7 +38,7 @@ class ScheduleCache {
     if (!items?.length) return;
     const next = Math.min(...items.flatMap(s => s.next.map(Date.parse)).filter(at => at > Date.now()));
     if (items.length === 1) station.name = items[0].name;
-    station.detail = next < Infinity ? `next run in ${age((next - Date.now()) / 1000)}` : "";
+    station.detail = next < Infinity ? `next run in ${age((next - Date.now()) / 1000, true)}` : "";
     if (items.some(s => !s.paused && isRefused(s))) station.problem = { text: "refused", tone: "bad" };
     else if (items.some(s => s.paused)) station.problem = { text: "paused", tone: "warn" };
   }

@@ -3,6 +3,7 @@ import type { admin as api } from "../api";
 import { confirm } from "../dialog";
 import { h, say } from "../dom";
 import { attributesIn, durationIn, flag, linesIn, textArea, textField } from "../fields";
+import { topicName } from "../names";
 import { burrow } from "../place";
 import { age, count, many, seconds } from "../text";
 
@@ -20,7 +21,7 @@ export function put(path: string, full: string, isTopic: boolean) {
     group = textField("group", "", "", /\.fifo(:topic)?$/.test(full)),
     verb = isTopic ? "Publish" : "Send";
   return confirm({
-    title: `${verb} a message to ${full}`,
+    title: `${verb} a message to ${topicName(full)}`,
     button: `${verb} message`,
     text: isTopic
       ? "Each subscription whose filter matches gets a copy."
@@ -65,7 +66,7 @@ export function put(path: string, full: string, isTopic: boolean) {
         },
       });
       again();
-      return `Sent 1 message to ${full}`;
+      return `Sent 1 message to ${topicName(full)}`;
     },
   });
 }

@@ -4,6 +4,7 @@ import type { admin as api, native } from "../api";
 import { confirm } from "../dialog";
 import { h } from "../dom";
 import { attributesIn, choice, durationIn, flag, linesIn, nameIn, textArea, textField } from "../fields";
+import { topicName } from "../names";
 import { burrow } from "../place";
 import { age, zone } from "../text";
 
@@ -127,7 +128,7 @@ export async function editSchedule(owner: { name: string; path: string }, existi
     message = messageFields(stored?.message ?? { body: "{}", content_type: "application/json" });
   name.readOnly = !!existing;
   await confirm({
-    title: existing ? `Edit the schedule ${existing}` : `New schedule for ${owner.name}`,
+    title: existing ? `Edit the schedule ${existing}` : `New schedule for ${topicName(owner.name)}`,
     button: existing ? "Save schedule" : "Create schedule",
     form: (
       <div class="form">

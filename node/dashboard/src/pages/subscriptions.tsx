@@ -4,6 +4,7 @@ import type { admin as api, native } from "../api";
 import { confirm, order } from "../dialog";
 import { h, Rows, say, tone } from "../dom";
 import { choice, textArea } from "../fields";
+import { topicName } from "../names";
 import { burrow, command, empty, link, Part, type Place } from "../place";
 import { count, full, many, rate, when } from "../text";
 
@@ -78,7 +79,7 @@ async function create(source: Source) {
   const toUrl = (): boolean => kind.value === "url";
   let secret: string | undefined;
   await confirm({
-    title: `New subscription to ${source.name}`,
+    title: `New subscription to ${topicName(source.name)}`,
     button: "Create subscription",
     text: "The target gets a copy of each message that is sent from now on.",
     form: (
