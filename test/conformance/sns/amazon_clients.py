@@ -41,7 +41,7 @@ def the_arns_of_a_subscription_read_back_as_written(sns: Sns) -> None:
 
 
 def arns_can_have_the_region_of_the_client(_: None) -> None:
-    with Node(['--sqs-region', 'client', '--sqs', '127.0.0.1:0']) as node:
+    with Node(args=['--sqs-region', 'client', '--sqs', '127.0.0.1:0']) as node:
         node.start()
         for signed, shown in (('key/20300101/eu-west-1/sns', 'eu-west-1'), ('key/20300101/<a:b>/sns', 'us-east-1'), ('', 'us-east-1')):
             response = node.client().call('POST', '/?Action=CreateTopic&Name=news', b'',

@@ -175,7 +175,7 @@ void header_refs(json_out& out, std::uint32_t fields) {
   };
   ref("X-Request-Id");
   ref("Burrow-Zone");
-  if ((fields & out_durability) != 0) ref("Burrow-Warning");
+  ref("Burrow-Warning");
   for (const auto& row : answer_rows) {
     if ((fields & row.bit) != 0) ref(row.name);
   }
