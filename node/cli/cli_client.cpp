@@ -68,6 +68,8 @@ std::string explain(const http_reply& reply) {
   const auto problem = parse_json(reply.body);
   if (!problem.is_object()) return fmt::format("the node responded with status {}", reply.status);
   if (needs_finalized_upgrade(problem)) return one_line(text_of(problem, "detail"), 400);
+  if (text_of(problem, "type") == "/problems/no-cluster" && problem.contains("detail")) // it repeats the title
+    return one_line(text_of(problem, "detail"), 400);
   std::string text = problem.value("title", fmt::format("the node responded with status {}", reply.status));
   if (const auto detail = problem.value("detail", ""); !detail.empty() && detail != text) text += ": " + detail;
   std::set<std::string> shown{problem.value("detail", "-")};

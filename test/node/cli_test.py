@@ -260,7 +260,7 @@ def redrives(checks, node, call):
     client.call('PUT', '/v1.0/dl/41/direct?ttl=0', b'x')
     client.call('POST', '/v1.0/dl/jobs?hide=60')
     client.call('POST', '/v1.0/dl/jobs?match_hidden=true&hide=0')
-    want('no task yet', 0, 'none', 'queue', 'tasks', 'dl/41')
+    want('no task yet', 0, 'no tasks', 'queue', 'tasks', 'dl/41')
     def arrived():
         return client.call('GET', '/v1.0/dl/41/~stats').json()['visible'] == 31
     eventually(arrived, 10)

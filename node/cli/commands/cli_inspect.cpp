@@ -166,6 +166,7 @@ int history(const cli_context& context) {
   const auto begin = time_in(*page, "from"), step = static_cast<std::time_t>(count_in(*page, "step"));
   std::vector<std::vector<std::string>> rows;
   for (std::size_t i = (count + each - 1) % each; i < count; i += each) {
+    if (rows.empty() && i + each < count && series.at("visible").at(i).is_null()) continue; // before the first sample
     const auto at = begin + static_cast<std::time_t>(i) * step;
     std::tm parts{};
     ::gmtime_r(&at, &parts);

@@ -79,8 +79,8 @@ int send_tenant_change(const cli_context& context, const char* path, const cli_j
   const char* const outcome = action == "create"    ? "created"
                               : action == "suspend" ? "suspended"
                               : action == "resume"  ? "resumed"
-                              : action == "delete"  ? "deleted"
-                                                    : "changed";
+                              : action == "set"     ? "changed"
+                                                    : "revoked the pre-signed URLs of";
   if (!print_json_list(context, *done) && !context.quiet)
     fmt::print("{} the tenant {}\n", outcome, one_line(context.words[0], 60));
   const bool needs_auth = count_in(body, "requests") > 0 || count_in(body, "bytes") > 0 ||
