@@ -46,7 +46,7 @@ def grows_under_load():
         metrics = Client(c[2].admin).call('GET', '/metrics').body.decode()
         listed = json.loads(remote(c[2], 'config', 'metrics', '--output', 'json').stdout)
         missing = [m['name'] for m in listed if m['name'] not in metrics
-                   and 'certificate' not in m['name'] and 'keystone' not in m['name']]
+                   and 'certificate' not in m['name'] and not m['name'].startswith(('burrow_keystone_', 'burrow_oidc_'))]
         checks.check('a member shows every metric that is listed', not missing, str(missing))
         any_node_answers(c)
         commands(c)

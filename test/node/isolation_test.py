@@ -19,7 +19,7 @@ READ, TAKE = {'reader', 'consumer', 'worker', 'owner', 'operator'}, {'consumer',
 INSERT, MANAGE = {'producer', 'worker', 'owner', 'operator'}, {'owner', 'operator'}
 MARK = 'zqxwv'  # stands in every name and text of the other account, and in the name of the node
 OF_ACCOUNT = {'accounts': READ, 'queues': READ, 'history': READ, 'messages': READ, 'why': READ, 'takers': READ,
-              'dead': READ, 'purge': TAKE, 'session': READ | INSERT, 'signed-urls/revoke': MANAGE}
+              'dead': READ, 'traffic': READ, 'purge': TAKE, 'session': READ | INSERT, 'signed-urls/revoke': MANAGE}
 VIEWED = '?account={account}&queue={queue}&id={message}'  # what views are about stands in their query
 SCHEDULES = '/~schedules', '/~schedules/{schedule}'
 draw = random.Random(1)
@@ -31,7 +31,7 @@ def allowed(method, path, of_account=False):
     method = 'get' if method == 'head' else method
     if (method, path) == ('delete', '/admin/v1/session'):  # a browser gives its cookie back, whatever that is worth
         return None
-    if path.startswith('/admin/v1/brand'):  # the page on which one signs in has it
+    if path.startswith(('/admin/v1/brand', '/admin/v1/session/')):  # the page on which one signs in needs them
         return None
     if of_account:
         return OF_ACCOUNT[path.removeprefix('/admin/v1/').partition('?')[0]] - {'operator'}

@@ -209,6 +209,6 @@ def upgrade() -> None:
         cluster.grow()
         refused = admin(node, 'keys', action='create', role='operator', issuer='corp', claims=['sub=anna'])
         checks.check('such keys wait for a finalized upgrade', refused.status == 503 and b'finalize' in refused.body, refused.body)
-        cli(node, 'upgrade', 'finalize', '--yes')
+        cluster.wait(lambda: cli(node, 'upgrade', 'finalize', '--yes').returncode == 0, 60, 'the upgrade to be finalized')
         create_key(node, 'sub=anna', role='operator')
         checks.equal('and then work', Client(node.admin, token=issuer.token('anna')).call('GET', '/admin/v1/keys').status, 200)
