@@ -41,7 +41,7 @@ def the_arns_of_a_subscription_read_back_as_written(sns: Sns) -> None:
 
 
 def arns_can_have_the_region_of_the_client(_: None) -> None:
-    with Node(args=['--sqs-region', 'client', '--sqs', '127.0.0.1:0']) as node:
+    with Node(arguments=['--sqs-region', 'client', '--sqs', '127.0.0.1:0']) as node:
         node.start()
         for signed, shown in (('key/20300101/eu-west-1/sns', 'eu-west-1'), ('key/20300101/<a:b>/sns', 'us-east-1'), ('', 'us-east-1')):
             response = node.client().call('POST', '/?Action=CreateTopic&Name=news', b'',
@@ -103,9 +103,8 @@ def an_unsubscribe_reports_what_it_drops(sns: Sns) -> None:
     eq(sns.native('GET', f'{path}/~stats').json()['discarded'].get('subscription_deleted'), 1)
 
 
-@long_rule
-def confirmed_copies_outlive_their_subscription_and_topic(sns: Sns) -> None:
-    senders, batches = 32, 8
+def publish_and_delete(sns: Sns, senders: int = 32, batches: int = 8) -> dict[str, int]:
+    """Returns how many copies each queue must get."""
     topic = sns.topic('.fifo', ContentBasedDeduplication='true')
     queues = [sns.new_queue(f'-{number}.fifo') for number in range(20)]
     subscriptions = [sns.subscribe(topic, queue) for queue in queues]
@@ -121,5 +120,31 @@ def confirmed_copies_outlive_their_subscription_and_topic(sns: Sns) -> None:
         sns.call('Unsubscribe', SubscriptionArn=subscription)
     sns.call('DeleteTopic', TopicArn=topic)
     eq(sns.call('ListSubscriptionsByTopic', TopicArn=sns.topic('.fifo'))['Subscriptions'], [])
-    for queue in queues:
-        sns.until(lambda: sns.counts(queue)[0] == senders * batches * 10, 60, f'all copies in {queue}')
+    return dict.fromkeys(queues, senders * batches * 10)
+
+
+def await_copies(sns: Sns, expected: dict[str, int]) -> None:
+    for queue, count in expected.items():
+        sns.until(lambda: sns.counts(queue)[0] == count, 60, f'all copies in {queue}')
+
+
+@long_rule
+def confirmed_copies_outlive_their_subscription_and_topic(sns: Sns) -> None:
+    await_copies(sns, publish_and_delete(sns))
+
+
+def confirmed_copies_outlive_a_deletion_and_a_crash(node: Any) -> None:
+    expected = publish_and_delete(Sns([node.sqs]))
+    node.kill()
+    node.start()
+    await_copies(Sns([node.sqs]), expected)
+
+
+def the_log_reports_what_a_deleted_topic_drops(node: Any) -> None:
+    sns = Sns([node.sqs])
+    topic = sns.topic()
+    sns.native('POST', f'{sns.name}:topic/~subscriptions', {'queue': sns.name, 'paused': True})
+    for _ in range(3):
+        sns.publish(topic)
+    sns.call('DeleteTopic', TopicArn=topic)
+    sns.until(lambda: '3 left in a subscription that was deleted' in node.log_tail(), 30, 'the line in the log')
