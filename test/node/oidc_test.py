@@ -10,7 +10,7 @@ from oidc.setting import checks, new_setting
 def main() -> int:
     if '--full' in sys.argv:
         for slow in (changes.rotation, changes.outage, changes.long_polls, changes.configuration, changes.beside_keystone,
-                     changes.recovery, changes.upgrade):
+                     changes.other_features, changes.recovery, changes.upgrade):
             if slow.__name__ in sys.argv or len(sys.argv) == 2:
                 slow()
         return int(checks.finish())

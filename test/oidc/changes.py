@@ -2,7 +2,9 @@
 import concurrent.futures
 import json
 import os
+import re
 import signal
+import socket
 import time
 
 from oidc.setting import Setting, admin, checks, create_key, findings, new_setting, oidc_flags
@@ -121,6 +123,34 @@ def long_polls() -> None:
         poll = start_poll('removed')
         site.configure()
         checks.check('the removal of its issuer closes a long poll', isinstance(poll.exception(30), OSError))
+
+
+def other_features() -> None:
+    zaqar, = free_ports(1)
+    with new_setting(f'--zaqar=127.0.0.1:{zaqar}') as site:
+        node, token = site.node, site.issuer.token('anna')
+        fields = {'X-Auth-Token': token, 'Client-ID': '3381af92-2b9e-11e3-b191-71861300734c'}
+        checks.equal('Zaqar takes a token', Client(zaqar).call('POST', '/v2/queues/z/messages', {'messages': [{'body': 1}]}, fields).status, 201)
+        with socket.create_connection(('127.0.0.1', node.http), 60) as connection:
+            for number, subject in enumerate(('anna', 'anna', 'nobody', 'anna')):
+                connection.sendall(f'PUT /v1.0/shop/p/{number} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\nConnection: '
+                                   f'{"close" if number == 3 else "keep-alive"}\r\nAuthorization: Bearer {site.issuer.token(subject)}\r\n\r\nx'.encode())
+            checks.equal('pipelined requests each wait for their own token',
+                         re.findall(r'HTTP/1.1 (\d+)', connection.makefile().read()), ['201', '201', '403', '201'])
+        with socket.create_connection(('127.0.0.1', node.http), 14) as connection:
+            connection.sendall('GET /v1.0/shop/p HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n'
+                               f'Authorization: Bearer {site.issuer.token("anna", exp=time.time() - 56)}\r\n\r\n'.encode())
+            checks.equal('an event stream ends with its token', connection.makefile().read().count('\ndata:'), 3)
+        cli(node, 'backup', 'create', node.scratch + '/backup').check_returncode()
+        node.kill()
+        node.data += '-restored'
+        burrow('restore', '--from', node.scratch + '/backup', '--data', node.data).check_returncode()
+        node.start()
+        before = site.status(token)
+        cli(node, 'key', 'enable', '--restored')
+        checks.equal('a restored key accepts tokens once it is enabled', [before, site.status(token)], [401, 200])
+        admin(node, 'tenants', action='delete', tenant='shop')
+        checks.check('and none after its tenant is deleted', site.status(token) in (401, 403))
 
 
 def configuration() -> None:

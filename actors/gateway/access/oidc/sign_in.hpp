@@ -1,4 +1,4 @@
-// Signs a person in to the dashboard, by the authorization code flow with PKCE (OpenID Connect Core section 3.1,
+// Signs a person in to the dashboard, by the authorization code flow with PKCE (OpenID Connect Core,
 // RFC 7636). The provider redirects to the dashboard's own page, which passes the code on. The flow's state is a ticket
 // in a cookie, so any node can finish what another began.
 #pragma once
