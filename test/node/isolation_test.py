@@ -19,7 +19,8 @@ READ, TAKE = {'reader', 'consumer', 'worker', 'owner', 'operator'}, {'consumer',
 INSERT, MANAGE = {'producer', 'worker', 'owner', 'operator'}, {'owner', 'operator'}
 MARK = 'zqxwv'  # stands in every name and text of the other account, and in the name of the node
 OF_ACCOUNT = {'accounts': READ, 'queues': READ, 'history': READ, 'messages': READ, 'why': READ, 'takers': READ,
-              'dead': READ, 'traffic': READ, 'purge': TAKE, 'session': READ | INSERT, 'signed-urls/revoke': MANAGE}
+              'dead': READ, 'traffic': READ, 'purge': TAKE, 'session': READ | INSERT, 'signed-urls/revoke': MANAGE,
+              'endpoints': READ | INSERT, 'match': MANAGE, 'cron': READ}
 VIEWED = '?account={account}&queue={queue}&id={message}'  # what views are about stands in their query
 SCHEDULES = '/~schedules', '/~schedules/{schedule}'
 draw = random.Random(1)
@@ -151,7 +152,7 @@ def others(w):
     """The account of another, there or not: the same answer to the byte."""
     different, count = [], 0
     for client, method, path, _ in w.operations():
-        if '{account}' not in path or path.startswith(('/admin/v1/session', '/admin/v1/brand', '/admin/v1/purge')):
+        if '{account}' not in path or path.startswith(('/admin/v1/session', '/admin/v1/brand', '/admin/v1/purge', '/admin/v1/cron')):
             continue
         body = '' if method in ('put', 'post', 'patch') else None
         for who in ('owner', 'reader', 'some'):

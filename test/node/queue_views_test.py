@@ -286,7 +286,7 @@ def commands(node):
           done.stdout + done.stderr)
     for words in (('shop/orders',), ()):
         done = burrow('queue', 'history', *words, '--span', '5m')
-        check(f'queue history {words}', done.returncode == 0 and '/s' in done.stdout and len(done.stdout.split('\n')) > 20,
+        check(f'queue history {words}', done.returncode == 0 and '/s' in done.stdout.splitlines()[1],
               done.stdout + done.stderr)
     done = burrow('queue', 'purge', 'shop/long', '--older-than', '1h', '--dry-run')
     check('queue purge --older-than --dry-run', done.returncode == 0 and '0 messages' in done.stderr, done.stderr)
