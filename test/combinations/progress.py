@@ -14,7 +14,7 @@ from .deployment import Deployment, Violation, eventually
 GROUPS = 'abcdef'
 MIB = 1 << 20
 SIZES = (0, 1, 4096, 65_537, MIB, 16 * MIB)
-HIDE = 6
+HIDE = 15  # a claim that a busy machine loses would make its job run alone
 MAX_CLAIMS = 5  # two are lost with workers, and one can be with the node
 
 
@@ -37,11 +37,11 @@ class Workload:
         sizes = [*SIZES, *self.chance.choices(SIZES[:4], k=3 * len(GROUPS))]
         self.chance.shuffle(sizes)
         for index, size in enumerate(sizes):
-            self.send(f'job-{index:02}', GROUPS[index // 4], self.chance.randbytes(size))
+            self.send(f'job-{index:02}', GROUPS[index // 4], 'done' if index % 4 else 'hold', self.chance.randbytes(size))
 
-    def send(self, name: str, group: str, body: bytes) -> None:
+    def send(self, name: str, group: str, action: str, body: bytes) -> None:
         self.digests[name] = hashlib.sha256(body).digest()
-        headers = {'Burrow-Group': group, 'Burrow-Meta-do': 'hold', 'Idempotency-Key': name}
+        headers = {'Burrow-Group': group, 'Burrow-Meta-do': action, 'Idempotency-Key': name}
         response = self.deployment.until_final(f'the PUT of {name}', lambda: self.deployment.request(
             'PUT', f'/v1.0/{self.case.queue}/{name}', body, headers, self.deployment.operator))
         if response.status >= 300:
@@ -55,7 +55,11 @@ class Workload:
     def idle_slots(self) -> str | None:
         worker = str(self.case.workers[-1].process.pid)
         running = {event.id for event in self.case.events('start') if event.worker == worker}
-        return None if len(running) == len(GROUPS) else f'IDLE: {self.case.name} runs only {sorted(running)}'
+        return None if len(running) == len(GROUPS) else f'IDLE: {self.case.name} runs only {sorted(running)}{self.history()}'
+
+    def history(self) -> str:
+        events = ', '.join(f'{event.kind} {event.id} #{event.attempt}' for event in self.case.events('start', 'cancelled'))
+        return f'\n    {events}\n{self.case.workers[-1].output()[-2500:]}'
 
     def stop_faults(self) -> None:
         def accept(request: Request) -> int:
@@ -68,7 +72,7 @@ class Workload:
         if dead := self.case.call('GET', '-dead?detail=id&on_empty=200').json():
             raise Violation(f'GIVEN UP: {dead} of {self.case.name}')
         if left := self.digests.keys() - set(finished(self.case)):
-            return f'NO PROGRESS: the jobs {sorted(left)} of {self.case.name}'
+            return f'NO PROGRESS: the jobs {sorted(left)} of {self.case.name}{self.history()}'
         if self.has_webhook and (left := {name for name, digest in self.digests.items() if self.delivered.get(name) != digest}):
             return f'NO PROGRESS: the webhooks for {sorted(left)} of {self.case.name}'
         stats = self.case.stats()
