@@ -38,6 +38,9 @@ std::unique_ptr<native_context> batch_context(std::size_t entries, const std::st
   // Encoded, because clients split joined headers at commas.
   std::string text = "Field " + percent_encoded(ignored.substr(0, shown_bytes_max)) + " is unknown, and was ignored";
   text += begins_ignoring_case(ignored, "delay") ? "; to delay a message, use hide or at." : ".";
+  if (ignored == "outcome")
+    text = "Field outcome was ignored; only ~ack and ~settle read it, and only retry, reject or release keeps the "
+           "message.";
   context->warnings.push_back({warning_code::unknown_field, std::move(text)});
   return context;
 }
