@@ -185,8 +185,10 @@ reply queue_model::arrive(const queue::arrive& what, const apply_meta& meta) {
   for (const auto& item : what.items) {
     errc& result = out.items.emplace_back(errc::ok);
     if (item.number < from.below) continue;
-    const bool refused =
-        !settings.contains(item.to) && (item.needs_queue || (item.is_copy && deleted_by_sqs.contains(item.to)));
+    const auto* const stored = of(item.to);
+    const bool accepts_copy = version >= 7 && item.needs_queue && item.is_copy && stored != nullptr && !stored->empty();
+    const bool refused = !settings.contains(item.to) && !accepts_copy &&
+                         (item.needs_queue || (item.is_copy && deleted_by_sqs.contains(item.to)));
     const auto [known, is_new] = from.known.emplace(item.number, refused ? errc::queue_not_found : errc::ok);
     result = known->second;
     if (!is_new || refused) continue;
