@@ -7,6 +7,7 @@
 #include "node/base/text.hpp"
 #include "node/cli/cli_client.hpp"
 #include "node/cli/cluster_reader.hpp"
+#include "node/cli/queues/names.hpp"
 
 #include <fmt/format.h>
 
@@ -102,6 +103,7 @@ int request_schedule(const cli_context& context, std::string_view method, const 
   int code = exit_done;
   auto client = cli_client::make(context, code);
   if (!client) return code;
+  warn_of_sns_name(context, *client);
   const auto reply =
       body.is_null() ? client->call(method, *path) : client->send_json(method, *path, body, schedule_headers(method));
   if (!reply) return client->code();

@@ -166,6 +166,7 @@ std::optional<std::vector<cli_json>> subscriptions_in_scope(const cli_context& c
       slash != std::string::npos) {
     code = exit_usage;
     if (!queue_path(context.words[0])) return std::nullopt;
+    warn_of_sns_name(context, client);
     auto found = reader.subscriptions(context.words[0].substr(0, slash), context.words[0].substr(slash + 1));
     if (!found) return fail();
     return found;
