@@ -53,12 +53,12 @@ def sent_natively_taken_by_sqs(sqs):
     that(shown['claims'] == 1 and 0 < shown['hide'] <= 30, shown)
     sqs.json('DeleteMessage', QueueUrl=sqs.name, ReceiptHandle=first['ReceiptHandle'])
     native(sqs, 'GET', f'{sqs.name}/m1', status=404)
-    # What one holds by now the other cannot remove.
+    # An older handle deletes its message, whichever API has claimed it since.
     sqs.json('ChangeMessageVisibility', QueueUrl=sqs.name, ReceiptHandle=second['ReceiptHandle'], VisibilityTimeout=0)
     sqs.until(lambda: sqs.counts(sqs.name)[0] == 1, 5, 'visible again')
     eq([m['claims'] for m in native(sqs, 'POST', f'{sqs.name}?hide=60&detail=full')], [2])
     sqs.json('DeleteMessage', QueueUrl=sqs.name, ReceiptHandle=second['ReceiptHandle'])
-    eq(sqs.counts(sqs.name), (0, 1, 1))
+    eq(sqs.counts(sqs.name), (0, 0, 1))
 
 
 @check

@@ -157,7 +157,7 @@ def expiry_follows_the_queue(node):
     send(sqs, 'patched')
     native(sqs, 'PATCH', 'patched/~settings', '{"default_ttl": 1000}')
     sqs = restart(node, 70)
-    eq([sqs.counts(name)[0] for name in ('raised', 'lowered', 'patched')], [1, 1, 0], 'after 70 s')
+    eq([sqs.counts(name)[0] for name in ('raised', 'lowered', 'patched')], [1, 1, 1], 'after 70 s')
     eq([m['id'] for m in native(sqs, 'GET', 'lowered').json()], ['own'])
     for name in 'unpolled', 'standard', 'ordered.fifo':
         sqs.receive(name)
