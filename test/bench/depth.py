@@ -81,6 +81,9 @@ def measure(node: Node, options: argparse.Namespace) -> bool:
     report_step(node, 'deferred work of the whole fill', depths[-1], options.size, lambda _: wait_for_deferred_work(node))
     if options.neighbour:
         report_neighbour(node, 'another tenant, beside the backlog', options.neighbour)
+    if options.fill_only:
+        print(f'\nRefused: {quiet.refused} of {quiet.sent} quiet inserts, and {backlog.refusals} batches.')
+        return quiet.refused == 0
     node.kill()
     if options.cold:
         evict_from_page_cache(node)
@@ -102,6 +105,7 @@ def main() -> int:
     parser.add_argument('--size', type=int, default=1024)
     parser.add_argument('--json', action='store_true', help='bodies are JSON instead of random')
     parser.add_argument('--fifo', action='store_true', help='use an SQS FIFO queue')
+    parser.add_argument('--fill-only', action='store_true')
     parser.add_argument('--cold', action='store_true', help='drain with a cold page cache')
     parser.add_argument('--neighbour', type=int, metavar='MESSAGES', help='also measure a busy tenant, before and after the fill')
     parser.add_argument('--shards', default='64', help='with 1, all tenants share a shard')
