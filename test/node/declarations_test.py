@@ -199,7 +199,9 @@ def names_and_defaults(node: Node) -> None:
     checks.equal('it orders only a new queue that allows it',
                  [exported[f'shop/{name}.fifo']['groups'] for name in ('new', 'old', 'plain', 'ranked')], ['fifo', None, None, None])
     call(node, 'PUT', 'shop/used.fifo/a', 'x')
-    applies(node, 'a later file', HEAD + 'queues: [{queue: shop/new.fifo, settings: {partitions: 2}}, {queue: shop/used.fifo}]')
+    later = HEAD + 'queues: [{queue: shop/new.fifo, settings: {partitions: 2}}, {queue: shop/used.fifo}]'
+    fails(checks, 'partitions never cost the order', cli(node, 'apply', '-f', '-', '--yes', stdin=later), 2, 'DeduplicationScope')
+    applies(node, 'a later file', later.replace('new.fifo', 'wide.fifo'))
     checks.equal('changes no mode', [settings(node, queue)['groups'] == 'fifo' for queue in ('new.fifo', 'used.fifo')], [True, False])
     checks.equal('for SQS too', attributes(aws(node, 'sqs'), 'new.fifo')['FifoQueue'], 'true')
     call(node, 'PUT', 'shop/unmarked/~settings', {'default_ttl': 120})  # all that Zaqar stored in 0.3.0

@@ -306,7 +306,8 @@ bool is_ordered_by_name(const std::string& name, const apply_json& settings, con
   const bool excludes_groups = settings.value("order", apply_json()) == "lifo" ||
                                settings.value("priorities", apply_json()) > 1 || defines_topic(settings) ||
                                has_ungrouped_schedule(wanted, name);
-  return !excludes_groups && !options.existing_queues.contains(name);
+  // With partitions, a FIFO queue of SQS would also need another DeduplicationScope.
+  return !excludes_groups && partitions_in(settings) == 1 && !options.existing_queues.contains(name);
 }
 
 void plan_queues(const definitions& current, const definitions& wanted, const apply_options& options,
