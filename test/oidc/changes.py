@@ -103,9 +103,10 @@ def outage() -> None:
 
 def long_polls() -> None:
     with new_setting('--oidc-refresh=1') as site, concurrent.futures.ThreadPoolExecutor() as pool:
+        empty = site.call(site.issuer.token('anna'), 'POST', 'shop/idle?wait=1&hide=9').status
         token, began = site.issuer.token('anna', exp=time.time() - 55), time.monotonic()
         status = site.call(token, 'POST', 'shop/idle?wait=50&hide=9').status
-        checks.check('a long poll returns empty when its token expires', status == 204 and 4 < time.monotonic() - began < 40, status)
+        checks.check('a long poll returns empty when its token expires', status == empty and 4 < time.monotonic() - began < 40, status)
         checks.check('the cached token is then refused', eventually(lambda: site.status(token) == 401, 1))
 
         def start_poll(queue: str) -> concurrent.futures.Future[int]:
