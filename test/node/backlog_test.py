@@ -56,7 +56,7 @@ def followers_lack_files() -> None:
         for name in 'n2', 'n1':  # the second transfer pins the leader, wherever it was
             cluster.wait(functools.partial(transfer, cluster[0], name), 60, f'{name} to lead')
         client, body = cluster[0].client(), random.Random(1).randbytes(MIB)
-        cluster.wait(lambda: any(client.call('POST', QUEUE + '/~raw', body).status == 507 for _ in range(8)), 300, 'a refusal')
+        cluster.wait(lambda: any(b'no-space' in client.call('POST', QUEUE + '/~raw', body).body for _ in range(8)), 300, 'a refusal')
         checks.check('a leader refuses inserts before its followers run out of files', all(m.alive() for m in cluster.members))
 
 

@@ -49,9 +49,9 @@ class Backlog:
         """Sends one batch. Returns False if the node is overloaded or full."""
         entries = b'"},{"body":"'.join(map(self.body, range(first, first + self.batch)))
         response = client.call('POST', self.queue + '/~messages', b'{"messages":[{"body":"%b"}]}' % entries, JSON_TYPE)
-        if response.status not in (503, 507) and not response.body.startswith(b'{"failed": 0'):
+        if response.status != 503 and not response.body.startswith(b'{"failed": 0'):
             raise RuntimeError(f'insert: {response.status} {response.body[:300]!r}')
-        return response.status not in (503, 507)
+        return bool(response.status != 503)
 
     def receive(self, client: Client, limit: int) -> list[bytes]:
         """Takes and acknowledges messages, and returns their numbers."""
