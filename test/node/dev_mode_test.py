@@ -224,12 +224,14 @@ def node_example() -> None:
 
 def many_resets() -> None:
     with project() as home, DevNode(home) as node:
-        counts = []
-        for _ in range(50):
+        counts, memory_kb = [], []
+        for _ in range(100):
             statuses = node.call('http', 'PUT', '/v1.0/default/orders/a', 'x').status, node.call('admin', 'POST', RESET).status
             counts.append([statuses, *(len(os.listdir(f'/proc/{node.process.pid}/{kind}')) for kind in ('fd', 'task'))])
+            memory_kb.append(int(Path(f'/proc/{node.process.pid}/status').read_text().split('RssAnon:')[1].split()[0]))
         checks.equal('every reset succeeds', {one[0] for one in counts}, {(201, 204)})
         checks.check('and leaks no file or thread', all(counts[-1][n] < counts[0][n] + 20 for n in (1, 2)), counts)
+        checks.check('nor memory', min(memory_kb[-10:]) < max(memory_kb[:30]) + 15_000, memory_kb)
 
 
 if __name__ == '__main__':
