@@ -1,5 +1,6 @@
 // A store with broken blocks put together anew: everything but the blocks is there, and older values only where they
 // may be.
+#include "cluster/base/random.hpp"
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/rocks/recovery/rocks_rescue.hpp"
 #include "test/support/storage/rocks_directory.hpp"
@@ -16,8 +17,12 @@ using namespace burrow::test;
 namespace {
 
 std::string key_at(int n) { return keys::body({3}, {0}, {static_cast<std::uint64_t>(n)}, 0); }
+/// Does not compress, so that flip() finds it.
 std::string text_at(int n) {
-  return "body " + std::to_string(n) + std::string(20'000, static_cast<char>('a' + n % 26));
+  auto text = "body " + std::to_string(n);
+  burrow::random generator(static_cast<std::uint64_t>(n));
+  while (text.size() < 20'000) byte_writer(text).u64(generator.next());
+  return text;
 }
 
 /// One bit in the body of message n, wherever a table has it.

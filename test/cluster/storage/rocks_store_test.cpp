@@ -52,8 +52,10 @@ TEST_CASE("a store has the settings that recovery and the bounds rest on") {
     const auto family = db.GetOptions(handle);
     // No memtable may fill up during a replay, or the start flushes (cluster/storage/README.md, "Start").
     if (handle->GetName() != "raft_state") CHECK(family.write_buffer_size >= 2 * settings.max_total_wal_size);
-    CHECK(family.max_compaction_bytes == 256 * limits::mib);
-    CHECK(family.target_file_size_base >= 64 * limits::mib);
+    const bool holds_backlog = handle->GetName() == "body" || handle->GetName() == "queue";
+    CHECK(family.max_compaction_bytes == (holds_backlog ? 32 : 256) * limits::mib);
+    CHECK(family.target_file_size_base == (holds_backlog ? 8 : 64) * limits::mib);
+    CHECK(family.compression_per_level.empty() == holds_backlog);
     const auto* table = family.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>();
     REQUIRE(table != nullptr);
     CHECK(table->filter_policy != nullptr);
@@ -145,7 +147,7 @@ TEST_CASE("the filters tell in memory that a key is absent") {
 TEST_CASE("an idle store gives its memtables back and keeps what is in them") {
   const temp_directory directory;
   const auto s = open(directory.path());
-  for (int i = 0; i < 3000; ++i) put(*s, family::body, number(i), std::string(1000, 'v'));
+  for (int i = 0; i < 3000; ++i) put(*s, family::body, number(i), std::string(500, 'v'));
   const auto before = s->stats();
   CHECK(before.memtable_bytes > 3'000'000);
   CHECK(before.wal_bytes > 3'000'000);
