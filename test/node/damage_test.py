@@ -8,6 +8,7 @@ usage: damage_test.py
 import glob
 import json
 import os
+import random
 import sys
 import time
 
@@ -46,7 +47,7 @@ def count(node, extension, needle):
 
 def is_in_a_table(node):
     """Whether the needle is in one that counts: while the WAL still has it, the next start deletes the table."""
-    return count(node, '.sst', 'needle-body') > 300 and count(node, '.log', 'needle-body') == 0
+    return count(node, '.sst', 'needle-body needle-body') > 0 and count(node, '.log', 'needle-body') == 0
 
 
 def flip_last(node, extension, needle):
@@ -245,9 +246,11 @@ def lone_burst(checks):
 
 def put_needle(client):
     """Bodies just too small for a blob file. The padding fills the needle's block, which then holds no other shard,
-    and neither `before` nor `after`."""
-    for name in 'before', *(f'pad{n}' for n in range(5)), 'needle-one', *(f'pad{n}' for n in range(5, 10)), 'after':
-        put(client, f'{VICTIM}/{name}', name + ('needle-body ' * 330 if name == 'needle-one' else 'padding ' * 500))
+    and neither `before` nor `after`. It is random, so that the block is not compressed."""
+    generator = random.Random(1)
+    for name in 'before', *(f'pad{n}' for n in range(40)), 'needle-one', *(f'pad{n}' for n in range(40, 80)), 'after':
+        label = name + (' needle-body needle-body' if name == 'needle-one' else '')
+        put(client, f'{VICTIM}/{name}', label.encode() + generator.randbytes(470))
 
 
 def met_while_running(checks):
