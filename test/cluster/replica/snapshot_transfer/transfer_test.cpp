@@ -100,20 +100,22 @@ struct transfer_bench {
 
 } // namespace
 
-TEST_CASE("a state goes over in chunks, each asked for when the last one is written") {
+TEST_CASE("a state goes over in chunks, several per request once the first is written") {
   transfer_bench b;
   CHECK(b.from.sender.lowest() == log_index{40});
-  int chunks = 0;
-  for (bool done = false; !done; ++chunks) {
-    REQUIRE(chunks < 20);
+  std::uint64_t requests = 0;
+  for (bool done = false; !done; ++requests) {
+    REQUIRE(requests < 20);
     REQUIRE(b.step([](pull_chunk&) {}));
     b.to.in.now.steady += limits::tick;
-    CHECK_FALSE(b.to.receiver.go_on());
-    CHECK(b.to.take<send_effect>().empty());
+    if (requests == 0) { // the unwritten chunk fills the window
+      CHECK_FALSE(b.to.receiver.go_on());
+      CHECK(b.to.take<send_effect>().empty());
+    }
     b.to.write();
     done = b.to.receiver.go_on();
   }
-  CHECK(chunks > 3);
+  CHECK(b.to.in.counted.chunks_taken > requests);
   REQUIRE(b.to.receiver.is_whole());
   const auto got = b.to.receiver.finish();
   CHECK(got.applied == b.from.applied);
