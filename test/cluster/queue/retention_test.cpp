@@ -31,7 +31,7 @@ TEST_CASE_FIXTURE(retention_fixture, "a change of retention reaches stored messa
   send(1, {}, 60s);
   send();
   run_one<targets_reply>(change{{{newest().shown_id(), {}}}, 60s, {}});
-  set_retention(ref, 100s, false);
+  set_retention(ref, 40s, false);
   CHECK(lifetimes() == std::vector<duration>{60s, 60s, 60s});
   set_retention(ref, 14 * day);
   CHECK(lifetimes() == std::vector<duration>{14 * day, 60s, 60s});

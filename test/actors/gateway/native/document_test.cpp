@@ -57,7 +57,8 @@ TEST_CASE("every route has a metric label, and the routes of a tail lead to it")
       CHECK_FALSE(method.id.empty());
     }
     const auto tail = route.path.substr(route.path.rfind('/') + 1);
-    if (tail.starts_with('~')) CHECK(place_of_tail(tail) == route.kind);
+    // A queue has a ~retry too, and only its tails are looked up.
+    if (tail.starts_with('~') && route.kind != place_kind::retry) CHECK(place_of_tail(tail) == route.kind);
   }
   CHECK(place_of_tail("~nothing") == place_kind::nowhere);
   CHECK(route_of(place_kind::message).find(http_method::head) == route_of(place_kind::message).find(http_method::get));
