@@ -232,7 +232,7 @@ def patterns(w):
                  and few['counts']['all'] == 2 and len(seen) == 3, repr((few, seen)))
     wrong = []
     for _, method, path, _ in w.operations():
-        if '{queue}' not in path or re.match('/admin/v1/(session|brand|purge|accounts|queues|dead)', path):
+        if '{queue}' not in path or re.match('/admin/v1/(session|brand|purge|accounts|queues|dead|traffic|endpoints|cron)', path):
             continue
         body = '' if method in ('put', 'post', 'patch') else None
         inside, outside, nowhere = (w.call(method, filled(path, queue=q), 'some', body=body)

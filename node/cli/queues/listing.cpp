@@ -33,7 +33,7 @@ std::map<std::string, std::string> delivery_labels(cli_client& client, const std
   std::map<std::string, std::string> labels;
   std::set<std::string> sources;
   for (const auto& item : queues) {
-    const auto name = text_of(item, "id");
+    const auto name = item.value("id", "");
     if (!queue::looks_like_delivery_queue(name)) continue;
     const auto source = name.substr(0, name.rfind('@'));
     sources.insert(source);
@@ -53,7 +53,7 @@ std::string queue_name_table(cli_client& client, const std::string& account, con
   const auto labels = delivery_labels(client, account, queues);
   std::vector<std::vector<std::string>> rows;
   for (const auto& item : queues) {
-    std::string name = text_of(item, "id"), kind = "queue";
+    std::string name = item.value("id", ""), kind = "queue";
     if (const auto label = labels.find(name); label != labels.end()) {
       name = label->second;
       kind = "subscription";
@@ -70,7 +70,7 @@ std::string queue_name_table(cli_client& client, const std::string& account, con
 std::string account_name_table(const cli_json& accounts, bool heads) {
   std::vector<std::vector<std::string>> rows;
   for (const auto& item : accounts)
-    rows.push_back({one_line(text_of(item, "id"), 48), human_count(count_in(item, "queues")),
+    rows.push_back({one_line(item.value("id", ""), 48), human_count(count_in(item, "queues")),
                     human_count(count_in(item, "messages")), human_size(count_in(item, "bytes"))});
   return table_text({"ACCOUNT", "QUEUES", "MESSAGES", "SIZE"}, rows, heads);
 }
