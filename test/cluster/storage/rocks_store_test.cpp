@@ -147,7 +147,7 @@ TEST_CASE("the filters tell in memory that a key is absent") {
 TEST_CASE("an idle store gives its memtables back and keeps what is in them") {
   const temp_directory directory;
   const auto s = open(directory.path());
-  for (int i = 0; i < 3000; ++i) put(*s, family::body, number(i), std::string(500, 'v'));
+  for (int i = 0; i < 3000; ++i) put(*s, family::body, number(i), std::string(1000, 'v'));
   const auto before = s->stats();
   CHECK(before.memtable_bytes > 3'000'000);
   CHECK(before.wal_bytes > 3'000'000);
@@ -181,7 +181,7 @@ TEST_CASE("the size of a shard is about what was written for it, in memory as on
 TEST_CASE("compacting a range drops what was erased from it") {
   const temp_directory directory;
   const auto s = open(directory.path());
-  for (int i = 0; i < 3000; ++i) put(*s, family::body, number(i), std::string(1000, 'v'));
+  for (int i = 0; i < 3000; ++i) put(*s, family::body, number(i), std::string(500, 'v')); // no blobs
   REQUIRE(s->flush_idle().ok());
   write_batch batch;
   batch.erase_range(family::body, number(0), number(2990));
