@@ -154,7 +154,7 @@ class shared_insert_allowance;
 /// log writer → replica actors: too much waits for the disk (or no longer): new proposals are answered `busy`.
 struct writer_state {
   bool busy = false;
-  bool under_pressure = false; ///< only commands that grow the store are answered `busy`
+  bool under_pressure = false;                          ///< only commands that grow the store are answered `busy`
   std::shared_ptr<shared_insert_allowance> allowance{}; ///< if set, what it admits is exempt from the pressure
   bool operator==(const writer_state&) const = default;
 };

@@ -160,9 +160,9 @@ struct credential {
   secret_hash secret{};
   std::string sealed; ///< the secret once more, for signatures: actors/identity/secret_keys opens it; empty: it is not
   shared_text certificate; ///< subject of the client certificate that stands in for a secret; empty: it has a secret
-  std::optional<instant> original_expiry{}; ///< `expires` before a rotation shortened it
-  shared_text issuer{};                     ///< its tokens stand in for a secret (claims.hpp); empty for other keys
-  std::vector<std::string> claims{};        ///< the conditions that such a token must meet
+  std::optional<instant> original_expiry{};     ///< `expires` before a rotation shortened it
+  shared_text issuer{};                         ///< its tokens stand in for a secret (claims.hpp); empty for other keys
+  std::vector<std::string> claims{};            ///< the conditions that such a token must meet
   std::shared_ptr<const token_holder> holder{}; ///< never stored: set in the copy that a token's requests use
   bool operator==(const credential&) const = default;
 

@@ -15,7 +15,7 @@ namespace burrow {
 using cli_json = nlohmann::ordered_json;
 
 class cli_client {
-public:
+ public:
   /// Prints the error itself; nothing then, and `code()` says which exit code.
   static std::optional<cli_client> make(const cli_context& context, int& code);
   cli_client(http_client client, double timeout_s)
@@ -49,7 +49,7 @@ public:
   void retry(retries which) { retries_ = which; }
   [[nodiscard]] int code() const { return code_; }
 
-private:
+ private:
   /// Seconds to wait before the next attempt; no value if there should be none.
   [[nodiscard]] std::optional<std::uint64_t> retry_delay(const result<http_reply>& reply) const;
 

@@ -68,7 +68,7 @@ class http_client {
   std::string prefix_, ca_;
   bool seeks_client_port_ = false, has_certificate_ = false;
   std::unique_ptr<http_client> client_port_; ///< after a referral
-  std::unique_ptr<session> session_; ///< on the heap, because libcurl's callbacks keep its address
+  std::unique_ptr<session> session_;         ///< on the heap, because libcurl's callbacks keep its address
 };
 
 } // namespace burrow

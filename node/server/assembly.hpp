@@ -21,17 +21,18 @@ struct start_options {
 
 /// A running node. Made by open(), which returns when it serves; stop() drains.
 class node {
-public:
+ public:
   /// Errors name the setting at fault where there is one: config_invalid (exit 2), all others exit 1.
- [[nodiscard]] static result<std::unique_ptr<node>> open(const loaded_settings& with, const start_options& extras = {});
- virtual ~node() = default;
+  [[nodiscard]] static result<std::unique_ptr<node>> open(const loaded_settings& with,
+                                                          const start_options& extras = {});
+  virtual ~node() = default;
 
- /// What to tell people: the addresses actually bound, whether the cluster is new.
- struct facts {
-   std::vector<std::string> http, admin;                          ///< URLs
-   std::map<std::string_view, std::vector<std::string>> dialects; ///< URLs of the other dialects, by name
-   bool new_cluster = false;
-   double seconds = 0; ///< that the start took
+  /// What to tell people: the addresses actually bound, whether the cluster is new.
+  struct facts {
+    std::vector<std::string> http, admin;                          ///< URLs
+    std::map<std::string_view, std::vector<std::string>> dialects; ///< URLs of the other dialects, by name
+    bool new_cluster = false;
+    double seconds = 0; ///< that the start took
   };
   [[nodiscard]] virtual const facts& about() const = 0;
   virtual void admit_clients() = 0;

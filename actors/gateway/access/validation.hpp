@@ -19,7 +19,7 @@ namespace burrow::authn {
 struct outcome {
   identity::refusal why = identity::refusal::keystone;
   std::shared_ptr<const keystone::grant> granted{}; ///< if `why` is none, either this or `keys` is set
-  std::string cause{};                    ///< for the client; empty if the usual text for `why` says it all
+  std::string cause{};                              ///< for the client; empty if the usual text for `why` says it all
   std::shared_ptr<const identity::key_list> keys{}; ///< those that match an OpenID Connect token; may be empty
 
   /// The outcome for one request, which access rules may refuse.

@@ -61,7 +61,7 @@ struct http_request {
   std::shared_ptr<const identity::credential> viewer;
   std::string request_id;
   forwarded_url forwarded;
-  bool is_over_rate = false; ///< it was admitted only to settle, and must claim nothing
+  bool is_over_rate = false;                            ///< it was admitted only to settle, and must claim nothing
   std::shared_ptr<const identity::credential> signer{}; ///< the key and its holder, if temporary credentials signed it
 
   // The URL as the client sees it, for everything that a response says about this node.

@@ -44,7 +44,7 @@ read_message_batch(std::string_view text, unknown_members others = unknown_membe
 struct receipt_entry {
   std::string id;
   std::optional<std::string> receipt;
-  std::string unknown; ///< what is said of a member that is neither; the entry is refused
+  std::string unknown;     ///< what is said of a member that is neither; the entry is refused
   outcome_fields report{}; ///< views of the request
 };
 struct receipt_batch {

@@ -284,59 +284,57 @@ plan native_dialect::begin_anywhere(http_request& request) const {
 plan native_dialect::begin_at(http_request& request, const target_path& at) const {
   plan out;
   switch (at.kind) {
-    case place_kind::root:
-    case place_kind::openapi:
-    case place_kind::problem:
-      out.answer = service_document(request, at);
-      return out;
-    case place_kind::service:
-    case place_kind::account: return list_names(request, at);
-    case place_kind::queue: return on_queue(request, at.queue);
-    case place_kind::message: return on_message(request, at.queue, at.message);
-    case place_kind::messages: return messages(request, at.queue);
-    case place_kind::raw: return put(request, at.queue, {});
-    case place_kind::ack:
-    case place_kind::settle: return acknowledge(request, at.queue, at.kind);
-    case place_kind::extend: return by_receipts(request, at.queue, true);
-    case place_kind::limits: return account_limits(request, at.queue.tenant);
-    case place_kind::settings: return settings(request, at.queue);
-    case place_kind::redrive: return redrive(request, at.queue);
-    case place_kind::tasks: return tasks(request, at.queue);
-    case place_kind::task: return task(request, at.queue, at.message);
-    case place_kind::subscriptions:
-    case place_kind::subscription:
-    case place_kind::retry:
-    case place_kind::test:
-    case place_kind::rotate: {
-      parameters none;
-      if (auto p = read_query(request, at.kind, none)) return at_once(request, *p);
-      return begin_subscription_request(options_.subscriptions, request, at.kind, at.queue,
-                                        at.kind == place_kind::subscriptions ? std::string{} : at.message);
-    }
-    case place_kind::stats:
-    case place_kind::retry_jobs:
-    case place_kind::run: {
-      parameters none;
-      if (auto invalid = read_query(request, at.kind, none)) return at_once(request, *invalid);
-      if (at.kind == place_kind::stats) return single_operation_plan(at.queue, queue::queue_stats{});
-      if (!has_job_progress(options_))
-        return at_once(request, problem_from(queue::upgrade_required(queue::version_job_progress)));
-      return at.kind == place_kind::run ? begin_schedule_run(options_, request, at.queue, at.message)
-                                        : single_operation_plan(at.queue, queue::retry_jobs{});
-    }
-    case place_kind::schedules:
-    case place_kind::schedule: {
-      parameters given;
-      if (auto p = read_query(request, at.kind, given)) return at_once(request, *p);
-      return begin_schedule_request(options_, request, given, at.queue,
-                                    at.kind == place_kind::schedules ? std::string{} : at.message);
-    }
-    case place_kind::live:
-    case place_kind::ready:
-    case place_kind::caught_up:
-    case place_kind::safe_to_stop:
-    case place_kind::metrics:
-    case place_kind::nowhere: break; // the connection's own, or nobody's
+  case place_kind::root:
+  case place_kind::openapi:
+  case place_kind::problem: out.answer = service_document(request, at); return out;
+  case place_kind::service:
+  case place_kind::account: return list_names(request, at);
+  case place_kind::queue: return on_queue(request, at.queue);
+  case place_kind::message: return on_message(request, at.queue, at.message);
+  case place_kind::messages: return messages(request, at.queue);
+  case place_kind::raw: return put(request, at.queue, {});
+  case place_kind::ack:
+  case place_kind::settle: return acknowledge(request, at.queue, at.kind);
+  case place_kind::extend: return by_receipts(request, at.queue, true);
+  case place_kind::limits: return account_limits(request, at.queue.tenant);
+  case place_kind::settings: return settings(request, at.queue);
+  case place_kind::redrive: return redrive(request, at.queue);
+  case place_kind::tasks: return tasks(request, at.queue);
+  case place_kind::task: return task(request, at.queue, at.message);
+  case place_kind::subscriptions:
+  case place_kind::subscription:
+  case place_kind::retry:
+  case place_kind::test:
+  case place_kind::rotate: {
+    parameters none;
+    if (auto p = read_query(request, at.kind, none)) return at_once(request, *p);
+    return begin_subscription_request(options_.subscriptions, request, at.kind, at.queue,
+                                      at.kind == place_kind::subscriptions ? std::string{} : at.message);
+  }
+  case place_kind::stats:
+  case place_kind::retry_jobs:
+  case place_kind::run: {
+    parameters none;
+    if (auto invalid = read_query(request, at.kind, none)) return at_once(request, *invalid);
+    if (at.kind == place_kind::stats) return single_operation_plan(at.queue, queue::queue_stats{});
+    if (!has_job_progress(options_))
+      return at_once(request, problem_from(queue::upgrade_required(queue::version_job_progress)));
+    return at.kind == place_kind::run ? begin_schedule_run(options_, request, at.queue, at.message)
+                                      : single_operation_plan(at.queue, queue::retry_jobs{});
+  }
+  case place_kind::schedules:
+  case place_kind::schedule: {
+    parameters given;
+    if (auto p = read_query(request, at.kind, given)) return at_once(request, *p);
+    return begin_schedule_request(options_, request, given, at.queue,
+                                  at.kind == place_kind::schedules ? std::string{} : at.message);
+  }
+  case place_kind::live:
+  case place_kind::ready:
+  case place_kind::caught_up:
+  case place_kind::safe_to_stop:
+  case place_kind::metrics:
+  case place_kind::nowhere: break; // the connection's own, or nobody's
   }
   return at_once(request, {problem_type::not_found, {}, {}});
 }
@@ -404,12 +402,16 @@ plan native_dialect::list_names(const http_request& request, const target_path& 
   out.what->queue.tenant = at.queue.tenant;
   if (tenants) {
     const queue::list_tenants which{after, given.prefix, limit};
-    if (deletes) out.what->what = delete_tenants{which};
-    else out.what->what = which;
+    if (deletes)
+      out.what->what = delete_tenants{which};
+    else
+      out.what->what = which;
   } else {
     const queue::list_queues which{at.queue.tenant, after, given.prefix, limit, given.include_empty};
-    if (deletes) out.what->what = delete_queues{which};
-    else out.what->what = which;
+    if (deletes)
+      out.what->what = delete_queues{which};
+    else
+      out.what->what = which;
   }
   out.context = std::move(context);
   return out;

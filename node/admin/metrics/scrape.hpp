@@ -20,7 +20,7 @@ struct scrape_options {
   /// These two may block, and are called only from jobs.
   std::function<std::optional<node_status>()> status;
   std::function<std::optional<cluster_groups>()> cluster;
-  std::shared_ptr<recent_refusals> refusals; ///< may be null
+  std::shared_ptr<recent_refusals> refusals;  ///< may be null
   std::shared_ptr<account_traffic> traffic{}; ///< may be null
   clock_source clock;
 };

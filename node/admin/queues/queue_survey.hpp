@@ -122,7 +122,7 @@ class queue_survey {
   const survey_options o_;
   queue_history history_;
   delivery_events events_;
-  std::map<shard_id, seen_shard> seen_; ///< used only by the job
+  std::map<shard_id, seen_shard> seen_;     ///< used only by the job
   std::optional<clock_reading> shard_date_; ///< the last listing::date and when it was read; used only by the job
 
   std::mutex mutex_;

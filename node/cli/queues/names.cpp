@@ -126,8 +126,7 @@ void warn_of_sns_name(const cli_context& context, cli_client& client) {
   const named_queue topic{target->account, target->name + sns_topic_suffix()};
   const auto first = queues_with_prefix(client, topic.account, topic.name, 1);
   if (!first.empty() && text_of(first.front(), "id") == topic.name)
-    fmt::print(stderr, "warning: {} means a queue here; for the SNS topic, write {}\n", target->shown(),
-               topic.shown());
+    fmt::print(stderr, "warning: {} means a queue here; for the SNS topic, write {}\n", target->shown(), topic.shown());
 }
 
 } // namespace burrow

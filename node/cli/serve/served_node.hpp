@@ -43,7 +43,7 @@ class served_node {
   std::unique_ptr<dev_directory> directory_; ///< null without --dev, like `dev_thread_`
   std::list<work::descriptor> reserved_ports_;
   bool has_ports_file_ = false;
-  bool has_served_ = false;   ///< an earlier start in this data directory succeeded
+  bool has_served_ = false; ///< an earlier start in this data directory succeeded
   std::unique_ptr<node> node_;
   /// Starts, resets and stops the node of --dev. CAF's actor system waits for ever unless the thread that created it
   /// also destroys it, because that thread holds a reference to its logger.

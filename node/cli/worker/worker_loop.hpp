@@ -74,8 +74,8 @@ class worker_loop {
     phase state = phase::waiting;
     bool runs_alone = false; ///< it may be what killed its earlier workers
     cancel_reason cancelled = cancel_reason::none;
-    instant confirmed; ///< when the last request that claimed or extended it was sent
-    instant started;   ///< or, while it waits to run alone, since when it does
+    instant confirmed;               ///< when the last request that claimed or extended it was sent
+    instant started;                 ///< or, while it waits to run alone, since when it does
     std::optional<duration> elapsed; ///< set if it ran
     job_result result;
     instant report_at; ///< not before, after a node has refused the outcome
@@ -127,7 +127,7 @@ class worker_loop {
   std::array<lane_state, lane_count> lanes_;
   actions actions_;
   instant wake_at_, claims_paused_until_, keyless_until_;
-  instant drains_until_; ///< before that, only an idle worker claims
+  instant drains_until_;       ///< before that, only an idle worker claims
   bool claims_singly_ = false; ///< the last claim had a job that must run alone, so the next probably has too
   std::optional<instant> grace_ends_, give_up_at_;
   int first_signal_ = 0;

@@ -227,7 +227,8 @@ reply queue_model::configure(turn& t, const queue::configure& what, const settin
   if (forget) settings.erase(t.ref);
   else
     settings[t.ref] = {next, out.revision, created};
-  if (what.applies_retention && !forget && version >= 5) sqs_rules{*this}.apply_retention(t, before, what.fallback.ttl);
+  if (what.applies_retention && !forget && version >= 5)
+    sqs_rules{*this}.apply_retention(t, before, what.fallback.ttl);
   else
     sqs_rules{*this}.extend_retention(t, before, what.fallback.ttl);
   return out;

@@ -5,7 +5,6 @@
 #include "actors/gateway/aws/sns/subscription_attributes.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 
-
 namespace burrow::sns {
 namespace {
 

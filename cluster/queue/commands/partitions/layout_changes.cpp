@@ -116,7 +116,8 @@ errc apply_copy(work& w, queue_state& q, const settings& value, const layout& co
   if (!w.ok()) return errc::not_here;
   r.settings_revision = copied.revision;
   r.incarnation.created = copied.created;
-  if (copied.retention_revision > r.partition.layout.revision) begin_retention(w, q, before, copied.retention_fallback);
+  if (copied.retention_revision > r.partition.layout.revision)
+    begin_retention(w, q, before, copied.retention_fallback);
   else
     extend_retention(w, q, before, copied.retention_fallback);
   if (w.ok()) set_layout(w, q, copied, *index);

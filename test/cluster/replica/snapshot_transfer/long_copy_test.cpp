@@ -13,7 +13,7 @@ replica_options slow_copy_options() {
   options.bounds.log_entries_kept = 0;
   options.bounds.cut_interval = 5;
   options.bounds.log_bytes_max = 1;
-  options.bounds.chunk_bytes = 1;         // one pair per chunk
+  options.bounds.chunk_bytes = 1;          // one pair per chunk
   options.bounds.install_bytes_per_s = 12; // a few seconds per pair
   options.bounds.read_back_bytes = 1;
   return options;
