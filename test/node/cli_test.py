@@ -214,7 +214,7 @@ def queue_settings(checks, call):
         done = call(*arguments)
         return checks.check(name, done.code == code and text in done.out + done.err, repr(done)) and done
 
-    want('settings as shipped', 0, ' default\n', 'queue', 'settings', 'demo/set')
+    want('default settings', 0, ' default\n', 'queue', 'settings', 'demo/set')
     done = want('settings are changed by name', 0, 'max_messages', 'queue', 'settings', 'demo/set', 'max_messages=10',
                 'overflow=drop_oldest', 'require_receipt=true', 'zone=b', 'labels.team=7', 'labels.x=y', 'default_ttl=60')
     rows = {line.split()[0]: line.split()[1:] for line in done.out.splitlines()} if done else {}
