@@ -2,6 +2,7 @@
 
 #include "actors/text/base64.hpp"
 #include "actors/text/json_document.hpp"
+#include "actors/text/percent.hpp"
 #include "cluster/codec/release_0_2.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/keys.hpp"
@@ -10,7 +11,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <set>
 #include <set>
 #include <thread>
 
@@ -28,13 +28,31 @@ bool is_unknown_path(const http_reply& reply) {
   return reply.field("x-request-id").empty() || text_of(parse_json(reply.body), "type") == "/problems/not-found";
 }
 
+/// "ACCOUNT/QUEUE: " for a request about settings or a schedule, because `apply` changes those of many queues.
+std::string warning_subject(std::string_view target) {
+  constexpr std::string_view root = "/v1.0/";
+  constexpr std::string_view schedules = "/~schedules/";
+  if (!target.starts_with(root)) return {};
+  const auto path = target.substr(0, target.find('?')).substr(root.size());
+  if (path.ends_with("/~settings")) return percent_decoded_leniently(path.substr(0, path.rfind('/'))) + ": ";
+  const auto end = path.find(schedules);
+  if (end == std::string_view::npos) return {};
+  const auto name = path.substr(end + schedules.size());
+  return percent_decoded_leniently(
+      fmt::format("{}, schedule {}: ", path.substr(0, end), name.substr(0, name.find('/'))));
+}
+
 /// Each is printed once, because a command may send thousands of similar requests.
-void print_warnings(const http_reply& reply) {
+void print_warnings(const http_reply& reply, std::string_view target) {
   constexpr std::size_t printed_max = 100;
   thread_local std::set<std::string> printed;
-  for (const auto& [name, value] : reply.fields)
-    if (name == "burrow-warning" && printed.size() < printed_max && printed.insert(value).second)
-      fmt::print(stderr, "warning: {}\n", one_line(value.substr(value.find(' ') + 1), 400));
+  for (const auto& [name, value] : reply.fields) {
+    if (name != "burrow-warning" || printed.size() == printed_max) continue;
+    const auto text = one_line(warning_subject(target) + value.substr(value.find(' ') + 1), 1000);
+    if (!printed.insert(text).second) continue;
+    fmt::print(stderr, "warning: {}\n", text);
+    if (printed.size() == printed_max) fmt::print(stderr, "warning: further warnings are not shown\n");
+  }
 }
 
 } // namespace
@@ -137,7 +155,7 @@ std::optional<http_reply> cli_client::call(std::string_view method, const std::s
     code_ = cli_error(gone ? exit_unreachable : exit_failed, reply.error().context + hint);
     return std::nullopt;
   }
-  print_warnings(*reply);
+  print_warnings(*reply, target);
   if (reply->status == 404 && client_.has_prefix() && target.starts_with("/v1.0") && is_unknown_path(*reply)) {
     code_ =
         cli_error(exit_usage, fmt::format("{} does not serve this request; check the endpoint's path", client_.url()));
