@@ -16,6 +16,7 @@ from support.waiting import eventually, wait
 
 checks = Checks()
 FULL_METADATA = {f'Burrow-Meta-m{n}': 'x' for n in range(16)}
+URGENT_SCHEDULE = {'every': 3600, 'message': {'body': 'x', 'priority': 2}}
 # (code or None, method, path, body, headers), in this order
 REQUESTS: list[tuple[Any, ...]] = [
     ('unknown-field', 'POST', 'plain/~messages', {'messages': [{'body': 1}, {'body': 2, 'delay': 5}]}),
@@ -31,6 +32,10 @@ REQUESTS: list[tuple[Any, ...]] = [
     (None, 'PUT', 'ranked/~settings', {'priorities': 3}),
     (None, 'PUT', 'ranked/a?priority=2', b'x'),
     ('priority-lowered', 'PUT', 'ranked/a?priority=3', b'x'),
+    ('priority-lowered', 'PUT', 'plain/~schedules/hourly', URGENT_SCHEDULE),
+    (None, 'PUT', 'ranked/~schedules/hourly', URGENT_SCHEDULE),
+    (None, 'PUT', 'news/~settings', {'topic': True}),
+    (None, 'PUT', 'news/~schedules/hourly', URGENT_SCHEDULE),
     (None, 'PUT', 'split/~settings', {'partitions': 3}),
     ('priority-lowered', 'POST', 'split/~messages', {'messages': [{'id': f'm{n}', 'priority': n // 9} for n in range(10)]}),
     ('expires-before-due', 'PUT', 'plain/late?hide=600&ttl=600', b'x'),
@@ -70,6 +75,16 @@ def native(node: Node, account: str) -> None:
     checks.check('the CLI prints each', done.returncode == 0 and done.stderr.count('warning: ') == 2, done)
 
 
+def definitions(node: Node) -> None:
+    document = {'burrow_definitions': 1,
+                'queues': [{'queue': f'shop/{name}', 'settings': {'max_group_claimed': 1}} for name in 'ab'],
+                'schedules': [{'queue': 'shop/a', 'name': 'hourly', **URGENT_SCHEDULE}]}
+    done = cli(node, 'apply', '-f', '-', '--yes', stdin=json.dumps(document))
+    subjects = [line.split(': ')[1] for line in done.stderr.splitlines() if line.startswith('warning: ')]
+    checks.check('apply names the subject of each warning',
+                 done.returncode == 0 and subjects == ['shop/a', 'shop/b', 'shop/a, schedule hourly'], done)
+
+
 def policies(node: Node) -> None:
     def send(code: str | None, action: str, form: dict[str, str]) -> None:
         body = urllib.parse.urlencode({'Action': action, **form}).encode()
@@ -95,6 +110,7 @@ def one_node() -> None:
     with Node(sqs=True) as node:
         node.start()
         native(node, 'shop')
+        definitions(node)
         policies(node)
 
 

@@ -72,6 +72,21 @@ step show_schedules(const http_request& request, const queue_ref& queue, const q
   });
 }
 
+/// The schedule is already stored, so a failure to read the settings only omits the warning.
+step check_schedule_priority(const queue_ref& queue, std::uint8_t priority, const http_response& response) {
+  if (priority == 0) return response;
+  const auto respond = [priority, response](const queue::settings_answer& settings) {
+    http_response out = response;
+    const queue::queue_rules& rules = settings.value.rules;
+    if (priority > rules.priority_max() && !rules.is_topic()) // a topic passes any priority on
+      add_warning(out, warning_code::priority_lowered,
+                  "The priority will be lowered to the highest that the queue has; raise its setting priorities.");
+    return out;
+  };
+  return on_failure(perform<queue::settings_answer>(queue, queue::get_settings{}, respond),
+                    [response](const error&) { return response; });
+}
+
 step read_schedule_back(const http_request& request, const queue_ref& queue, const queue::change_schedule& command,
                         bool is_new) {
   const auto unreadable = [&request](const error&) {
@@ -79,7 +94,7 @@ step read_schedule_back(const http_request& request, const queue_ref& queue, con
         request,
         {problem_type::commit_unknown, "The change was stored, but could not be read back. Repeat the request.", {}});
   };
-  const auto respond = [=, &request](const queue::schedules_answer& page) {
+  const auto respond = [=, &request](const queue::schedules_answer& page) -> step {
     if (page.items.empty()) return unreadable(error{errc::unknown_outcome});
     const bool is_put = command.action == queue::schedule_action::put;
     queue::schedule item = page.items.front();
@@ -93,7 +108,7 @@ step read_schedule_back(const http_request& request, const queue_ref& queue, con
                   "Monday is 1 here, but 2 in Quartz and EventBridge. Write the day of the week as a name.");
     if (is_new) out.fields.emplace_back("Location", request.public_path());
     change_fields(out);
-    return out;
+    return is_put ? check_schedule_priority(queue, command.message.attributes.priority, out) : out;
   };
   return on_failure(perform<queue::schedules_answer>(queue, queue::list_schedules{.name = command.run.name}, respond),
                     unreadable);
