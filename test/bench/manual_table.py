@@ -10,12 +10,10 @@ from report import SLOW_SYNC_MS
 from run import note
 from systems import load
 
-KIB, MIB = 1 << 10, 1 << 20
+KIB, GIB = 1 << 10, 1 << 30
 FAILURES = (RuntimeError, OSError, LookupError, ValueError, subprocess.SubprocessError)
 MAX_FAILURES_PER_TURN = 2  # each can take 30 s if a server hangs
-MAX_BYTES_PER_SECOND = 128 * MIB  # of a row's duration; Redis keeps all of it in memory
-# Multiples of --seconds. With these limits a slow system cannot prolong the run.
-FILL_LIMIT, TAKE_LIMIT = 6, 4
+MAX_BYTES_PER_LOAD = 8 * GIB  # Redis keeps all of it in memory
 
 
 class Turn:
@@ -36,18 +34,18 @@ class Turn:
         else:
             self.results['values'][workload][self.name].append(values)
 
-    def insert(self, connections, window, seconds, size=KIB, **more):
-        more.setdefault('messages', int(seconds * MAX_BYTES_PER_SECOND / size))
-        result = load(self.servers, connections, seconds, window=window, size=size, allow_refusals=True, random=1, **more)
+    def insert(self, connections, window, size=KIB, **more):
+        result = load(self.servers, connections, self.seconds, window=window, size=size, allow_refusals=True, random=1,
+                      messages=MAX_BYTES_PER_LOAD // size, **more)
         self.stored += result['messages']
         return result
 
     def slow_insert(self):
         with self.delay.slowed(SLOW_SYNC_MS):
-            return self.insert(64, 1, self.seconds / 2)
+            return self.insert(64, 1)
 
     def slow_take(self):
-        queue, seconds = self.servers.queue('slow'), self.seconds / 2
+        queue, seconds = self.servers.queue('slow'), self.seconds
         stored = load(self.servers, 8, 10, queue, window=8, random=1, messages=int(seconds * 1000 / SLOW_SYNC_MS))['messages']
         with self.delay.slowed(SLOW_SYNC_MS):
             return load(self.servers, 0, seconds, queue, workers=1, limit=1, messages=stored, partial=1)
@@ -56,42 +54,41 @@ class Turn:
         return load(self.servers, 64, self.seconds, self.servers.queue('flow'), workers=16, undelivered=256, random=1)
 
     def backlog(self):
-        """The rows of 1 KiB inserts begin a backlog, and further inserts complete it."""
+        """The rows of 1 KiB inserts build the backlog that the workers then take from."""
         os.sync()
         before, self.stored = disk.bytes_written(), 0
-        self.record('insert', self.insert, 64, 1, self.seconds)
-        self.record('pipelined', self.insert, 8, 8, self.seconds)
+        self.record('insert', self.insert, 64, 1)
+        self.record('pipelined', self.insert, 8, 8)
         if self.servers.syncs_through_libc:
             self.record('slow_insert', self.slow_insert)
-        self.record('backlog', self.complete_backlog, before)
+        self.record('backlog', self.backlog_cost, before)
 
-    def complete_backlog(self, written_before):
-        if self.stored < self.results['backlog']:
-            self.insert(32, 16, FILL_LIMIT * self.seconds, messages=self.results['backlog'] - self.stored)
-        written = disk.bytes_written_when_quiet(self.seconds / 2, 20) - written_before
+    def backlog_cost(self, written_before: int) -> dict[str, float]:
+        if not self.stored:
+            raise RuntimeError('no message was stored')
+        written = disk.bytes_written_when_quiet(1, 60) - written_before
         return {'messages': self.stored, 'amplification': written / (self.stored * KIB)}
 
     def take(self):
-        return load(self.servers, 0, TAKE_LIMIT * self.seconds, workers=self.servers.backlog_workers,
-                    messages=self.stored, partial=1)
+        return load(self.servers, 0, self.seconds, workers=self.servers.backlog_workers, messages=self.stored, partial=1)
 
     def one_node(self):
         warm_up = self.servers.queue('warm')
-        load(self.servers, 8, self.seconds / 4, warm_up, workers=2, undelivered=256)
-        self.record('single', self.insert, 1, 1, self.seconds / 4, target=warm_up)
+        load(self.servers, 8, 0.5, warm_up, workers=2, undelivered=256)
+        self.record('single', self.insert, 1, 1, target=warm_up)
         if self.servers.syncs_through_libc:
             self.record('slow_take', self.slow_take)
         self.record('flow', self.flow)
         self.backlog()
         self.record('take', self.take)
-        self.record('large', self.insert, 8, 8, self.seconds, 64 * KIB, target=warm_up)
+        self.record('large', self.insert, 8, 8, 64 * KIB, target=warm_up)
 
     def three_nodes(self):
         # In a new Burrow cluster, unused shards fall asleep after 5 s.
-        load(self.servers, 8, self.seconds * (3 if self.servers.dialect == 'http' else 0.5), rate=1000)
-        self.record('three_single', self.insert, 1, 1, self.seconds / 4)
-        self.record('three_insert', self.insert, 64, 1, self.seconds)
-        self.record('three_pipelined', self.insert, 8, 8, self.seconds)
+        load(self.servers, 8, 5 if self.servers.dialect == 'http' else 1, rate=1000)
+        self.record('three_single', self.insert, 1, 1)
+        self.record('three_insert', self.insert, 64, 1)
+        self.record('three_pipelined', self.insert, 8, 8)
 
 
 def workloads_of(system, size):
@@ -124,7 +121,7 @@ def save(results, path):
 def measure(systems, options):
     """Returns the results, and saves them after every turn. `values[workload][system]` has an entry for each round that
     succeeded; the list is missing if the system cannot run the workload."""
-    results = {'rounds': options.rounds, 'seconds': options.seconds or 1.5, 'backlog': options.backlog, 'machine': machine(),
+    results = {'rounds': options.rounds, 'seconds': options.seconds or 10, 'machine': machine(),
                'versions': dict.fromkeys(systems), 'values': {}, 'failures': []}
     turns = [(size, name) for size in (1, 3) for name in systems if size in systems[name].sizes and options.nodes in (None, size)]
     for size, name in turns:

@@ -101,20 +101,20 @@ def caveats(results):
     """Sentences on the ways in which a system's load differed from that of the others."""
     sizes = {name: statistics.median(one['messages'] for one in rounds)
              for name, rounds in results['values'].get('backlog', {}).items() if rounds}
-    unequal = [f'{title(name)}: {number(size)}' for name, size in sizes.items() if abs(size / results['backlog'] - 1) > 0.05]
     if sizes:
-        yield f'The backlog has {number(results["backlog"])} messages' + (
-            f', except where the time for filling it gave another size ({"; ".join(unequal)}).' if unequal else '.')
+        yield 'The backlog is what the inserts stored: ' + '; '.join(f'{title(n)} {number(size)}' for n, size in sizes.items()) + '.'
     for row in filter(lambda row: row.subject, ROWS):
         for name, rounds in results['values'].get(row.workload, {}).items():
             if any(one.get('errors') for one in rounds):
                 yield f'{title(name)} refused some requests in "{row.label}"; only confirmed messages count.'
+            shortest = min((one['seconds'] for one in rounds if 'seconds' in one), default=math.inf)
+            if shortest < 0.95 * results['seconds']:
+                yield f'{title(name)} ran out of messages in "{row.label}" after {shortest:.1f} s.'
 
 
 def manual_section(results):
     facts = results['machine']
-    command = (f'test/bench/side_by_side.py --table --rounds {results["rounds"]} --seconds {results["seconds"]:g} '
-               f'--backlog {results["backlog"]}')
+    command = f'test/bench/side_by_side.py --table --rounds {results["rounds"]} --seconds {results["seconds"]:g}'
     source = (f'The chart and the table come from one run of `{command}`. Machine: {machine(results)} and '
               f'{facts["memory_gib"]} GiB, shared by the client and all servers; a sync takes {number(facts["sync_us"])} µs. '
               f'Versions: {versions(results)}.')
@@ -148,7 +148,7 @@ def readme_section(results):
     rows = [row._replace(label=label) for workload, label in HEADLINES.items()
             for row in ROWS if row.workload == workload and row.subject]
     source = (f'Medians of {results["rounds"]} rounds with 1 KiB messages. Machine: {machine(results)}, shared by the client and '
-              f'all servers. Versions: {versions(results)}. The loads are short, and rounds differ widely. All systems sync '
+              f'all servers. Versions: {versions(results)}. Each load lasts {results["seconds"]:g} seconds. All systems sync '
               'before they confirm an insert, except "NATS, no sync", which can lose confirmed messages in a power failure.')
     return '\n\n'.join([paragraph(source), table(results, rows, with_spread=False), paragraph(where_behind(results))]).rstrip()
 

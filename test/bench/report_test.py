@@ -30,7 +30,7 @@ def inserts(*rates):
 
 def example():
     return {
-        'rounds': 3, 'seconds': 1.5, 'backlog': 200000, 'failures': [],
+        'rounds': 3, 'seconds': 1.5, 'failures': [],
         'machine': {'processor': 'Intel(R) Xeon(R) Processor @ 2.00GHz', 'cores': 2, 'memory_gib': 24, 'sync_us': 250.4},
         'versions': {'Burrow': '0.3.0', 'RabbitMQ': '4.2.5', 'Redis': '7.0.15', 'NATS': '2.10.27', 'NATS-unsynced': '2.10.27'},
         'values': {
@@ -55,7 +55,7 @@ def tables():
           ['| Insert, 64 × 1 | 20 000 ±10% | 10 000 ±10% (2 of 3 rounds) | 40 000 ±0% | failed | – |'])
     prose = ' '.join(manual.split())
     for fact in ('Intel Xeon @ 2.00GHz with 2 cores', '250 µs', 'Burrow 0.3.0, RabbitMQ 4.2.5, Redis 7.0.15, NATS 2.10.27.',
-                 '--rounds 3 --seconds 1.5', '(NATS, synced: 31 000)'):
+                 '--rounds 3 --seconds 1.5', 'Burrow 200 000; NATS, synced 31 000.'):
         checks.check(f'the manual states "{fact}"', fact in prose, prose)
     equal('the README names higher rates and lower latencies of rivals, but no ties',
           ' '.join(readme.rpartition('|')[2].split()),
@@ -64,6 +64,9 @@ def tables():
     results['values']['insert']['Burrow'][1]['errors'] = 5
     checks.check('refused requests are mentioned only if there were some',
                  'refused' not in manual and 'Burrow refused' in ' '.join(report.manual_section(results).split()))
+    results['values']['insert']['Redis'][0]['seconds'] = 0.7
+    checks.check('so is a load that ended early', 'ran out' not in manual and
+                 'Redis ran out of messages in "Insert, 64 × 1" after 0.7 s.' in ' '.join(report.manual_section(results).split()))
 
 
 def charts():
@@ -123,7 +126,7 @@ class Missing(Working):
 
 
 def failures(directory):
-    options = types.SimpleNamespace(rounds=2, seconds=1, backlog=1, nodes=None, results=directory + '/results.json')
+    options = types.SimpleNamespace(rounds=2, seconds=1, nodes=None, results=directory + '/results.json')
     with mock.patch.object(manual_table, 'disk', **{'sync_microseconds.return_value': 1}), mock.patch('os.sync'), \
             mock.patch.object(manual_table, 'note'), \
             mock.patch.object(manual_table.Turn, 'three_nodes', lambda turn: turn.record('three_insert', dict, rate=5)):

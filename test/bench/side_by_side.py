@@ -1,10 +1,10 @@
 #!/usr/bin/env test/python
 """Compares Burrow with RabbitMQ, Redis, PostgreSQL and NATS, using one load generator and interleaved rounds.
 
-usage: test/bench/side_by_side.py --table [--write] [--rounds 3] [--seconds 1.5] [--backlog 200000] [--system NAME]...
+usage: test/bench/side_by_side.py --table [--write] [--rounds 3] [--seconds 10] [--system NAME]...
        test/bench/side_by_side.py --outage [MESSAGES] [--write] [--system NAME]...
        test/bench/side_by_side.py --render [--write]
-       test/bench/side_by_side.py [--rounds 3] [--seconds 4] [--only WORKLOAD]... [--system NAME]...
+       test/bench/side_by_side.py [--rounds 3] [--seconds 10] [--only WORKLOAD]... [--system NAME]...
 
 --table measures the table of deploy/manual/performance.md, and saves all values in the file that --results names.
 --outage does the same for deploy/manual/backlogs.md: it fills and drains five million messages.
@@ -84,7 +84,7 @@ def run_workloads(systems, options):
         for label, size, rivals, workload in map(WORKLOADS.get, options.only or WORKLOADS):
             names = [name for name in systems if name in rivals or name not in RIVALS]
             for name in names[::-1 if number % 2 else 1]:
-                try_one(series, f'{label} | {name}', turn, systems[name], size, workload, options.seconds or 4)
+                try_one(series, f'{label} | {name}', turn, systems[name], size, workload, options.seconds or 10)
     print('| Workload | System | messages/s | CPU us a message | p50 us | p99 us |\n|---|---|---|---|---|---|')
     for row in series.rounds:
         times = ['-' if row.startswith('take') else series.shown(row, quantile) for quantile in ('p50', 'p99')]
@@ -118,7 +118,6 @@ def parse_options():
     parser.add_argument('--write', action='store_true')
     parser.add_argument('--rounds', type=int, default=report.MIN_ROUNDS)
     parser.add_argument('--seconds', type=float)
-    parser.add_argument('--backlog', type=int, default=STORED, metavar='MESSAGES', help='for --table')
     parser.add_argument('--nodes', type=int, choices=(1, 3), help='for --table: only the rows with this many nodes')
     parser.add_argument('--results', default=os.path.join(ROOT, 'build/bench/side_by_side.json'), metavar='FILE')
     parser.add_argument('--system', action='append', choices=['Burrow', *RIVALS])
