@@ -42,7 +42,7 @@ std::vector<metric_line> metric_lines() {
   oidc::metrics{registry}.set_issuer("example", false, {}); // a family is listed only if it has a series
   const node_metrics node(registry);
   const resource_metrics resources(registry);
-  const transport::metrics between(registry);
+  transport::metrics{registry}.set_zone(node_id{1}, "example");
   const webhooks::metrics deliveries(registry);
   schedules::register_metrics(*registry);
   std::vector<metric_line> out;

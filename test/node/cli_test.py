@@ -309,7 +309,7 @@ def looking(checks, node, call):
                  Client(node.http).call('GET', '/admin/v1/status').status == 404)
     metrics = admin.call('GET', '/metrics').body.decode()
     listed = [m['name'] for m in json.loads(call('config', 'metrics', '--output', 'json').out)]
-    of_members = ('burrow_plane_', 'burrow_control_', 'burrow_certificate_', 'burrow_leader_')  # only in a cluster
+    of_members = ('burrow_plane_', 'burrow_control_', 'burrow_certificate_', 'burrow_leader_', 'burrow_zone_bytes')  # only in a cluster
     missing = [name for name in listed if name not in metrics and not name.startswith((*of_members, 'burrow_keystone_', 'burrow_oidc_'))]
     checks.check('every listed metric is shown', len(listed) > 20 and not missing, repr(missing))
     shown = {line.split()[2] for line in metrics.splitlines() if line.startswith('# TYPE ')}

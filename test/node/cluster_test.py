@@ -48,6 +48,8 @@ def grows_under_load():
         missing = [m['name'] for m in listed if m['name'] not in metrics
                    and 'certificate' not in m['name'] and not m['name'].startswith(('burrow_keystone_', 'burrow_oidc_'))]
         checks.check('a member shows every metric that is listed', not missing, str(missing))
+        shown = {line.split()[2] for line in metrics.splitlines() if line.startswith('# TYPE ')}
+        checks.equal('and no other', shown - {m['name'] for m in listed}, set())
         any_node_answers(c)
         commands(c)
         bad_orders(c)
