@@ -91,7 +91,9 @@ std::string usage_lines(std::string_view usage) {
   while (!usage.empty()) {
     const auto form = usage.substr(0, usage.find('\n'));
     usage.remove_prefix(std::min(usage.size(), form.size() + 1));
-    out += wrap_help(out.empty() ? "usage: " : "", form, std::string_view{"usage: "}.size(), " [-");
+    constexpr std::string_view label = "usage: ";
+    const std::string margin(form.starts_with(' ') ? 0 : label.size(), ' ');
+    out += wrap_help(out.empty() ? std::string{label} : margin, form, label.size(), " [-");
   }
   return out;
 }

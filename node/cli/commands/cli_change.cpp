@@ -277,18 +277,21 @@ int rebalance(const cli_context& context) {
 }
 
 constexpr cli_flag plan_only{"dry-run", "", "Show the plan without changing anything."};
-constexpr cli_flag force_plan{"force", "REASON",
-                              "Proceed even if shards would stop or lose their only copy, or another zone is being "
-                              "drained. REASON is written to the audit log. Default: refuse."};
+constexpr cli_flag force_drain{"force", "REASON",
+                               "Proceed even if shards would stop, or another zone is being drained. REASON is written "
+                               "to the audit log. Default: refuse."};
+constexpr cli_flag force_removal{"force", "REASON",
+                                 "Proceed even if a zone would lose its only replica of a shard. REASON is written to "
+                                 "the audit log. Default: refuse."};
 constexpr cli_flag drain_flags[] = {
     {"undo", "", "Cancel a drain or decommission, so that the node accepts leaders and replicas again."},
     {"check", "", "Same as --dry-run."},
     plan_only,
-    force_plan};
+    force_drain};
 constexpr cli_flag decommission_flags[] = {
-    plan_only, {"no-wait", "", "Return without waiting for the shards to move."}, force_plan};
+    plan_only, {"no-wait", "", "Return without waiting for the shards to move."}, force_removal};
 constexpr cli_flag leave_flags[] = {
-    plan_only, {"wait", "SECONDS", "Time to wait for the shards to move. Default: 3600."}, force_plan};
+    plan_only, {"wait", "SECONDS", "Time to wait for the shards to move. Default: 3600."}, force_removal};
 constexpr cli_flag transfer_flags[] = {{"to", "NODE", "Voter that becomes the leader. Required."}, plan_only};
 constexpr cli_flag unpin_flags[] = {plan_only};
 constexpr cli_flag shard_move_flags[] = {{"from", "NODE", "Node that holds the replica. Required."},

@@ -208,7 +208,7 @@ constexpr cli_flag redrive_flags[] = {
     {"rate", "N", "Maximum messages per second. Default: 100."},
     {"id", "ID", "Move only this message. Repeat for several. Default: all messages."},
     {"dry-run", "", "Count the messages without moving them. Exits with 1 if the redrive would fail."},
-    {"wait", "", "Show progress until the task ends. Exits with 8 if messages were skipped or ids were not found."},
+    {"wait", "", "Show progress until the task ends. Warns if messages were skipped or ids were not found."},
     {"idempotency-key", "K", "A retry with the same key does not start a second task. Default: none."},
 };
 
