@@ -86,6 +86,18 @@ def single_node():
         run(node, words)
 
 
+def unknown_issuer():
+    with Node(arguments=['--shards', '4']) as node:
+        node.start()
+        run_cli(node, 'cert', 'secrets', '--out', node.scratch).check_returncode()
+        with open(node.scratch + '/issuers', 'w') as issuers:
+            issuers.write('[]')
+        restart(node, '--auth', 'keys,oidc', '--oidc-issuers', issuers.name, '--secret-key-file', node.scratch + '/secret-keys')
+        run_cli(node, 'tenant', 'create', 'shop').check_returncode()
+        run_cli(node, 'key', 'create', 'shop', '--issuer', 'gone', '--claim', 'sub=mailer').check_returncode()
+        follow(node, 'key list')
+
+
 def many_queues():
     with Node(arguments=['--shards', '4']) as node:
         node.start()
@@ -258,7 +270,7 @@ def main():
     single_node()
     if '--full' in sys.argv:
         for case in (many_queues, failing_backups, damaged_store, certificates, unfinalized_upgrade, cluster, shared_zone,
-                     two_clusters):
+                     two_clusters, unknown_issuer):
             case()
         missed = {name for name in commands_in_source() if not any(one.startswith('burrow ' + name) for one in followed)}
         checks.check('every command that the doctor can advise was run', not missed, missed)
