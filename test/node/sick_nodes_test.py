@@ -123,9 +123,10 @@ def hung_member(c, sick, fault, name):
         begun = time.monotonic()
         c.wait(lambda: 'the disk is hung' in health(sick, 'ready')[1], PATIENCE, f'{sick.name} to be unready')
         c.wait(lambda: all(status_of(m).get('can_lose') == 'nothing' for m in healthy), PATIENCE, 'can lose')
-        checks.check(f'{name}: it is noticed within 30 s', time.monotonic() - begun < 30)
-        text = status_of(healthy[0])['can_lose_text']
-        checks.check('the status names the disk', text == f'no node may fail: the disk of {sick.name} is hung', text)
+        # The leader can miss its replica before the node's own report has spread.
+        reason = f'no node may fail: the disk of {sick.name} is hung'
+        c.wait(lambda: status_of(healthy[0]).get('can_lose_text') == reason, PATIENCE, 'the status to name the disk')
+        checks.check(f'{name}: it is noticed and named within 30 s', time.monotonic() - begun < 30)
         checks.check('no healthy node is safe to stop', all(health(m, 'safe-to-stop')[0] == 503 for m in healthy))
         c.wait(lambda: row_of(healthy[0], sick).get('leads') == 0, PATIENCE, 'its leaders to move')
         checks.check('inserts succeed', all_inserts_succeed(healthy[0]))
