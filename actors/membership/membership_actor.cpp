@@ -128,7 +128,22 @@ private:
       publish_list();
       for (const auto& s : subscribers_) self_->send(s, members_changed{list_});
     }
+    report_refutation();
     arm();
+  }
+
+  /// A higher incarnation without another change refutes a suspicion. The followers of this node's leaders have heard
+  /// that suspicion too, and hold an election unless the leaders send a heartbeat now.
+  void report_refutation() {
+    const membership::member& own = core_.self();
+    if (own.incarnation == announced_.incarnation) return;
+    if (own.state == announced_.state && own.facts == announced_.facts) report_suspect(own.id);
+    announced_ = own;
+  }
+
+  void report_suspect(node_id node) {
+    for (const auto& replica : replicas_)
+      if (replica) self_->send(replica, node_suspect{node});
   }
 
   static std::string text_of(const membership::refused& no) {
@@ -147,9 +162,7 @@ private:
     if (c.now.state == membership::member_state::left) forget(c.now.id);
     else know(c.now); // a dead one too: perhaps only the network between us is
     const bool gone = c.now.state != membership::member_state::alive && c.before != c.now.state;
-    if (!gone && !c.new_life) return;
-    for (const auto& r : replicas_)
-      if (r) self_->send(r, node_suspect{c.now.id});
+    if (gone || c.new_life) report_suspect(c.now.id);
   }
 
   void know(const membership::member& m) {
@@ -183,6 +196,7 @@ private:
   shell<membership_shell>* self_;
   membership_actor_options o_;
   membership::membership core_;
+  membership::member announced_ = core_.self();
   member_list list_;
   std::vector<caf::actor> subscribers_; ///< at most limits::members_max
   std::vector<caf::actor> replicas_;

@@ -123,6 +123,12 @@ void raft::state::step_down() {
 
 void raft::suspect(node_id node) {
   auto& s = *state_;
+  // If only the link between us is cut, that node suspects us too. It could be elected while we sleep, and its
+  // messages would never tell us.
+  if (const auto* const own = std::get_if<leader>(&s.as); own != nullptr && own->asleep) {
+    if (std::ranges::any_of(own->peers, [node](const progress& peer) { return peer.who.node == node; })) s.wake_up();
+    return;
+  }
   auto* const f = std::get_if<follower>(&s.as);
   if (f == nullptr || !f->leader || f->leader->node != node) return;
   f->asleep = false;

@@ -147,6 +147,11 @@ def partial_cut(run):
         run.last(2)
 
 
+def knows_every_leader(member):
+    page = member.ask('/admin/v1/shards') or {}
+    return page.get('complete') and all(shard['leader'] for shard in page['shards'])
+
+
 @scenario(network=True, dead=True)
 def partial_cut_services(run: Run) -> None:
     """The same cut, beside the leader of shard 0: copies, admin reads, keys, backups and status work on every node."""
@@ -164,8 +169,8 @@ def partial_cut_services(run: Run) -> None:
         run.check('all copies arrive', eventually(
             lambda: all(third.client().call('GET', f'/v1.0/{name}-copy').status == 200 for name in names), 20))
         for m in (planner, other):
-            page = m.ask('/admin/v1/shards') or {}
-            run.check(f'{m.name} knows every leader', page.get('complete') and all(s['leader'] for s in page['shards']))
+            # The planner may be moving a leader just now. An idle leader's own next round takes a minute.
+            run.check(f'{m.name} knows every leader', eventually(lambda: knows_every_leader(m), 5))
             for words in (('queue', 'why', names[0], 'm'), ('tenant', 'create', f'{run.account}-{m.name}'.replace('_', '-')),
                           ('backup', 'create', f'{run.world.directory}/backup-{run.account}-{m.name}')):
                 status, output = run.world.command(m, *words, timeout=60)

@@ -114,6 +114,18 @@ TEST_CASE_FIXTURE(membership_fixture, "a pair whose connection is cut stays aliv
   CHECK(held(3)->state == member_state::alive);
 }
 
+TEST_CASE_FIXTURE(membership_fixture, "replicas hear that their own node is suspected, but not of its new facts") {
+  auto facts = member_of(1).facts;
+  facts.load = 5;
+  caf::anon_send(nodes[1], set_member_facts{facts});
+  w.run(30s);
+  REQUIRE(held(1)->facts.load == 5);
+  CHECK(suspects.empty());
+  net->cut({1}, {3});
+  w.run(30s);
+  CHECK(std::ranges::count(suspects, 1U) >= 2);
+}
+
 TEST_CASE_FIXTURE(membership_fixture, "changed facts reach the others") {
   auto facts = member_of(3).facts;
   facts.draining = true;

@@ -131,6 +131,27 @@ TEST_CASE("one that wakes alone deposes nobody, and brings the group to rest aga
   CHECK(g.status(3).asleep);
 }
 
+TEST_CASE("a sleeping leader learns that it was replaced across a cut link") {
+  raft_group g({1, 2, 3});
+  fall_asleep(g);
+  g.cut(1);
+  g.core(2).suspect({1});
+  g.core(3).suspect({1});
+  g.tick_all(40);
+  const std::uint64_t successor = g.status(2).leads ? 2 : 3;
+  REQUIRE(g.status(successor).leads);
+  g.heal();
+  g.cut_between(1, successor);
+  g.cut_between(successor, 1);
+  g.core(1).suspect({4}); // not a member
+  g.tick_all(10);
+  REQUIRE(g.status(1).leads);
+  g.core(1).suspect({successor});
+  g.tick_all(10);
+  CHECK_FALSE(g.status(1).leads);
+  CHECK(g.status(successor).leads);
+}
+
 TEST_CASE("a follower that misses two rounds wakes by itself") {
   raft_group g({1, 2, 3});
   fall_asleep(g);
