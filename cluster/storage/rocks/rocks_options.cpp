@@ -95,6 +95,9 @@ rocksdb::DBOptions rocks_db_options(const rocks_options& options, recovery mode)
   db.max_total_wal_size = options.wal_bytes_max;
   db.db_write_buffer_size = options.write_buffer_bytes;
   db.max_open_files = -1;
+  // Workers read a backlog in the order in which it was written. The default turns off the kernel's read-ahead, so a
+  // backlog that has left the page cache would cost one disk read per 4 KiB.
+  db.advise_random_on_open = false;
   db.skip_stats_update_on_db_open = true;
   db.create_missing_column_families = true;
   db.max_background_flushes = db.max_background_compactions = std::max(1, options.background_jobs / 2);
