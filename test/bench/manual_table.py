@@ -85,7 +85,7 @@ class Turn:
 
     def three_nodes(self):
         # In a new Burrow cluster, unused shards fall asleep after 5 s.
-        load(self.servers, 8, 5 if self.servers.dialect == 'http' else 1, rate=1000)
+        load(self.servers, 8, 7 if self.servers.dialect == 'http' else 1, rate=1000)
         self.record('three_single', self.insert, 1, 1)
         self.record('three_insert', self.insert, 64, 1)
         self.record('three_pipelined', self.insert, 8, 8)

@@ -114,7 +114,6 @@ def run_outage(system: Any, messages: int) -> Figures:
 
 
 def measure(systems: dict[str, Any], options: argparse.Namespace) -> Figures:
-    os.environ['BURROW_LIMITS_STORED_BYTES'] = '0'
     results: Figures = {'outage': options.outage, 'machine': manual_table.machine(), 'versions': {}, 'values': {}, 'failures': []}
     for name in filter(systems.__contains__, SYSTEMS):
         note(name)

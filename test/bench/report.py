@@ -148,7 +148,7 @@ def readme_section(results):
     rows = [row._replace(label=label) for workload, label in HEADLINES.items()
             for row in ROWS if row.workload == workload and row.subject]
     source = (f'Medians of {results["rounds"]} rounds with 1 KiB messages. Machine: {machine(results)}, shared by the client and '
-              f'all servers. Versions: {versions(results)}. Each load lasts {results["seconds"]:g} seconds. All systems sync '
+              f'all servers. Versions: {versions(results)}. Loads last up to {results["seconds"]:g} seconds. All systems sync '
               'before they confirm an insert, except "NATS, no sync", which can lose confirmed messages in a power failure.')
     return '\n\n'.join([paragraph(source), table(results, rows, with_spread=False), paragraph(where_behind(results))]).rstrip()
 

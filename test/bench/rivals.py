@@ -13,6 +13,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 
@@ -96,8 +97,17 @@ class Servers:
                 os.kill(pid, signal.SIGKILL)
         server.wait()
         self.wait(lambda: all((fields_of(pid) or 'Z')[0] == 'Z' for pid in family), 60, 'the server to exit')
-        self.spawn_again()
-        self.wait(lambda: answers(self.ports[0]), seconds, 'the restart')
+        # RabbitMQ can fail to start with a deep queue. A service manager would try again, so this does too.
+        for attempts_left in (2, 1, 0):
+            self.spawn_again()
+            try:
+                self.wait(lambda: answers(self.ports[0]), seconds, 'the restart')
+                return
+            except RuntimeError as failure:
+                if not attempts_left or self.processes[-1].poll() is None:
+                    raise
+                print(f'starting again: {failure}', file=sys.stderr)
+                self.processes.pop()
 
     def queue(self, name):
         """Prepares a queue, and returns the load generator's name for it."""

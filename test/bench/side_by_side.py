@@ -143,6 +143,7 @@ def main():
             return publish(json.load(f), options.write)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that what was started is ended
     os.environ.update({**DETECTED, **os.environ})  # the rivals use the whole machine too
+    os.environ['BURROW_LIMITS_STORED_BYTES'] = '0'  # and have no quota
     systems = {name: system for name, system in {'Burrow': Burrow, **RIVALS}.items() if name in (options.system or [name])}
     if options.other:
         systems['other'] = other_burrow(os.path.abspath(options.other))
