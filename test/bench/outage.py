@@ -128,7 +128,7 @@ def measure(systems: dict[str, Any], options: argparse.Namespace) -> Figures:
 
 def manual_section(results: Figures) -> str:
     values = results['values']
-    caption = (f'One run with {report.number(results["outage"])} random messages of 1 KiB. Machine: {report.machine(results)}, '
+    caption = (f'One run per system, with {report.number(results["outage"])} random messages of 1 KiB. Machine: {report.machine(results)}, '
                f'shared by the client and the server. Versions: {report.versions(results)}.')
     caption += ''.join(f' {name} did not complete the run.' for name in results['versions'] if name not in values)
     lines = ['| Figure | ' + ' | '.join(values) + ' |', '|---' + '|--:' * len(values) + '|']
