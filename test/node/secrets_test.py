@@ -92,6 +92,23 @@ def sealed(node, place):
     return key, boss
 
 
+def lost_file(node, key, directory):
+    """The new file's key has the same number as the lost one. Follows deploy/manual/stored-data.md."""
+    hook = json.loads(cli(node, 'subscription', 'create', 'shop/events', '--url', 'https://receiver.test/', '--paused',
+                          '--header', 'X-Token: a', '--output', 'json').stdout)
+    burrow('cert', 'secrets', '--out', directory).check_returncode()
+    again(node, '--secret-key-file', directory + '/secret-keys')
+    found, done = findings(node, 'secrets'), cli(node, 'key', 'reseal')
+    checks.check('doctor reports the keys of a lost file', len(found) == 1 and '503' in found[0]['evidence'], found)
+    checks.check('reseal counts them, and the secret and headers of a webhook', done.returncode == 8 and '3 secrets' in done.stderr, done)
+    new = json.loads(cli(node, 'key', 'rotate', key['id'], '--output', 'json').stdout)
+    cli(node, 'key', 'delete', key['id'], '--yes').check_returncode()
+    checks.equal('a rotated key signs again', [signed(node, new), findings(node, 'secrets')], [200, []])
+    for words in (('rotate',), ('set', '--header', 'X-Token: b')):
+        done = cli(node, 'subscription', words[0], 'shop/events', hook['id'], *words[1:])
+        checks.check(f'subscription {words[0]} replaces what is lost', done.returncode == 0, done)
+
+
 def on_a_file_alone(place):
     """A node that has had the file from the start."""
     burrow('cert', 'ca', '--out', place + '/ca')
@@ -99,7 +116,7 @@ def on_a_file_alone(place):
     with Node(arguments=[*KEYS, '--secret-key-file', file]) as node:
         node.start()
         cli(node, 'tenant', 'create', 'shop')
-        made(node, 'shop')
+        key = made(node, 'shop')
         done = cli(node, 'backup', 'create', place + '/sealed')
         checks.check('whoever has its backup has no secrets', done.returncode == 0 and 'secrets' not in done.stderr,
                      done.stderr)
@@ -107,6 +124,7 @@ def on_a_file_alone(place):
             digits = [line.split(' = ')[1].strip() for line in f if ' = ' in line][0]
         copy = bytes_below(place + '/sealed')
         checks.check('since the file is not in it', digits.encode() not in copy and bytes.fromhex(digits) not in copy)
+        lost_file(node, key, place + '/replacement')
     for text, says in (('', 'no key'), ('1 = abc', 'line 1'), (None, 'secret_key_file')):
         bad = place + '/bad'
         if text is not None:

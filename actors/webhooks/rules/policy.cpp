@@ -122,8 +122,9 @@ policy::resealing policy::reseal(const queue::subscription_view& view, instant n
   const auto& record = view.record;
   resealing out;
   const auto renewed = [&](const std::string& sealed) {
-    if (!has_older_key(*options_.keys, sealed)) return sealed;
+    if (sealed.empty()) return sealed;
     const auto key = open_secret(sealed);
+    if (key && !has_older_key(*options_.keys, sealed)) return sealed;
     ++(key ? out.changed : out.locked);
     return key ? seal(*key).sealed : sealed;
   };
@@ -135,8 +136,8 @@ policy::resealing policy::reseal(const queue::subscription_view& view, instant n
     command.resealed_previous_secret = previous;
     const std::string& sealed = record.options.controls.sealed_headers;
     auto options = record.options;
-    if (!options.headers.empty() && (sealed.empty() || has_older_key(*options_.keys, sealed))) {
-      const bool is_open = open_headers(options);
+    const bool is_open = open_headers(options);
+    if (!options.headers.empty() && (!is_open || sealed.empty() || has_older_key(*options_.keys, sealed))) {
       ++(is_open ? out.changed : out.locked);
       seal_headers(options);
       if (is_open) command.options = std::move(options);

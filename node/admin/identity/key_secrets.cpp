@@ -7,20 +7,6 @@
 #include <algorithm>
 
 namespace burrow {
-namespace {
-
-/// How many keys have a secret that was sealed by a key of which `is` holds.
-template <class Is>
-std::size_t count_sealed(const identity_store& known, Is is) {
-  return known.read([&](const identity::table& all) {
-    return static_cast<std::size_t>(std::ranges::count_if(all.credentials(), [&](const auto& key) {
-      const auto number = secret_keys::number_of(*key);
-      return number && is(*number);
-    }));
-  });
-}
-
-} // namespace
 
 result<identity_changes::round> reseal(identity_changes table, const identity_store& known, std::uint16_t from) {
   const auto keys = known.keys();
@@ -34,8 +20,10 @@ result<identity_changes::round> reseal(identity_changes table, const identity_st
 
 std::size_t count_locked_secrets(const identity_store& known) {
   const auto keys = known.keys();
-  return count_sealed(
-      known, [&](std::uint32_t number) { return std::ranges::count(keys->all(), number, &secret_key::number) == 0; });
+  // The number of the encryption key proves nothing, because a file that replaces a lost one starts again at 1.
+  const auto credentials = known.read([](const identity::table& all) { return all.credentials(); });
+  return static_cast<std::size_t>(
+      std::ranges::count_if(credentials, [&](const auto& key) { return !key->sealed.empty() && !keys->open(*key); }));
 }
 
 std::vector<finding> secrets_locked(const identity_store& known) {
@@ -43,11 +31,15 @@ std::vector<finding> secrets_locked(const identity_store& known) {
   if (count == 0) return {};
   return {{severity::warn, "secrets", fmt::format("{} keys", count),
            "their secrets are encrypted with a key that this node lacks; signed (SQS) requests that use them get 503",
-           "use the same secret_key_file on every node, and keep all the keys that it ever contained"}};
+           "use the same secret_key_file on every node, and keep all the keys that it ever contained; if it is lost, "
+           "rotate the tenants' keys and delete the old ones"}};
 }
 
 std::size_t count_readable_secrets(const identity_store& known) {
-  return count_sealed(known, [](std::uint32_t number) { return number == 0; });
+  return known.read([](const identity::table& all) {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(all.credentials(), [](const auto& key) { return secret_keys::number_of(*key) == 0U; }));
+  });
 }
 
 std::vector<finding> secrets_readable(const identity_store& known) {
