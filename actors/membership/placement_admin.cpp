@@ -63,7 +63,9 @@ cluster_view placement_shell::view_here() const {
 
 void placement_shell::look(placement_view_requests::receiver then) {
   if (lead_ && lead_->knows_leaders(now())) return then(true, view_here());
-  if ((!lead_ && planners().empty()) || !looking_.has_room()) return then(false, view_here());
+  // Just after a start, this node can lead shard 0 before it has begun to plan.
+  const bool has_planner = lead_ || o_.table->leads_here({0}) || !planners().empty();
+  if (!has_planner || !looking_.has_room()) return then(false, view_here());
   const auto number = ++last_number_;
   looking_.add(number, now(), std::move(then));
   ticks_.next(self_, now(), duration{0}); // which asks

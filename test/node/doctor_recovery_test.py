@@ -69,6 +69,7 @@ def main():
                 '--shards', '2', '--cluster', f'127.0.0.1:{free_ports(1)[0]}', '--cluster-ca', directory + '/ca.pem',
                 '--cluster-certificate', directory + '/n1.pem', '--cluster-key', directory + '/n1.key']) as node:
             node.start()
+            checks.check('a node that is ready knows its leaders', Client(node.admin).call('GET', '/admin/v1/shards').json()['complete'])
             malformed_request(node)
             renewals(node, directory)
             node.kill(signal.SIGTERM)
