@@ -49,7 +49,8 @@ def runs_alone():
         node.client().call('PUT', '/v1.0/solo/box/m?ttl=0', b'x')
         for name, code, texts, words in (
                 ('members', 0, ('n1',), ('members',)), ('shards', 0, ('n1',), ('shards',)),
-                ('shards --problems', 0, ('none',), ('shards', '--problems')), ('one shard', 0, ('n1',), ('shards', '7')),
+                ('shards --problems', 0, ('no matching shards',), ('shards', '--problems')),
+                ('one shard', 0, ('n1',), ('shards', '7')),
                 ('no such shard', 3, ('no shard',), ('shards', '4711')), ('events', 0, (), ('events',)),
                 ('doctor', (0, 5, 8), ('verdict',), ('doctor',)),
                 ('doctor of itself', (0, 5, 8), ('verdict',), ('doctor', '--node', 'n1')),
@@ -315,7 +316,7 @@ def completes(c):
     for words, wanted in ((('node', 'drain', ''), {'n1', 'n2', 'n3'}), (('shards', '6'), {'6', *map(str, range(60, 65))}),
                           (('shard', 'move', '7', '--to', 'n'), {'n1', 'n2', 'n3'}), (('doctor', '--node', 'n1'), {'n1'}),
                           (('top', '--sort', ''), {'rate', 'name', 'size'}), (('node', 'le'), {'leave'}),
-                          (('events', '--fo'), {'--follow'}), (('to',), {'top'})):
+                          (('events', '--fo'), {'--follow'}), (('to',), {'top', 'topic'})):
         got = burrow('completion', 'candidates', '--', *words, timeout=20, env=env)
         checks.check(f'completes {" ".join(words)!r}', set(got.stdout.split()) == wanted, repr(got.stdout))
 

@@ -11,19 +11,19 @@ from support import signed_request
 from support.burrow_cluster import Cluster
 from support.burrow_node import Checks, Client
 from support.cli_run import cli
-from support.cluster_load import Writers
+from support.cluster_load import DirectWriters
 
 checks = Checks()
 ID, SECRET = 'deployment0000000001', 'a-secret-of-a-deployment-of-thirty-two-or-more'
 KEY = {'Authorization': f'Bearer brw_{ID}_{SECRET}'}
 
 
-class KeyedWriters(Writers):
+class KeyedWriters(DirectWriters):
     def request(self, name):
         return (*super().request(name), KEY)
 
 
-class KeyedWorkers(Writers):
+class KeyedWorkers(DirectWriters):
     """Claim messages for a second."""
 
     def request(self, name):

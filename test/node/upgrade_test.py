@@ -13,7 +13,7 @@ from support import burrow_node, releases
 from support.burrow_cluster import Cluster, Member
 from support.burrow_node import BINARY, Checks, Node
 from support.cli_run import cli
-from support.cluster_load import Writers, names_stored, stored
+from support.cluster_load import DirectWriters, names_stored, stored
 from support.ports import free_ports
 from conformance.sqs import large_values
 from conformance.sqs.sqs_client import Refused, Sqs
@@ -31,15 +31,10 @@ def home_of(name):
     return f'upgrade{n % ACCOUNTS}', f'jobs{n // ACCOUNTS % QUEUES}'
 
 
-class SpreadWriters(Writers):
+class SpreadWriters(DirectWriters):
     def request(self, name):
         account, queue = home_of(name)
         return 'PUT', f'/v1.0/{account}/{queue}/{name}', f'body of {name}'
-
-    def note(self, what, detail):
-        """These clients have no load balancer, so they also reach a node that is not ready yet."""
-        if what != 503 or b'it is starting' not in detail:
-            super().note(what, detail)
 
 
 def succeeds(what, done):

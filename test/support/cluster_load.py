@@ -142,3 +142,11 @@ def stored(endpoint, account, queue, detail):
         link = answer.headers.get('link', '')
         path = link[link.index('<') + 1:link.index('>')] if page and 'rel="next"' in link else None
     return found
+
+
+class DirectWriters(Writers):
+    """These have no load balancer, so they also reach a node that is not ready yet. Its refusal is no failure."""
+
+    def note(self, what, detail):
+        if what != 503 or b'it is starting' not in detail:
+            super().note(what, detail)
