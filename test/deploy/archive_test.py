@@ -118,7 +118,8 @@ def main():
     archive = subprocess.run([ROOT + '/deploy/package', '--archive'], env={**os.environ, 'BURROW_BINARY': BINARY}, check=True,
                              stdout=subprocess.PIPE, text=True).stdout.splitlines()[-1]
     names = run('tar', '-tf', archive).stdout
-    for name in ('manual/index.html', 'systemd/burrow.service', 'completions/burrow.bash', 'licenses/libc6/copyright'):
+    for name in ('manual/index.html', 'systemd/burrow.service', 'completions/burrow.bash', 'licenses/libc6/copyright',
+                 'systemd/zone.conf.example', 'prometheus/alerts.yml', 'horizon/', 'sqs-import/sqs-import'):
         checks.check(f'it contains {name}', f'/share/{name}\n' in names)
     with tempfile.TemporaryDirectory() as certificates:
         burrow('cert', 'server', 'receiver.test', '--out', certificates).check_returncode()
