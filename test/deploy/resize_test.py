@@ -62,6 +62,13 @@ def grow(zones: ThreeZones, cluster: Cluster) -> None:
         cluster.wait(member.ready, 60, f'{member.name} to serve before the next node starts')
     cluster.wait(lambda: cluster.settled() and '1 zone' in (cluster[0].ask('/admin/v1/status') or {}).get('can_lose', ''),
                  120, 'a cluster that can lose a zone')
+    states = set()
+
+    def leaders_are_spread():
+        states.update(cluster[0].ask('/admin/v1/status')['state'] for _ in range(50))
+        return cluster[0].ask('/admin/v1/status')['shards']['leads'] < 30
+    cluster.wait(leaders_are_spread, 120, 'the leaders to spread')
+    checks.equal('the node is ok while its leaders move', states, {'ok'})
     printed = on(zones, cluster[0], RESEAL + 'burrow status', 'the secrets are resealed').stdout
     checks.check('the status is as the page shows it', 'can lose  1 zone, or any 1 node' in printed, printed)
     cluster[0].kill()
