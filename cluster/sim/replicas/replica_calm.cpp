@@ -80,8 +80,15 @@ bool replica_world::reaches_one_state(std::size_t shard) {
     run_for(some_time);
     return false;
   }
-  queue::purge what;
-  const auto* const op = ask_leader(shard, queue::command{{tenant_id(busy_tenant), "end"}, {}, what});
+  const queue::command purge{{tenant_id(busy_tenant), "end"}, {}, queue::purge{}};
+  auto copied = steps_of_installs();
+  const auto* op = ask_leader(shard, purge);
+  // The quorum may need a follower that is still copying the state, or that waits for the copy of another shard.
+  for (int i = 0; i < tries_max && op == nullptr && keeps && leading(shard) == before && !found_.any(); ++i) {
+    if (copied == steps_of_installs()) break;
+    copied = steps_of_installs();
+    op = ask_leader(shard, purge);
+  }
   if (found_.any()) return true;
   if (op == nullptr) {
     if (keeps && leading(shard) == before) found_.add("liveness", "a healed group does not commit");
