@@ -3,6 +3,8 @@
 #include "cluster/raft/config_change.hpp"
 #include "cluster/sim/replicas/replica_world.hpp"
 
+#include <algorithm>
+
 namespace burrow::sim {
 namespace {
 
@@ -80,6 +82,9 @@ bool replica_world::reaches_one_state(std::size_t shard) {
     run_for(some_time);
     return false;
   }
+  // A leader that an unfinished change removes steps down when that change commits.
+  const auto& leader = before->slots[shard];
+  const bool is_leaving = std::ranges::count(leader.core->members().voters, leader.self) == 0;
   const queue::command purge{{tenant_id(busy_tenant), "end"}, {}, queue::purge{}};
   auto copied = steps_of_installs();
   const auto* op = ask_leader(shard, purge);
@@ -113,7 +118,7 @@ bool replica_world::reaches_one_state(std::size_t shard) {
     if (--left == 0) found_.add("liveness", "a healed group is at it for ever and does not reach one state");
     const auto now = progress();
     if (leading(shard) != before) {
-      if (keeps) found_.add("liveness", "a healed group changes its leader");
+      if (keeps && !is_leaving) found_.add("liveness", "a healed group changes its leader");
       return false;
     }
     if (now == seen && !is_one_state(shard, goal)) found_.add("liveness", "a healed group does not reach one state");
