@@ -107,6 +107,8 @@ def lost_file(node, key, directory):
     for words in (('rotate',), ('set', '--header', 'X-Token: b')):
         done = cli(node, 'subscription', words[0], 'shop/events', hook['id'], *words[1:])
         checks.check(f'subscription {words[0]} replaces what is lost', done.returncode == 0, done)
+    done = cli(node, 'key', 'reseal')
+    checks.check('reseal then succeeds', done.returncode == 0, done)
 
 
 def on_a_file_alone(place):

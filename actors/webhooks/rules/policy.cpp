@@ -131,7 +131,9 @@ policy::resealing policy::reseal(const queue::subscription_view& view, instant n
   const bool previous_signs = !record.previous_secret.empty() && record.previous_secret_expires > now;
   queue::subscribe command{.action = queue::subscribe_action::change, .id = record.id, .if_revision = view.revision};
   command.secret = renewed(record.secret);
-  const std::string previous = previous_signs ? renewed(record.previous_secret) : std::string();
+  std::string previous = previous_signs ? record.previous_secret : std::string();
+  // Deliveries skip a previous secret whose key is lost, and it expires by itself.
+  if (previous_signs && open_secret(previous)) previous = renewed(previous);
   if (has_controls()) {
     command.resealed_previous_secret = previous;
     const std::string& sealed = record.options.controls.sealed_headers;
