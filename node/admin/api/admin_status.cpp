@@ -131,8 +131,7 @@ void describe_cluster(const admin_context& admin, json& out) {
 std::optional<node_status> status_after_transfers(admin_context& admin) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(500);
   auto status = ask_status(admin.system, admin.supervisor);
-  while (status && !status->ready && !status->disk_stop && !status->disk_hung &&
-         std::chrono::steady_clock::now() < deadline) {
+  while (status && !status->settled && !status->disk_hung && std::chrono::steady_clock::now() < deadline) {
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
     status = ask_status(admin.system, admin.supervisor);
   }
