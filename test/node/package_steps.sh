@@ -2,23 +2,14 @@
 # The steps of package_test.py, run inside its throwaway Debian. /root/new.deb is burrow-queue, /root/newer.deb is the
 # same with a higher version, /root/old.deb is the package "burrow" of 0.1.0, and apt's cache holds Debian's "burrow".
 # Prints one line per check.
-# shellcheck disable=SC2016 # check evaluates its second argument
-[ -f /etc/systemd/system/package-test.service ] || { echo "run this through package_test.py" >&2; exit 2; }
-export DEBIAN_FRONTEND=noninteractive HOME=/root
+# shellcheck disable=SC2016,SC2034 # check evaluates its second argument, and reads part
+[ -f /root/booted_steps.sh ] || { echo "run this through package_test.py" >&2; exit 2; }
+# shellcheck disable=SC1091
+. /root/booted_steps.sh
+export DEBIAN_FRONTEND=noninteractive
 
-# Shows the output of a step only if it fails.
-check() {
-  if eval "$2" >/root/step 2>&1; then
-    echo "ok $part: $1"
-  else
-    echo "FAIL $part: $1"
-    { echo "--- $part: $1"; tail -n 20 /root/step; } >&2
-  fi
-}
 # The unit's limit on starts is meant for crashes, not for this many installations.
 apt() { systemctl reset-failed; apt-get -y -o Dpkg::Options::=--force-confold "$@"; }
-serves() { burrow status | grep "^node .* ok "; }
-main_pid() { systemctl show --property MainPID --value burrow; }
 state_of() { dpkg-query --show --showformat='${db:Status-Status}' "$1"; }
 install_released() {
   apt install /root/old.deb && burrow tenant create demo && burrow queue put demo/jobs kept &&

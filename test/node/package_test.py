@@ -21,45 +21,19 @@ import subprocess
 import sys
 import tempfile
 
+from support.booted_debian import WITH_SYSTEMD, boot, nspawn, succeeds
 from support.burrow_node import BINARY, ROOT, Checks
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 TOOLS = ['debootstrap', 'systemd-nspawn']
 RELEASED_COMMIT = 'ed327ef'
 STEPS = os.path.join(HERE, 'package_steps.sh')
-BOOT_SECONDS = 1800
-
-UNIT = '''[Unit]
-After=multi-user.target
-[Service]
-ExecStart=/bin/sh /root/test
-ExecStopPost=/bin/systemctl poweroff
-StandardOutput=file:/root/results
-StandardError=file:/root/errors
-[Install]
-WantedBy=multi-user.target
-'''
 
 # Fills apt's cache, because the machine that boots has no network.
 PREPARE = '''cd /root && apt-get update && apt-get install -y --download-only ./new.deb &&
 if [ -e old.deb ]; then apt-get install -y --download-only ./old.deb && apt-get install -y --download-only burrow; fi &&
 dpkg-deb --raw-extract new.deb newer && sed -i '/^Version:/s/$/.1/' newer/DEBIAN/control &&
-dpkg-deb -Znone --build newer newer.deb && systemctl enable package-test'''
-
-
-def read(path):
-    if not os.path.exists(path):
-        return ''
-    with open(path, errors='replace') as f:
-        return f.read()
-
-
-def run(*command, **more):
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                          text=True, errors='replace', timeout=BOOT_SECONDS, check=False, **more)
-    if done.returncode != 0:
-        print(done.stdout[-3000:])
-    return done.returncode == 0
+dpkg-deb -Znone --build newer newer.deb'''
 
 
 def build(tree, name, binary):
@@ -81,19 +55,8 @@ def test(checks, root, package, released):
     shutil.copy(package, root + '/root/new.deb')
     if released:
         shutil.copy(released, root + '/root/old.deb')
-    shutil.copy(STEPS, root + '/root/test')
-    with open(root + '/etc/systemd/system/package-test.service', 'w') as f:
-        f.write(UNIT)
-    nspawn = ['systemd-nspawn', '--quiet', '--register=no', '--keep-unit', '--directory=' + root]
-    if not checks.check('what it depends on is in Debian', run(*nspawn, '/bin/sh', '-c', PREPARE)):
-        return
-    checks.check('the machine boots and ends', run(*nspawn, '--boot', '--private-network'))
-    results = read(root + '/root/results').splitlines()
-    for line in results:
-        if line != 'finished':
-            checks.check(line.partition(' ')[2], line.startswith('ok '))
-    if not checks.check('every step was done', results[-1:] == ['finished']) or checks.failed:
-        print(read(root + '/root/errors')[-12000:] or 'no output')
+    if checks.check('what it depends on is in Debian', nspawn(root, '/bin/sh', '-c', PREPARE)):
+        boot(checks, root, STEPS)
 
 
 def dead_links(package):
@@ -124,9 +87,9 @@ def main():
         released = options.suite == 'bookworm' and (options.released or build_released(scratch + '/released'))
         root = scratch + '/root'
         if options.debian:
-            made = run('cp', '-a', options.debian, root)
+            made = succeeds('cp', '-a', options.debian, root)
         else:
-            made = run('debootstrap', '--variant=minbase', '--include=systemd-sysv', options.suite, root)
+            made = succeeds('debootstrap', '--variant=minbase', WITH_SYSTEMD, options.suite, root)
         if checks.check(f'there is a bare Debian {options.suite}', made):
             test(checks, root, package, released)
     return checks.finish()
