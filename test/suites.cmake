@@ -301,7 +301,7 @@ burrow_test(sns_clients PART clients COST 200 COMMAND test/conformance/sns/run -
 burrow_test(sns_validator PART clients COST 20 COMMAND test/conformance/sns/run --only real_clients --matrix tls,keys)
 burrow_test(javascript PART clients COST 30 COMMAND test/conformance/sqs/run --only javascript)
 burrow_test(install PART package COST 900 ALONE COMMAND test/python test/node/package_test.py)
-burrow_test(archive PART package COST 240 ALONE COMMAND test/python test/deploy/archive_test.py)
+burrow_test(archive PART package COST 400 ALONE COMMAND test/python test/deploy/archive_test.py)
 burrow_test(chart PART kubernetes COST 900 ALONE COMMAND test/python test/deploy/kubernetes_test.py)
 
 # By name only.

@@ -1,14 +1,19 @@
 #!/usr/bin/env test/python
-"""The archive, unpacked by a plain user in minimal Debian roots that have none of Burrow's packages. Needs root.
+"""The archive, unpacked by a plain user in minimal Debian roots that have none of Burrow's packages, and then
+installed and upgraded as a systemd service with the manual's commands. Needs root.
 
-usage: archive_test.py [SUITE...]      by default bookworm and trixie; the roots are kept in build/minimal
+usage: archive_test.py [--archive FILE] [SUITE...]      by default bookworm and trixie; the roots are kept in build/minimal
+       --archive: by default deploy/package builds it around BURROW_BINARY
 """
+import argparse
 import os
+import pathlib
 import shutil
 import subprocess
 import sys
 import tempfile
 
+from support.booted_debian import WITH_SYSTEMD, boot
 from support.burrow_node import BINARY, ROOT, Checks, Client, Node
 from support.cli_run import burrow
 from support.manual_pages import block_with, blocks, read, replaced, run
@@ -18,15 +23,17 @@ from support.webhook_receiver import ALLOW_RECEIVER, Receiver
 
 HOME = '/home/a user'
 BUNDLES = {'Debian': '/etc/ssl/certs/ca-certificates.crt', 'Red Hat': '/etc/pki/tls/certs/ca-bundle.crt'}
+FOREGROUND = 'burrow/bin/burrow serve'
 checks = Checks()
 
 
-def minimal_root(suite):
-    root = f'{ROOT}/build/minimal/{suite}'
+def minimal_root(suite, systemd=False):
+    root = f'{ROOT}/build/minimal/{suite}' + ('-systemd' if systemd else '')
     if not os.path.exists(root):
         shutil.rmtree(root + '.new', ignore_errors=True)
         os.makedirs(root + '.new')
-        run('debootstrap', '--variant=minbase', suite, root + '.new', timeout=1200).check_returncode()
+        packages = [WITH_SYSTEMD] if systemd else []
+        run('debootstrap', '--variant=minbase', *packages, suite, root + '.new', timeout=1200).check_returncode()
         os.rename(root + '.new', root)
     return root
 
@@ -112,23 +119,50 @@ def serve(root, bundle, certificates):
             checks.equal('it stops', node.wait(60), 0)
 
 
+def service(suite, archive):
+    code = read(ROOT + '/deploy/manual/install.md').split('```')[1::2]
+    with tempfile.TemporaryDirectory(prefix='burrow-debian-') as scratch:
+        root = scratch + '/root'
+        run('cp', '-a', minimal_root(suite, systemd=True), root).check_returncode()
+        home = pathlib.Path(root, 'root')
+        for name, text in (('unpack', FOREGROUND), ('service', 'systemd-sysusers'), ('upgrade', 'daemon-reload')):
+            block, = (block for block in code if text in block)
+            (home / f'{name}.manual').write_text(block.replace(FOREGROUND, ''))
+        for version in ('first', 'second'):
+            directory, name = home / version, f'burrow-{version}.tar.gz'
+            directory.mkdir()
+            shutil.copy(archive, directory / name)
+            (directory / f'{name}.sha256').write_text(run('sha256sum', name, cwd=directory).stdout)
+        boot(checks, root, ROOT + '/test/deploy/archive_steps.sh')
+
+
+def build():
+    return subprocess.run([ROOT + '/deploy/package', '--archive'], env={**os.environ, 'BURROW_BINARY': BINARY}, check=True,
+                          stdout=subprocess.PIPE, text=True).stdout.splitlines()[-1]
+
+
 def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument('--archive')
+    parser.add_argument('suites', nargs='*', default=['bookworm', 'trixie'])
+    options = parser.parse_args()
     if not checks.check('the archive can be tested', os.geteuid() == 0, 'needs root'):
         return
-    archive = subprocess.run([ROOT + '/deploy/package', '--archive'], env={**os.environ, 'BURROW_BINARY': BINARY}, check=True,
-                             stdout=subprocess.PIPE, text=True).stdout.splitlines()[-1]
+    archive = options.archive or build()
     names = run('tar', '-tf', archive).stdout
     for name in ('manual/index.html', 'systemd/burrow.service', 'completions/burrow.bash', 'licenses/libc6/copyright',
                  'systemd/zone.conf.example', 'prometheus/alerts.yml', 'horizon/', 'sqs-import/sqs-import'):
         checks.check(f'it contains {name}', f'/share/{name}\n' in names)
     with tempfile.TemporaryDirectory() as certificates:
         burrow('cert', 'server', 'receiver.test', '--out', certificates).check_returncode()
-        for suite in sys.argv[1:] or ('bookworm', 'trixie'):
+        for suite in options.suites:
             root = minimal_root(suite)
             unpack(root, archive)
             for system, bundle in BUNDLES.items():
                 print(f'-- {suite}, with the CAs where {system} has them')
                 serve(root, bundle, certificates)
+            print(f'-- {suite}, as a service')
+            service(suite, archive)
 
 
 main()

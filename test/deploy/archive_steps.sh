@@ -1,0 +1,45 @@
+#!/bin/sh
+# The service steps of archive_test.py, run inside its throwaway Debian. /root/first and /root/second hold the same
+# archive under two names. /root/*.manual are the code blocks of install.md. Prints one line per check.
+# shellcheck disable=SC2016,SC2034 # check evaluates its second argument, and reads part
+[ -f /root/booted_steps.sh ] || { echo "run this through archive_test.py" >&2; exit 2; }
+# shellcheck disable=SC1091
+. /root/booted_steps.sh
+
+# follow BLOCK DIRECTORY: with the umask of a hardened system, and a time limit because the unit has none for a start.
+follow() { (cd "$2" && umask 077 && timeout 120 bash -e "/root/$1.manual"); }
+restarted() {
+  for _ in $(seq 60); do
+    [ "$(systemctl show --property NRestarts --value burrow)" = 1 ] && systemctl is-active burrow && return
+    sleep 1
+  done
+  return 1
+}
+runs_from() { grep " $1/libexec/burrow$" "/proc/$(main_pid)/maps"; }
+
+part=install
+check "the manual's commands succeed" 'cp /root/first/* /opt && follow unpack /opt && follow service /opt'
+check 'the service runs, and starts with the machine' 'systemctl is-active burrow && systemctl is-enabled burrow'
+check 'it has a user of its own' '[ "$(stat -c %U /var/lib/burrow)" = burrow ]'
+check 'burrow status answers' serves
+check 'a message is put' 'burrow tenant create demo && burrow queue put demo/jobs kept'
+main_pid >/root/pid
+check 'a reload keeps the process' 'systemctl reload burrow && serves && [ "$(main_pid)" = "$(cat /root/pid)" ]'
+check 'systemd restarts it after kill -9' 'systemctl kill --signal=KILL burrow && restarted && serves'
+
+part=upgrade
+echo '# edited' >>/etc/burrow/burrow.conf
+sed -i 's/^Description=.*/Description=previous release/' /etc/systemd/system/burrow.service && systemctl daemon-reload
+check 'two archives in one directory do no harm' 'cp /root/second/* /opt && ! follow upgrade /opt && serves && runs_from /opt/burrow'
+check "the manual's commands succeed" 'follow upgrade /root/second'
+check 'the old program still serves' 'serves && runs_from /opt/burrow.old'
+check 'the settings are kept and valid' 'grep -x "# edited" /etc/burrow/burrow.conf && burrow config check /etc/burrow/burrow.conf'
+check 'a restart runs the new program' 'systemctl restart burrow && serves && runs_from /opt/burrow'
+check 'with the new unit' 'systemctl show --property Description burrow | grep Burrow'
+check 'the same commands go back' \
+  'follow upgrade /root/first && runs_from /opt/burrow.old && systemctl restart burrow && runs_from /opt/burrow'
+check 'the message is still there' '[ "$(burrow queue take demo/jobs --ack --body)" = kept ]'
+check 'the service stops cleanly' 'systemctl stop burrow && ! systemctl is-failed burrow'
+
+journalctl --unit burrow --lines 30 >&2
+echo finished
