@@ -2,7 +2,7 @@
 """Two builds of the node beside each other, or one with and without settings on its queue: rounds in turn, since a machine
 that others share tells nothing by itself. Each round starts a fresh node; the client is always this tree's `burrow bench`.
 
-usage: test/bench/compare.py --other /path/to/older/burrow [--rounds 5] [--seconds 4] [--only take]
+usage: test/bench/compare.py --other /path/to/older/burrow [--rounds 5] [--seconds 10] [--only take]
        test/bench/compare.py --settings
        test/bench/compare.py --groups fifo  # messages of 10 000 groups, by turns (fair) or in order, against none
        test/bench/compare.py --tls          # one node, asked over HTTP and HTTPS in turns, on connections that are kept
@@ -121,7 +121,7 @@ def main():
     parser.add_argument('--group-count', type=int, default=10000, help='how many groups take turns with --groups')
     parser.add_argument('--tls', action='store_true', help='requests over HTTPS against HTTP, one program')
     parser.add_argument('--rounds', type=int, default=5)
-    parser.add_argument('--seconds', type=float, default=4)
+    parser.add_argument('--seconds', type=float, default=10)
     parser.add_argument('--stored', type=int, default=100000, help='messages that a round of takes begins with')
     parser.add_argument('--only', action='append', default=[], choices=sorted(MODES))
     flags = parser.parse_args()

@@ -22,7 +22,7 @@ def measure(kind):
             response = Client(port).call('POST', '/?Action=' + action)
             if response.status != 200:
                 raise RuntimeError(f'{action}: {response.status} {response.body!r}')
-        return load(node, kind, TOPIC if kind == 'sns' else 'q', port, 2, 1)
+        return load(node, kind, TOPIC if kind == 'sns' else 'q', port, 10, 1)
 
 
 def main():

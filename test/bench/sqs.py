@@ -59,7 +59,7 @@ def main():
     parser.add_argument('--rounds', type=int, default=5)
     parser.add_argument('--only', action='append', choices=list(WORKLOADS))
     options = parser.parse_args()
-    seconds, rounds = (1, 1) if options.quick else (2, options.rounds)
+    seconds, rounds = (1, 1) if options.quick else (10, options.rounds)
     print('| Messages | native | SQS | share of the rate |\n|---|---|---|---|')
     for name in options.only or WORKLOADS:
         pairs = [pair(name, seconds, n % 2 == 1) for n in range(rounds)]

@@ -30,7 +30,7 @@ class Scale:
     """How much of everything a round does."""
 
     def __init__(self, quick):
-        self.seconds = 2 if quick else 6
+        self.seconds = 2 if quick else 10
         self.floor_seconds = 0.2 if quick else 0.4
         self.redis_messages = 20000 if quick else 80000
         self.stored = 20000 if quick else 200000

@@ -4,7 +4,7 @@ The three alternate in each round, each on a new server, and the table has their
 
 Zaqar runs under gunicorn with two worker processes per core. Redis syncs each write (appendfsync always), as Burrow does.
 
-usage: test/bench/zaqar.py [--rounds 3] [--seconds 2] [--only post|batch|work]
+usage: test/bench/zaqar.py [--rounds 3] [--seconds 10] [--only post|batch|work]
 Needs build/release/burrow and Debian's wrk, python3-zaqar, python3-redis, gunicorn and redis-server.
 Debian 12's package lacks the two Lua scripts of Zaqar's Redis driver. Set ZAQAR_REDIS_SCRIPTS to the directory
 zaqar/storage/redis/scripts of Zaqar's source.
@@ -140,7 +140,7 @@ def ratio(rounds, other):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument('--rounds', type=int, default=3)
-    parser.add_argument('--seconds', type=int, default=2)
+    parser.add_argument('--seconds', type=int, default=10)
     parser.add_argument('--only', action='append', choices=list(WORKLOADS))
     options, order = parser.parse_args(), list(SERVERS)
     print('| Messages | native API | Zaqar dialect | Zaqar on Redis | dialect / native | dialect / Zaqar | load average |')
