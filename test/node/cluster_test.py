@@ -113,7 +113,7 @@ def bad_orders(c):
     checks.equal('no such action', send({'action': 'burn'}), 400)
     checks.equal('no such shard', send({'action': 'transfer', 'shard': 4711, 'to': 'n2'}), 400)
     checks.equal('a shard that is a text', send({'action': 'transfer', 'shard': '7', 'to': 'n2'}), 400)
-    c.wait(c[0].ready, 10, 'the node to be ready after the invalid orders')
+    checks.check('and the node goes on', c[0].ready())
     with open(os.path.join(c[1].data, 'audit.log'), encoding='utf-8') as log:
         checks.check('orders are in the audit log', 'cluster-drain' in log.read())
 
