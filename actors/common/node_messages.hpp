@@ -114,8 +114,9 @@ struct wake_shard {
 struct node_status {
   std::vector<shard_status> shards; ///< those with a replica here
   std::size_t tenants = 0, queue_actors = 0, restarts = 0;
-  bool ready = false;   ///< every shard here has a leader and can be written to
-  bool settled = false; ///< every shard has one or is out of service for good: waiting longer helps nobody
+  std::size_t leaderless = 0; ///< shards in service that have had no leader for longer than a transfer takes
+  bool ready = false;         ///< no shard here is leaderless or out of service, and the disk can be written to
+  bool settled = false;       ///< every shard has a leader or is out of service for good: waiting longer helps nobody
   bool disk_low = false, disk_stop = false, disk_hung = false;
 };
 

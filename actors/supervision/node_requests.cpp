@@ -75,8 +75,10 @@ void node_shell::answer_status() {
   }
   std::ranges::sort(status_.shards, {}, &shard_status::shard);
   status_.disk_hung = o_.disk && o_.disk->is_hung();
+  status_.leaderless = leaderless_.count(status_.shards, o_.self, now());
+  const auto is_out_of_service = [](const shard_status& s) { return s.replica.damaged || s.replica.quarantined; };
   status_.ready = !status_.disk_stop && !status_.disk_hung && stopping_ == stop_stage::running &&
-                  std::ranges::all_of(status_.shards, [this](const auto& s) { return s.led(o_.self); });
+                  status_.leaderless == 0 && std::ranges::none_of(status_.shards, is_out_of_service);
   status_.settled = std::ranges::all_of(status_.shards, [this](const auto& s) { return s.settled(o_.self); });
   status_.tenants = tenants_.size();
   status_.queue_actors = o_.metrics->queue_actors_now();

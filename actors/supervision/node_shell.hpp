@@ -5,6 +5,7 @@
 #include "actors/queue/tenant_supervisor.hpp"
 #include "actors/replica/replica_actor.hpp"
 #include "actors/replica/shared_catch_up_budget.hpp"
+#include "actors/supervision/leaderless_shards.hpp"
 #include "actors/supervision/node_supervisor.hpp"
 
 #include <caf/all.hpp>
@@ -99,6 +100,7 @@ private:
   std::uint64_t last_asked_ = 0;
   std::vector<caf::actor> status_askers_;
   node_status status_;
+  leaderless_shards leaderless_;
   std::uint64_t status_round_ = 0;
   std::uint32_t format_synced_ = o_.identity ? o_.identity->format : 0;
   std::uint16_t version_known_ = version_at_start(); ///< as the replicas were told

@@ -208,9 +208,7 @@ void running_node::tell_ready(const node_status& now) {
                                     : join_finding_text(found[0]));
   }
   if (now.disk_stop) reasons.push_back("the disk is full");
-  const auto without =
-      std::ranges::count_if(now.shards, [&](const shard_status& s) { return !s.settled(data_.identity.node); });
-  if (without > 0) reasons.push_back(fmt::format("{} shards on this node have no known leader", without));
+  if (now.leaderless > 0) reasons.push_back(fmt::format("{} shards on this node have no known leader", now.leaderless));
   health_.set_not_ready(std::move(reasons));
 }
 

@@ -1,7 +1,9 @@
 #!/usr/bin/env test/python
 """A node that starts while some of its shards cannot elect a leader must not report readiness, however briefly.
+A running node stays ready while leaders move, but not without a majority.
 
 usage: readiness_test.py     prints `N passed, N failed`"""
+import concurrent.futures
 import http.client
 import sys
 import time
@@ -10,6 +12,7 @@ from support.burrow_cluster import Cluster
 from support.burrow_node import Checks
 
 PATIENCE = 90
+DRAINS = 6
 
 
 def probe_until_leaderless(member):
@@ -27,8 +30,33 @@ def probe_until_leaderless(member):
     raise RuntimeError(f'{member.name} did not report shards without a leader: {statuses}\n{member.log_tail()}')
 
 
-def main():
-    checks = Checks()
+def move_leaders(c):
+    for action in ('drain', 'undo') * DRAINS:
+        c.wait(lambda: c[0].admin_client().call('POST', '/admin/v1/cluster', {'action': action, 'node': 'n3'}).status == 200,
+               PATIENCE, action)
+        c.wait(lambda: (c[2].ask('/admin/v1/status')['shards']['leads'] == 0) == (action == 'drain'), PATIENCE, 'the leaders')
+
+
+def moving_leaders(checks):
+    with Cluster(3, ['--shards', '32']) as c, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        c.form()
+        c.wait(lambda: c.settled() and all(member.ready() for member in c.members), PATIENCE, 'the cluster')
+        clients, failures = [member.client() for member in c.members[:2]], set()
+        moving = pool.submit(move_leaders, c)
+        while not moving.done():
+            responses = [client.call('GET', '/healthz/ready') for client in clients]
+            failures.update(str(response.json()['reasons']) for response in responses if response.status != 200)
+            if not c[1].ask('/admin/v1/status')['ready']:
+                failures.add('status')
+            time.sleep(0.02)
+        moving.result()
+        checks.equal('nodes stay ready while leaders move', failures, set())
+        c[1].kill()
+        c[2].kill()
+        checks.check('a node without a majority stops being ready', 503 in probe_until_leaderless(c[0]))
+
+
+def start_without_leaders(checks):
     # n1 and n2 hold every shard. n3 and n4 hold half of them each.
     with Cluster(4, ['--shards', '8'], zones='abcc') as c:
         c.form()
@@ -42,6 +70,12 @@ def main():
         checks.check('a node with leaderless shards is not ready after its start', statuses == {503}, statuses)
         spare.start()
         checks.check('it is ready once they have a majority', c.wait(restarted.ready, PATIENCE, 'readiness'))
+
+
+def main():
+    checks = Checks()
+    moving_leaders(checks)
+    start_without_leaders(checks)
     return checks.finish()
 
 

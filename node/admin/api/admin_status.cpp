@@ -16,7 +16,6 @@
 #include <algorithm>
 #include <map>
 #include <set>
-#include <thread>
 
 namespace burrow {
 namespace {
@@ -127,21 +126,10 @@ void describe_cluster(const admin_context& admin, json& out) {
                            {"stored_bytes", one.stored_bytes}});
 }
 
-/// A shard has no leader for a moment while its leadership moves. That must not make the node's state `failing`.
-std::optional<node_status> status_after_transfers(admin_context& admin) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(500);
-  auto status = ask_status(admin.system, admin.supervisor);
-  while (status && !status->settled && !status->disk_hung && std::chrono::steady_clock::now() < deadline) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
-    status = ask_status(admin.system, admin.supervisor);
-  }
-  return status;
-}
-
 } // namespace
 
 http_response serve_status(admin_context& admin, const admin_request& request) {
-  const auto known = admin.facts.placement ? status_after_transfers(admin) : ask_status(admin.system, admin.supervisor);
+  const auto known = ask_status(admin.system, admin.supervisor);
   if (!known) return actors_timed_out(request);
   const auto shards = count(*known);
   const auto now = std::chrono::steady_clock::now();

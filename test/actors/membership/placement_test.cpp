@@ -50,7 +50,9 @@ TEST_CASE("a replica that has to go is stopped and what it stored is erased; ano
   CHECK(status.shards[2].running);
   CHECK_FALSE(status.shards[2].replica.leads);
   CHECK(status.shards[2].group.members.voters.empty());
-  CHECK_FALSE(status.ready);
+  CHECK(status.ready); // within the grace period
+  w.run(1s);
+  CHECK_FALSE(w.status().ready);
 }
 
 TEST_CASE("the same replica again changes nothing, and one under another id takes its place") {

@@ -1,0 +1,53 @@
+#include "actors/supervision/leaderless_shards.hpp"
+
+#include <doctest/doctest.h>
+
+#include <string_view>
+#include <vector>
+
+using namespace burrow;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// One character for each shard: `L` if it has a leader, `-` if not, `D` if it is damaged.
+std::size_t count_leaderless(leaderless_shards& tracker, duration now, std::string_view states) {
+  std::vector<shard_status> shards;
+  for (const char state : states) {
+    shard_status status;
+    status.shard = shard_id{static_cast<std::uint16_t>(shards.size())};
+    status.running = state != 'D';
+    status.replica.damaged = state == 'D';
+    status.replica.leads = state == 'L';
+    shards.push_back(status);
+  }
+  return tracker.count(shards, node_id{1}, now);
+}
+
+} // namespace
+
+TEST_CASE("a starting node counts leaderless shards immediately") {
+  leaderless_shards tracker;
+  CHECK(count_leaderless(tracker, 0ms, "") == 0);
+  CHECK(count_leaderless(tracker, 10ms, "--D") == 2);
+  CHECK(count_leaderless(tracker, 20ms, "L-D") == 1);
+  CHECK(count_leaderless(tracker, 30ms, "LLD") == 0);
+}
+
+TEST_CASE("successive leader transfers and a new replica do not count as leaderless") {
+  leaderless_shards tracker;
+  CHECK(count_leaderless(tracker, 1s, "LL") == 0);
+  CHECK(count_leaderless(tracker, 2s, "-L") == 0);
+  CHECK(count_leaderless(tracker, 3s, "L-") == 0);
+  CHECK(count_leaderless(tracker, 4s, "-L-") == 0);
+}
+
+TEST_CASE("a shard counts as leaderless after the grace period however often it is sampled") {
+  leaderless_shards tracker;
+  CHECK(count_leaderless(tracker, 1s, "LL") == 0);
+  CHECK(count_leaderless(tracker, 2s, "-L") == 0);
+  CHECK(count_leaderless(tracker, 2500ms, "--") == 0);
+  CHECK(count_leaderless(tracker, 2501ms, "--") == 1);
+  CHECK(count_leaderless(tracker, 3s, "LL") == 0);
+  CHECK(count_leaderless(tracker, 60s, "L-") == 1);
+}
