@@ -50,6 +50,7 @@ void node_shell::on_get_status(const get_status& m) {
   status_askers_.push_back(m.from);
   if (status_askers_.size() > 1) return;
   status_ = {};
+  status_requested_at_ = now();
   ++status_round_;
   for (const auto& r : replicas_)
     if (r.alive) self_->send(r.handle, get_replica_state{me()});
@@ -75,7 +76,7 @@ void node_shell::answer_status() {
   }
   std::ranges::sort(status_.shards, {}, &shard_status::shard);
   status_.disk_hung = o_.disk && o_.disk->is_hung();
-  status_.leaderless = leaderless_.count(status_.shards, o_.self, now());
+  status_.leaderless = leaderless_.count(status_.shards, o_.self, status_requested_at_);
   const auto is_out_of_service = [](const shard_status& s) { return s.replica.damaged || s.replica.quarantined; };
   status_.ready = !status_.disk_stop && !status_.disk_hung && stopping_ == stop_stage::running &&
                   status_.leaderless == 0 && std::ranges::none_of(status_.shards, is_out_of_service);

@@ -100,6 +100,7 @@ private:
   std::uint64_t last_asked_ = 0;
   std::vector<caf::actor> status_askers_;
   node_status status_;
+  duration status_requested_at_{0}; ///< the time of the sample: waiting for a replica that has exited does not age it
   leaderless_shards leaderless_;
   std::uint64_t status_round_ = 0;
   std::uint32_t format_synced_ = o_.identity ? o_.identity->format : 0;

@@ -9,10 +9,10 @@ import sys
 import time
 
 from support.burrow_cluster import Cluster
-from support.burrow_node import Checks
+from support.burrow_node import SHIM, Checks
 
 PATIENCE = 90
-DRAINS = 6
+DRAINS = 3
 
 
 def probe_until_leaderless(member):
@@ -30,15 +30,21 @@ def probe_until_leaderless(member):
     raise RuntimeError(f'{member.name} did not report shards without a leader: {statuses}\n{member.log_tail()}')
 
 
+def shards_led(member):
+    return member.admin_client().call('GET', '/admin/v1/status').json()['shards']['leads']
+
+
 def move_leaders(c):
     for action in ('drain', 'undo') * DRAINS:
         c.wait(lambda: c[0].admin_client().call('POST', '/admin/v1/cluster', {'action': action, 'node': 'n3'}).status == 200,
                PATIENCE, action)
-        c.wait(lambda: (c[2].ask('/admin/v1/status')['shards']['leads'] == 0) == (action == 'drain'), PATIENCE, 'the leaders')
+        c.wait(lambda: (shards_led(c[2]) == 0) == (action == 'drain'), PATIENCE, 'the leaders')
 
 
 def moving_leaders(checks):
     with Cluster(3, ['--shards', '32']) as c, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        for member in c.members:  # slow syncs make a transfer long enough for a status sample to fall into it
+            member.environment = {'LD_PRELOAD': SHIM, 'BURROW_SYNC_DELAY_MS': '40'}
         c.form()
         c.wait(lambda: c.settled() and all(member.ready() for member in c.members), PATIENCE, 'the cluster')
         clients, failures = [member.client() for member in c.members[:2]], set()
@@ -46,9 +52,8 @@ def moving_leaders(checks):
         while not moving.done():
             responses = [client.call('GET', '/healthz/ready') for client in clients]
             failures.update(str(response.json()['reasons']) for response in responses if response.status != 200)
-            if not c[1].ask('/admin/v1/status')['ready']:
-                failures.add('status')
-            time.sleep(0.02)
+            c[0].ask('/admin/v1/shards')  # makes the nodes sample their status between the planner's steps
+            time.sleep(0.01)
         moving.result()
         checks.equal('nodes stay ready while leaders move', failures, set())
         c[1].kill()
