@@ -52,7 +52,8 @@ def moving_leaders(checks):
         while not moving.done():
             responses = [client.call('GET', '/healthz/ready') for client in clients]
             failures.update(str(response.json()['reasons']) for response in responses if response.status != 200)
-            c[0].ask('/admin/v1/shards')  # makes the nodes sample their status between the planner's steps
+            for member in c.members[:2]:
+                member.ask('/admin/v1/shards')  # makes a node sample its status, unless it leads shard 0
             time.sleep(0.01)
         moving.result()
         checks.equal('nodes stay ready while leaders move', failures, set())
