@@ -71,9 +71,11 @@ std::string failure_text(const surveyed_queue& queue) {
   const auto& health = queue.delivery;
   if (health.is_gone)
     return fmt::format("was paused at {}, because its receiver responded with 410", at_text(health.last));
-  return fmt::format("has been failing since {}, most recently {}", at_text(health.since),
-                     health.status == 0 ? "because its URL did not respond or its queue was missing"
-                                        : fmt::format("with status {}", health.status));
+  return fmt::format(
+      "has been failing since {}, most recently {}", at_text(health.since),
+      health.status == 0
+          ? "because its URL did not respond, its queue was missing, or its secrets could not be decrypted"
+          : fmt::format("with status {}", health.status));
 }
 
 std::vector<finding> diagnose_deliveries(const survey& all) {
