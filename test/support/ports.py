@@ -1,17 +1,14 @@
 """The one source of ports for tests that start processes.
 
 Ports lie below the kernel's ephemeral range, so no outgoing connection takes one between its allocation and its use.
-A process locks whole blocks of ports until it exits, so suites that run side by side never get the same port.
+A process locks whole blocks of ports until it exits, so suites that run side by side never get the same port. A lock
+is an abstract socket, whose scope is the network namespace: containers may share the ports without sharing any file.
 """
 import contextlib
-import fcntl
-import os
 import socket
-import tempfile
 import threading
 
 FIRST, END, BLOCK = 10100, 32000, 100  # browsers and fetch() refuse port 10080
-LOCKS = os.path.join(tempfile.gettempdir(), f'burrow-test-ports-{os.getuid()}')
 
 _mutex, _locks = threading.Lock(), []
 
@@ -27,13 +24,12 @@ def _is_free(port):
 
 
 def _unused():
-    os.makedirs(LOCKS, exist_ok=True)
     for first in range(FIRST, END, BLOCK):
-        lock = os.open(os.path.join(LOCKS, str(first)), os.O_RDWR | os.O_CREAT)
+        lock = socket.socket(socket.AF_UNIX)
         try:
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            os.close(lock)
+            lock.bind(f'\0burrow-test-ports-{first}')
+        except OSError:
+            lock.close()
             continue
         _locks.append(lock)
         yield from filter(_is_free, range(first, first + BLOCK, 2))
