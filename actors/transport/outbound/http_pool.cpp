@@ -68,6 +68,9 @@ class outbound_transfer {
  private:
   void set_connection_options(const http_pool_options& options) {
     curl_.connect_directly();
+    // Recent versions of libcurl share TLS sessions within the pool. A resumed session skips the certificate check, so
+    // a removed CA would stay trusted.
+    curl_.set(CURLOPT_SSL_SESSIONID_CACHE, 0L);
     curl_.set(CURLOPT_TIMEOUT_MS, static_cast<long>(request_.timeout.count()));
 #if LIBCURL_VERSION_NUM >= 0x075700
     curl_.set(CURLOPT_QUICK_EXIT, 1L); // otherwise a timeout waits for a hanging name resolution, and stalls the pool
