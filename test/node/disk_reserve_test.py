@@ -20,7 +20,7 @@ import tempfile
 import threading
 import time
 
-from support.burrow_node import Checks, Client, Node
+from support.burrow_node import TREE, Checks, Client, Node
 from support.waiting import eventually
 
 MIB = 1048576
@@ -165,7 +165,9 @@ def fill_faster_than_it_looks(checks):
         with Node(data=os.path.join(place, 'data'), arguments=SMALL + marks) as node, \
                 tempfile.NamedTemporaryFile(prefix='burrow-disk-', suffix='.log') as log:
             node.log_path = log.name
+            node.environment = {'LD_PRELOAD': os.path.join(TREE, 'test/endless_space.so')}
             node.start()
+            node.environment = {}
             stored = []
             writers = [threading.Thread(target=insert_until_it_ends, args=(node.http, f'w{n}', stored))
                        for n in range(4)]
