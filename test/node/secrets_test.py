@@ -102,7 +102,8 @@ def lost_file(node, key, directory):
     checks.check('doctor reports the keys of a lost file', len(found) == 1 and '503' in found[0]['evidence'], found)
     checks.check('reseal counts them, and the secret and headers of a webhook', done.returncode == 8 and '3 secrets' in done.stderr, done)
     new = json.loads(cli(node, 'key', 'rotate', key['id'], '--overlap', '24h', '--output', 'json').stdout)
-    checks.equal('the old token works during the overlap', ask(node, key, '/v1.0/shop').status, 200)
+    inserted = node.client().call('PUT', '/v1.0/shop/orders/1', b'x', {'Authorization': 'Bearer ' + key['token']})
+    checks.equal('the old token works during the overlap', inserted.status, 201)
     cli(node, 'key', 'delete', key['id'], '--yes').check_returncode()
     checks.equal('a rotated key signs again', [signed(node, new), findings(node, 'secrets')], [200, []])
     for words in (('rotate',), ('set', '--header', 'X-Token: b')):
