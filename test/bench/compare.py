@@ -122,7 +122,7 @@ def main():
     parser.add_argument('--tls', action='store_true', help='requests over HTTPS against HTTP, one program')
     parser.add_argument('--rounds', type=int, default=5)
     parser.add_argument('--seconds', type=float, default=10)
-    parser.add_argument('--stored', type=int, default=100000, help='messages that a round of takes begins with')
+    parser.add_argument('--stored', type=int, default=500000, help='messages that a round of takes begins with')
     parser.add_argument('--only', action='append', default=[], choices=sorted(MODES))
     flags = parser.parse_args()
     if bool(flags.other) + flags.settings + bool(flags.groups) + flags.tls != 1:

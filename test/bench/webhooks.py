@@ -1,7 +1,7 @@
 #!/usr/bin/env test/python
 """Webhook deliveries per second: one node works off a backlog of 1 KiB messages, and nginx on loopback receives them.
 
-usage: test/bench/webhooks.py [--messages 50000] [--subscriptions 1] [--rounds 3] [--concurrency 8] [--delay-ms 0]
+usage: test/bench/webhooks.py [--messages 150000] [--subscriptions 1] [--rounds 3] [--concurrency 8] [--delay-ms 0]
 
 With --delay-ms, a receiver in this process responds after that time.
 """
@@ -79,7 +79,7 @@ def measure(port, messages, subscriptions, concurrency):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    for name, default in ('--messages', 50000), ('--subscriptions', 1), ('--rounds', 3), ('--concurrency', 8), ('--delay-ms', 0):
+    for name, default in ('--messages', 150000), ('--subscriptions', 1), ('--rounds', 3), ('--concurrency', 8), ('--delay-ms', 0):
         parser.add_argument(name, type=int, default=default)
     arguments = parser.parse_args()
     port, = free_ports(1)
