@@ -116,7 +116,7 @@ struct node_status {
   std::size_t tenants = 0, queue_actors = 0, restarts = 0;
   std::size_t leaderless = 0; ///< shards in service that have had no leader for longer than a transfer takes
   bool ready = false;         ///< no shard here is leaderless or out of service, and the disk can be written to
-  bool settled = false;       ///< every shard has a leader or is out of service for good: waiting longer helps nobody
+  bool settled = false;       ///< every shard has a leader, or is damaged or quarantined
   bool disk_low = false, disk_stop = false, disk_hung = false;
 };
 
