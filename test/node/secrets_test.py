@@ -94,7 +94,7 @@ def sealed(node, place):
 
 def lost_file(node, key, directory):
     """The new file's key has the same number as the lost one. Follows deploy/manual/stored-data.md."""
-    hook = json.loads(cli(node, 'subscription', 'create', 'shop/events', '--url', 'https://receiver.test/', '--paused',
+    hook = json.loads(cli(node, 'subscription', 'create', 'shop/events', '--url', 'https://receiver.test/',
                           '--header', 'X-Token: a', '--output', 'json').stdout)
     burrow('cert', 'secrets', '--out', directory).check_returncode()
     again(node, '--secret-key-file', directory + '/secret-keys')
@@ -106,9 +106,9 @@ def lost_file(node, key, directory):
     checks.equal('the old token works during the overlap', inserted.status, 201)
     cli(node, 'key', 'delete', key['id'], '--yes').check_returncode()
     checks.equal('a rotated key signs again', [signed(node, new), findings(node, 'secrets')], [200, []])
-    for words in (('rotate',), ('set', '--header', 'X-Token: b')):
+    for words in (('pause',), ('rotate',), ('set', '--header', 'X-Token: b'), ('resume',)):
         done = cli(node, 'subscription', words[0], 'shop/events', hook['id'], *words[1:])
-        checks.check(f'subscription {words[0]} replaces what is lost', done.returncode == 0, done)
+        checks.check(f'subscription {words[0]} works after the loss', done.returncode == 0, done)
     done = cli(node, 'key', 'reseal')
     checks.check('reseal then succeeds', done.returncode == 0, done)
 
