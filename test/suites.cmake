@@ -139,6 +139,7 @@ burrow_world(schedules_world replicas 9000000000 6 --needs schedule_runs)
 burrow_test(partition_world PART suites
   COMMAND burrow_sim --world partitions --from 11000000000 --count 60 --each-case 2)
 burrow_test(bench_report PART suites COST 1 COMMAND test/bench/report_test.py)
+burrow_test(ports PART suites COST 1 COMMAND test/support/ports_test.py)
 burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --tree ${PROJECT_BINARY_DIR} --dry-run)
 
 # Every test/node/NAME_test.py is in the part `node` unless it is listed here.

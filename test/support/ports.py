@@ -6,6 +6,8 @@ is an abstract socket, whose scope is the network namespace: containers may shar
 """
 import contextlib
 import socket
+import subprocess
+import sys
 import threading
 
 FIRST, END, BLOCK = 10100, 32000, 100  # browsers and fetch() refuse port 10080
@@ -23,6 +25,13 @@ def _is_free(port):
     return True
 
 
+def _free_in_block(first: int) -> list[int]:
+    """Probes in another process. Here, a child that another thread starts would inherit the probing socket, and keep
+    its port bound until the child calls exec."""
+    output = subprocess.check_output([sys.executable, '-I', '-S', __file__, str(first)])
+    return [int(port) for port in output.split()]
+
+
 def _unused():
     for first in range(FIRST, END, BLOCK):
         lock = socket.socket(socket.AF_UNIX)
@@ -32,7 +41,7 @@ def _unused():
             lock.close()
             continue
         _locks.append(lock)
-        yield from filter(_is_free, range(first, first + BLOCK, 2))
+        yield from _free_in_block(first)
     raise RuntimeError(f'no free port is left between {FIRST} and {END}')
 
 
@@ -44,3 +53,8 @@ def free_ports(count):
     listens one above its control transport."""
     with _mutex:
         return [next(_ports) for _ in range(count)]
+
+
+if __name__ == '__main__':
+    start = int(sys.argv[1])
+    print(*filter(_is_free, range(start, start + BLOCK, 2)))
