@@ -109,8 +109,11 @@ def lost_file(node, key, directory):
     for words in (('pause',), ('rotate',), ('set', '--header', 'X-Token: b'), ('resume',)):
         done = cli(node, 'subscription', words[0], 'shop/events', hook['id'], *words[1:])
         checks.check(f'subscription {words[0]} works after the loss', done.returncode == 0, done)
+        checks.check('and does not claim that the lost secret signs', 'signs until' not in done.stdout, done)
     done = cli(node, 'key', 'reseal')
     checks.check('reseal then succeeds', done.returncode == 0, done)
+    done = cli(node, 'subscription', 'rotate', 'shop/events', hook['id'])
+    checks.check('the next rotation has an overlap again', 'signs until' in done.stdout, done)
 
 
 def on_a_file_alone(place):

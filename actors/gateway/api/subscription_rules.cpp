@@ -137,6 +137,8 @@ queue::subscribe subscription_rules::change(const queue::subscription_view& read
 
 queue::subscription_view subscription_rules::shown(queue::subscription_view view) const {
   static_cast<void>(policy->open_headers(view.record.options));
+  // A secret whose key is lost does not sign. It stays stored, because the key may be missing only on this node.
+  if (!policy->open_secret(view.record.previous_secret)) view.record.previous_secret.clear();
   return view;
 }
 

@@ -114,18 +114,22 @@ async function create(source: Source) {
 }
 
 async function rotate(source: Source, s: Subscription) {
-  let secret: string | undefined;
+  let rotated: Subscription | undefined;
   await confirm({
     title: "Rotate the secret",
     button: "Rotate secret",
     text: `Requests to ${targetOf(s)} are signed with both the new and the current secret for the next 24 hours.`,
     line: () => burrow("subscription", "rotate", source.name, s.id),
     order: async () => {
-      secret = (await ask<Subscription>(`${pathOf(source, s)}/~rotate`, { method: "POST", body: {} })).secret;
+      rotated = await ask<Subscription>(`${pathOf(source, s)}/~rotate`, { method: "POST", body: {} });
       again();
     },
   });
-  if (secret) await showSecret(secret, "Give this secret to the receiver within 24 hours.");
+  if (!rotated?.secret) return;
+  const advice = rotated.previous_secret_expires
+    ? "Give this secret to the receiver within 24 hours."
+    : "Give this secret to the receiver now. The old secret cannot be decrypted, so it does not sign.";
+  await showSecret(rotated.secret, advice);
 }
 
 const remove = (source: Source, s: Subscription) =>
