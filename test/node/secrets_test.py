@@ -110,10 +110,11 @@ def lost_file(node, key, directory):
         done = cli(node, 'subscription', words[0], 'shop/events', hook['id'], *words[1:])
         checks.check(f'subscription {words[0]} works after the loss', done.returncode == 0, done)
         checks.check('and does not claim that the lost secret signs', 'signs until' not in done.stdout, done)
+        checks.equal('only the rotation warns of that', 'no old secret signs' in done.stderr, words[0] == 'rotate')
     done = cli(node, 'key', 'reseal')
     checks.check('reseal then succeeds', done.returncode == 0, done)
     done = cli(node, 'subscription', 'rotate', 'shop/events', hook['id'])
-    checks.check('the next rotation has an overlap again', 'signs until' in done.stdout, done)
+    checks.check('the next rotation has an overlap again', 'signs until' in done.stdout and not done.stderr, done)
 
 
 def on_a_file_alone(place):

@@ -47,6 +47,12 @@ bool can_save_secret(const cli_context& context) {
   return false;
 }
 
+void warn_if_no_overlap(const http_reply& rotation) {
+  const auto subscription = parse_answer(rotation);
+  if (subscription && subscription->at("previous_secret_expires").is_null())
+    fmt::print(stderr, "warning: no old secret signs, so the receiver needs this secret before the next delivery\n");
+}
+
 /// Sends one request and prints the subscription that it returns. `body` is null if there is none.
 int request_subscription(const cli_context& context, const char* method, const cli_json& body,
                          const char* suffix = "") {
@@ -59,6 +65,7 @@ int request_subscription(const cli_context& context, const char* method, const c
   const auto reply = body.is_null() ? client->call(method, *path) : client->send_json(method, *path + suffix, body);
   if (!reply) return client->code();
   code = print_subscription_reply(context, *reply);
+  if (code == exit_done && std::string_view(suffix) == "/~rotate") warn_if_no_overlap(*reply);
   if (code == exit_done && body.is_null() && context.output == output_format::table)
     print_subscription_history(*client, context.words[0].substr(0, context.words[0].find('/')), *reply);
   return code;
@@ -389,7 +396,7 @@ std::string subscription_example(const char* verb, const char* flags = "") {
 std::vector<cli_command> webhook_commands() {
   return {
       {"subscription rotate", "burrow subscription rotate ACCOUNT/QUEUE ID [--secret-file FILE] [--out FILE]",
-       "Replace the secret of a webhook. For the next 24 hours, requests are signed with both secrets.",
+       "Replace the secret of a webhook. The old one also signs for 24 hours, if it can be decrypted.",
        subscription_example("rotate", " --out hook.secret"), subscription_rotate_flags, 2, 2, rotate_subscription},
       {"subscription retry",
        "burrow subscription retry ACCOUNT/QUEUE ID",

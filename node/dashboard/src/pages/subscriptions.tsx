@@ -118,7 +118,9 @@ async function rotate(source: Source, s: Subscription) {
   await confirm({
     title: "Rotate the secret",
     button: "Rotate secret",
-    text: `Requests to ${targetOf(s)} are signed with both the new and the current secret for the next 24 hours.`,
+    text:
+      `Requests to ${targetOf(s)} are signed with both the new and the current secret for the next 24 hours. ` +
+      "If the current secret cannot be decrypted, only the new one signs; in that case, pause the webhook first.",
     line: () => burrow("subscription", "rotate", source.name, s.id),
     order: async () => {
       rotated = await ask<Subscription>(`${pathOf(source, s)}/~rotate`, { method: "POST", body: {} });
