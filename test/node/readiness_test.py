@@ -1,6 +1,6 @@
 #!/usr/bin/env test/python
 """A node that starts while some of its shards cannot elect a leader must not report readiness, however briefly.
-A running node stays ready while leaders move, but not without a majority.
+A running node stays ready while leaders move and while it gets its first replicas, but not without a majority.
 
 usage: readiness_test.py     prints `N passed, N failed`"""
 import concurrent.futures
@@ -62,6 +62,25 @@ def moving_leaders(checks):
         checks.check('a node without a majority stops being ready', 503 in probe_until_leaderless(c[0]))
 
 
+def first_replicas(checks):
+    with Cluster(3, ['--shards', '32']) as c, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        for member in c.members:
+            member.environment = {'LD_PRELOAD': SHIM, 'BURROW_SYNC_DELAY_MS': '40'}
+        c.grow(0, 2)
+        c.wait(c[1].ready, PATIENCE, 'the second node')
+        c.grow(2)
+        c.wait(c[2].ready, PATIENCE, 'the third node')
+        client, failures = c[2].client(), set()
+        copying = pool.submit(c.wait, c.settled, PATIENCE, 'the replicas')
+        while not copying.done():
+            if (response := client.call('GET', '/healthz/ready')).status != 200:
+                failures.add(str(response.json()['reasons']))
+            c[2].ask('/admin/v1/shards')
+            time.sleep(0.01)
+        copying.result()
+        checks.equal('a new node stays ready while it gets its first replicas', failures, set())
+
+
 def start_without_leaders(checks):
     # n1 and n2 hold every shard. n3 and n4 hold half of them each.
     with Cluster(4, ['--shards', '8'], zones='abcc') as c:
@@ -81,6 +100,7 @@ def start_without_leaders(checks):
 def main():
     checks = Checks()
     moving_leaders(checks)
+    first_replicas(checks)
     start_without_leaders(checks)
     return checks.finish()
 

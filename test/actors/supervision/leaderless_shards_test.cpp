@@ -28,7 +28,6 @@ std::size_t count_leaderless(leaderless_shards& tracker, duration now, std::stri
 
 TEST_CASE("a starting node counts leaderless shards immediately") {
   leaderless_shards tracker;
-  CHECK(count_leaderless(tracker, 0ms, "") == 0);
   CHECK(count_leaderless(tracker, 10ms, "--D") == 2);
   CHECK(count_leaderless(tracker, 20ms, "L-D") == 1);
   CHECK(count_leaderless(tracker, 30ms, "LLD") == 0);
@@ -40,6 +39,16 @@ TEST_CASE("successive leader transfers and a new replica do not count as leaderl
   CHECK(count_leaderless(tracker, 2s, "-L") == 0);
   CHECK(count_leaderless(tracker, 3s, "L-") == 0);
   CHECK(count_leaderless(tracker, 4s, "-L-") == 0);
+}
+
+TEST_CASE("an added replica counts as leaderless only after it has had a leader") {
+  leaderless_shards tracker;
+  CHECK(count_leaderless(tracker, 1s, "") == 0);
+  CHECK(count_leaderless(tracker, 2s, "--") == 0);
+  CHECK(count_leaderless(tracker, 5s, "L--") == 0);
+  CHECK(count_leaderless(tracker, 7s, "---") == 1);
+  CHECK(count_leaderless(tracker, 8s, "") == 0);
+  CHECK(count_leaderless(tracker, 10s, "-") == 0);
 }
 
 TEST_CASE("a shard counts as leaderless after the grace period however often it is sampled") {
