@@ -6,7 +6,6 @@
 #include "actors/common/node_messages.hpp"
 
 #include <map>
-#include <optional>
 #include <span>
 #include <utility>
 
@@ -17,28 +16,28 @@ class leaderless_shards {
   /// Counts from the last sample that had the leader, so that rare samples cannot hide a long outage. A cluster member
   /// takes a sample every second, which leaves at least half a second for a transfer.
   static constexpr duration grace_period{1'500};
+  /// For an added replica to hear from its leader. Without a limit, a new member that is cut off would stay ready.
+  static constexpr duration first_contact_period{30'000};
 
-  /// Takes a sample, and returns the number of shards that have had no leader for longer than the grace period. The
-  /// replicas that a node starts with are in the first sample, and count until they have had a leader.
+  /// Takes a sample, and returns the number of shards that have had no leader for too long. The replicas that a node
+  /// starts with are in the first sample, and count until they have had a leader.
   [[nodiscard]] std::size_t count(std::span<const shard_status> shards, node_id self, duration now) {
-    auto previous = std::exchange(last_led_, {});
-    const bool is_first_sample = !std::exchange(has_sampled_, true);
+    const auto previous = std::exchange(deadlines_, {});
+    const auto first_deadline = has_sampled_ ? now + first_contact_period : duration::min();
+    has_sampled_ = true;
     std::size_t overdue = 0;
     for (const auto& status : shards) {
-      if (status.settled(self)) {
-        last_led_.emplace(status.shard, now);
-      } else if (is_first_sample || previous.contains(status.shard)) {
-        const auto led_at = previous[status.shard];
-        last_led_.emplace(status.shard, led_at);
-        if (!led_at || now - *led_at > grace_period) ++overdue;
-      }
+      const auto known = previous.find(status.shard);
+      auto deadline = known != previous.end() ? known->second : first_deadline;
+      if (status.settled(self)) deadline = now + grace_period;
+      deadlines_.emplace(status.shard, deadline);
+      if (now > deadline) ++overdue;
     }
     return overdue;
   }
 
  private:
-  /// Has no entry for an added replica that still waits for its first leader, and no time for one of the first sample.
-  std::map<shard_id, std::optional<duration>> last_led_;
+  std::map<shard_id, duration> deadlines_; ///< for each shard of the last sample, the time by which it needs a leader
   bool has_sampled_ = false;
 };
 

@@ -152,8 +152,7 @@ class Cluster:
         return set(self.voters() or ()) == {voters}
 
     def settled(self, voters=3):
-        """Whether every shard has this many voters, and every node that should be running is ready. Readiness is
-        checked last, because a node that is ready without replicas can lose readiness when it gets some."""
+        """Whether every shard has this many voters, and every node that should be running is ready."""
         return self.has_voters(voters) and all(m.ready() for m in self.members if m.process and not m.may_end)
 
     def __enter__(self):

@@ -41,7 +41,7 @@ TEST_CASE("successive leader transfers and a new replica do not count as leaderl
   CHECK(count_leaderless(tracker, 4s, "-L-") == 0);
 }
 
-TEST_CASE("an added replica counts as leaderless only after it has had a leader") {
+TEST_CASE("an added replica has longer to find its first leader") {
   leaderless_shards tracker;
   CHECK(count_leaderless(tracker, 1s, "") == 0);
   CHECK(count_leaderless(tracker, 2s, "--") == 0);
@@ -49,6 +49,8 @@ TEST_CASE("an added replica counts as leaderless only after it has had a leader"
   CHECK(count_leaderless(tracker, 7s, "---") == 1);
   CHECK(count_leaderless(tracker, 8s, "") == 0);
   CHECK(count_leaderless(tracker, 10s, "-") == 0);
+  CHECK(count_leaderless(tracker, 40s, "-") == 0);
+  CHECK(count_leaderless(tracker, 41s, "-") == 1);
 }
 
 TEST_CASE("a shard counts as leaderless after the grace period however often it is sampled") {
