@@ -168,12 +168,15 @@ def next_in_line(t):
 
 @check('over 1000 held requests of an account: 429 with Retry-After, others wait on', heavy=True)
 def too_many(t):
-    request = f'GET {t.q}?wait=90&detail=id HTTP/1.1\r\nHost: localhost\r\n\r\n'.encode()
+    request = f'GET {t.q}?wait=120&detail=id HTTP/1.1\r\nHost: localhost\r\n\r\n'.encode()
     with contextlib.ExitStack() as stack:
-        held = [stack.enter_context(connect(t.node.http)) for _ in range(1000)]
-        for s in held:
-            s.sendall(request)
-        t.until(lambda: t.get(t.q + '/~stats').json()['waiters'] == 1000, 25, '1000 waiters')
+        held = []
+        # A poll counts towards limits.inflight until it waits, so a busy node would refuse some of 1000 at once.
+        for count in range(250, 1001, 250):
+            while len(held) < count:
+                held.append(stack.enter_context(connect(t.node.http)))
+                held[-1].sendall(request)
+            t.until(lambda: want(t.get(t.q + '/~stats'), 200).json()['waiters'] == count, 25, f'{count} waiters')
         answer = want(t.get(t.q + '?wait=5'), 429, 'too-many-waiters')
         that(answer.headers['retry-after'].isdigit() and answer.json()['retryable'], answer.headers)
         want(t.get(t.a + '/other?wait=1'), 429, 'too-many-waiters')
