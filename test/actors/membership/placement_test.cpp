@@ -50,8 +50,10 @@ TEST_CASE("a replica that has to go is stopped and what it stored is erased; ano
   CHECK(status.shards[2].running);
   CHECK_FALSE(status.shards[2].replica.leads);
   CHECK(status.shards[2].group.members.voters.empty());
-  CHECK(status.ready); // within the grace period
-  w.run(1s);
+  CHECK(status.ready); // a new replica has 30 s to find its leader
+  w.run(28s);
+  CHECK(w.status().ready);
+  w.run(3s);
   CHECK_FALSE(w.status().ready);
 }
 
