@@ -5,7 +5,6 @@ import time
 
 from chaos import faults
 from chaos.scenario_registry import scenario
-from support.cluster_load import is_starting
 
 MIB = 1048576
 DISK, LOW, STOP = 640 * MIB, 192 * MIB, 32 * MIB
@@ -158,15 +157,13 @@ def clock_all(run):
 @scenario(short=True)
 def rolling_restart(run):
     """SIGTERM to one after the other: no request fails."""
-    begin = time.monotonic()
+    failures = len(run.load.keepers.failures) + len(run.load.writers.failures)
     for m in run.world.members:
         run.check(f'{m.name} ends well', m.kill(signal.SIGTERM) == 0)
         run.world.start(m)
         run.ready()
         run.last(1)
-    # These clients have no load balancer, so they also reach a node that is not ready yet.
-    failed = [(at, status, body) for at, status, body in run.load.keepers.failures + run.load.writers.failures
-              if at >= begin and not is_starting(status, body)]
+    failed = (run.load.keepers.failures + run.load.writers.failures)[failures:]
     run.check('no insert failed', not failed, str(failed[:3]))
 
 

@@ -144,14 +144,9 @@ def stored(endpoint, account, queue, detail):
     return found
 
 
-def is_starting(status, body):
-    """Whether a node refused the request because it is starting. For its first second, it refuses the connection instead."""
-    return status == 503 and b'it is starting' in body
-
-
 class DirectWriters(Writers):
     """These have no load balancer, so they also reach a node that is not ready yet. Its refusal is no failure."""
 
     def note(self, what, detail):
-        if not is_starting(what, detail):
+        if what != 503 or b'it is starting' not in detail:
             super().note(what, detail)
