@@ -27,6 +27,8 @@ void peer_outbox::drop_all() {
 void peer_outbox::send(raft::peer_message m) {
   // It waited for the disk; a clock that is told late would look as if it were slow.
   if (auto* const vote = std::get_if<raft::vote_answer>(&m.what)) vote->about.wall = in_.now.wall;
+  if (const auto* const request = std::get_if<raft::vote_request>(&m.what); request != nullptr && !request->pre)
+    votes_requested_at_ = in_.now.steady;
   auto* const append = std::get_if<raft::append_request>(&m.what);
   if (append == nullptr || append->entries.empty()) return in_.effects.push_back(send_effect{std::move(m)});
   send_load load{std::move(m), {}};

@@ -26,6 +26,8 @@ class peer_outbox {
   /// Errors: of the store.
   [[nodiscard]] result<void> loaded(send_load load, std::vector<loaded_item> values);
   void drop_all();
+  /// The steady time of the last request for votes, not counting pre-votes.
+  [[nodiscard]] duration votes_requested_at() const { return votes_requested_at_; }
 
  private:
   struct deferred {
@@ -36,6 +38,7 @@ class peer_outbox {
   const log_writes& writes_;
   std::vector<raft::peer_message> of_turn_;
   std::deque<deferred> deferred_;
+  duration votes_requested_at_{0};
 };
 
 } // namespace burrow

@@ -29,6 +29,13 @@ void replica::impl::received(raft::peer_message m) {
     }
     active = now.steady;
   }
+  // A leader's time starts from the clocks in its votes. If they are old, the election must time out and be repeated.
+  const auto* const vote = std::get_if<raft::vote_answer>(&m.what);
+  const bool is_vote = vote != nullptr && vote->granted && !vote->pre;
+  if (is_vote && now.steady - outbox.votes_requested_at() > clock_report_delay_max) {
+    ++counted.messages_dropped;
+    return;
+  }
   reports.tell_own(disk_is_low);
   core.step(m);
 }

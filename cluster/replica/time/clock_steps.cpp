@@ -45,6 +45,9 @@ duration clock_history::recent_step(duration steady) const {
 }
 
 void step_follower::observe(instant shard_time, std::optional<instant> majority, const clock_reading& own) {
+  // A pause of this process delays the reports, so it does not count towards the confirmation.
+  if (own.steady - observed_at_ > clock_report_delay_max) differs_since_.reset();
+  observed_at_ = own.steady;
   if (!majority || clocks_agree(*majority, shard_time + offsets_.wall)) {
     differs_since_.reset();
   } else if (clocks_agree(*majority, own.wall) ||

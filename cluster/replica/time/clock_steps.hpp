@@ -13,6 +13,10 @@ namespace burrow {
 inline constexpr duration clock_tolerance{5'000};
 [[nodiscard]] constexpr bool clocks_agree(instant a, instant b) { return std::chrono::abs(a - b) <= clock_tolerance; }
 
+/// A voter's report that waits for a paused process looks like a clock that is behind. A delay of up to this leaves it
+/// within clock_tolerance. It is longer than any election timeout.
+inline constexpr duration clock_report_delay_max{3'000};
+
 /// What every replica remembers from its log, for the time when it leads.
 class clock_history {
  public:
@@ -58,7 +62,7 @@ class step_follower {
 
  private:
   clock_offsets offsets_;
-  duration stepped_at_{0};
+  duration stepped_at_{0}, observed_at_{0};
   std::optional<duration> differs_since_;
 };
 

@@ -1,6 +1,7 @@
 // Whole replicas, alone and in a group of three, while wall clocks are stepped.
 #include "cluster/base/random.hpp"
 #include "cluster/queue/types/version.hpp"
+#include "cluster/replica/time/clock_steps.hpp"
 #include "cluster/replica/time/dates.hpp"
 #include "test/support/cluster/replica_group.hpp"
 
@@ -155,6 +156,43 @@ TEST_CASE("clock steps: a leader follows a majority to which its own clock does 
   shard.group.settle();
   shard.group.run(30s);
   CHECK(shard.status().clock_step == 2h);
+}
+
+TEST_CASE("clock steps: votes that waited for a paused candidate do not set its time back") {
+  stepped_shard shard(3);
+  auto& group = shard.group;
+  for (std::uint64_t node = 1; node <= 3; ++node) {
+    group.start(node);
+    group.at(node).frozen = node != 1;
+  }
+  std::vector<peer_content> votes;
+  auto& candidate = group.at(1);
+  candidate.hears = [&](const peer_content& message) {
+    if (std::get<raft::vote_answer>(std::get<raft::peer_message>(message).what).pre) return true;
+    candidate.frozen = true;
+    votes.push_back(message);
+    return false;
+  };
+  group.run(1min);
+  REQUIRE(votes.size() == 2);
+  candidate.frozen = false;
+  candidate.hears = nullptr;
+  for (const auto& vote : votes) group.subject(1).received(group.now(candidate), vote);
+  REQUIRE(group.leader() == 1);
+  group.run(1s);
+  CHECK(shard.status().clock_step == 0s);
+  CHECK(std::chrono::abs(shard.status().shard_time - shard.wall()) < 2s);
+}
+
+TEST_CASE("clock steps: reports that waited for a paused leader confirm no step") {
+  clock_reading own{0s, instant{1'700'000'000'000}};
+  step_follower follower({}, own.steady);
+  for (int pause = 0; pause < 5; ++pause) {
+    const instant reported = own.wall;
+    own = {own.steady + 20s, own.wall + 20s};
+    follower.observe(own.wall, reported, own);
+    CHECK(follower.offsets().wall == 0s);
+  }
 }
 
 TEST_CASE("clock steps: a step that only the followers saw shortens no ttl") {
