@@ -9,8 +9,10 @@
 namespace burrow {
 namespace {
 
-// During an ordinary restart the ports stay closed, which makes a proxy try the next node at once.
-constexpr std::chrono::seconds member_start_quiet{1}, single_start_quiet{5};
+// A proxy tries the next node when a connection is refused, but usually passes a 503 on to its client. The ports
+// therefore stay closed during an ordinary restart, and during a slow one until health checks have had time to fail.
+// With the manual's HAProxy configuration, that takes three seconds.
+constexpr std::chrono::seconds startup_listen_delay{5};
 
 } // namespace
 
@@ -34,8 +36,7 @@ result<std::unique_ptr<startup_server>> serve_while_starting(const settings& wit
   // Keys are stored in shard 0 and cannot be verified yet, so the page then shows no more than /healthz/ready does.
   options.registry = options.gate.keys ? std::make_shared<prometheus::Registry>() : registry;
   mark_starting(*options.registry, true);
-  return std::make_unique<startup_server>(std::move(options),
-                                          in_cluster(with) ? member_start_quiet : single_start_quiet);
+  return std::make_unique<startup_server>(std::move(options), startup_listen_delay);
 }
 
 } // namespace burrow

@@ -7,6 +7,7 @@ usage: production_test.py [--full]     prints `N passed, N failed`
 import contextlib
 import http.server
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -20,7 +21,7 @@ import urllib.parse
 
 import yaml
 
-from support.burrow_node import ROOT, Checks, Client
+from support.burrow_node import ROOT, SHIM, Checks, Client
 from support.manual_pages import ThreeZones, block_with, cluster_of, pasted, read, replaced
 from support.ports import free_ports
 
@@ -115,11 +116,14 @@ def refusing_stand_in(member, certificates):
             server.shutdown()
 
 
+def balancer_client(site):
+    token = re.search(r'brw_\w+', read(site.scratch + '/shop.key'))[0]
+    return Client(site.zones.balancer, host='localhost', context=site.zones.members[0].context, token=token)
+
+
 def nginx_skips_a_node(site):
     """In place of n2, a server responds to everything with 503, like a node that is cut off."""
-    token = re.search(r'brw_\w+', read(site.scratch + '/shop.key'))[0]
-    member = site.zones.members[1]
-    client = Client(site.zones.balancer, host='localhost', context=member.context, token=token)
+    member, client = site.zones.members[1], balancer_client(site)
     member.kill(signal.SIGTERM)
     with refusing_stand_in(member, site.scratch + '/certs') as seen:
         path = '/v1.0/shop/a%20b'
@@ -156,6 +160,23 @@ def remote_administration(site):
     pasted(checks, 'cd /; burrow tenant list', site.scratch, 'it works from any directory')
 
 
+def haproxy_hides_a_slow_start(site):
+    """n3 restarts before HAProxy has noticed that it stopped, and then waits for the disk."""
+    member, client, statuses = site.zones.members[2], balancer_client(site), []
+    stall = pathlib.Path(site.scratch, 'stall')
+
+    def insert_until_marked_down():
+        statuses.append(client.call('POST', '/v1.0/shop/restart/~raw', 'body').status)
+        return 'burrow/n3 is DOWN' in read(site.scratch + '/server.log')
+    member.kill(signal.SIGTERM)
+    stall.touch()
+    member.environment.update(LD_PRELOAD=SHIM, BURROW_SYNC_STALL_FILE=str(stall), BURROW_SYNC_DIR=member.data + '/rocks')
+    member.start()
+    site.cluster.wait(insert_until_marked_down, PATIENCE, 'failed health checks of n3')
+    stall.unlink()
+    checks.check('no insert through HAProxy fails while a node starts slowly', set(statuses) == {201}, statuses)
+
+
 def haproxy(site):
     os.makedirs(site.scratch + '/haproxy')
     site.paste('reload haproxy', 'HAProxy is configured')
@@ -168,6 +189,8 @@ def haproxy(site):
         clients(site, 'HAProxy, without n2')
         stopped.start()
         site.cluster.wait(lambda: 'burrow/n2 is UP' in read(site.scratch + '/server.log'), PATIENCE, 'n2 to return')
+        site.await_healthy()
+        haproxy_hides_a_slow_start(site)
     site.await_healthy()
 
 
