@@ -103,6 +103,7 @@ int backup_exit_code(const error& why) {
 void print_steps_after_restore(const cli_context& context) {
   if (context.quiet) return;
   fmt::print(stderr, "start the node with: burrow serve --data {}\n", context.option("data"));
+  fmt::print(stderr, "add your usual --config or flags: a backup does not contain node settings such as auth\n");
   fmt::print(stderr, "any subscriptions are paused; resume them with: burrow subscription resume --all\n");
   fmt::print(stderr, "any schedules are paused; resume them with: burrow schedule resume --all\n");
 }
