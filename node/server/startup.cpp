@@ -13,6 +13,8 @@ namespace {
 // therefore stay closed during an ordinary restart, and during a slow one until health checks have had time to fail.
 // With the manual's HAProxy configuration, that takes three seconds.
 constexpr std::chrono::seconds startup_listen_delay{5};
+// The CLI does the opposite: it waits for a member that says that it is starting.
+constexpr std::chrono::seconds member_admin_listen_delay{1};
 
 } // namespace
 
@@ -36,7 +38,9 @@ result<std::unique_ptr<startup_server>> serve_while_starting(const settings& wit
   // Keys are stored in shard 0 and cannot be verified yet, so the page then shows no more than /healthz/ready does.
   options.registry = options.gate.keys ? std::make_shared<prometheus::Registry>() : registry;
   mark_starting(*options.registry, true);
-  return std::make_unique<startup_server>(std::move(options), startup_listen_delay);
+  const listen_delays delays{.admin = in_cluster(with) ? member_admin_listen_delay : startup_listen_delay,
+                             .clients = startup_listen_delay};
+  return std::make_unique<startup_server>(std::move(options), delays);
 }
 
 } // namespace burrow

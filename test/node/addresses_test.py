@@ -129,6 +129,8 @@ def new_addresses(tls):
         # n1 only knows a name whose lookup never returns, and n3 only knows n2.
         set_names(c[0], None)
         c[0].start('--join', f'stuck.test:{c[1].cluster}')
+        c.wait(lambda: status(c[0], c[0].admin, '/healthz/live') == 200, PATIENCE, 'the admin listener of n1')
+        checks.check(f'{label}: the admin listener opens first', status(c[0], c[0].http, '/healthz/live') != 200)
         check_waiting(c, c[0], f'{label}, without a majority')
         c[1].start('--join', ','.join(m.address for m in c.members))
         c[2].start('--join', c[1].address)

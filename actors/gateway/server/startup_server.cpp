@@ -15,14 +15,15 @@ namespace burrow {
 
 class startup_server::loop {
  public:
-  loop(gateway_options options, duration delay)
+  loop(gateway_options options, listen_delays delays)
       : options_(std::move(options)) {
     options_.seal_keys = {seal_key{}}; // dialects need a key, but seal nothing here
-    opening_.expires_after(delay);
-    opening_.async_wait([this](boost::system::error_code) {
-      if (released_) return;
-      for (const auto& where : options_.listeners) open(where);
-    });
+    for (const auto& where : options_.listeners) {
+      auto& timer = open_timers_.emplace_back(io_, where.admin ? delays.admin : delays.clients);
+      timer.async_wait([this, &where](boost::system::error_code) {
+        if (!released_) open(where);
+      });
+    }
     thread_ = std::thread([this] { io_.run(); });
   }
   ~loop() {
@@ -38,7 +39,7 @@ class startup_server::loop {
     auto done = std::make_shared<std::promise<void>>();
     boost::asio::post(io_, [this, done] {
       released_ = true;
-      opening_.cancel();
+      for (auto& timer : open_timers_) timer.cancel();
       for (auto& one : ports_) {
         boost::system::error_code ignored;
         one.acceptor.close(ignored);
@@ -107,15 +108,15 @@ class startup_server::loop {
   gateway_options options_;
   boost::asio::io_context io_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{io_.get_executor()};
-  boost::asio::steady_timer opening_{io_};
+  std::list<boost::asio::steady_timer> open_timers_;
   std::list<port> ports_;
   std::list<std::weak_ptr<startup_exchange>> exchanges_;
   bool released_ = false;
   std::thread thread_;
 };
 
-startup_server::startup_server(gateway_options options, duration delay)
-    : loop_(std::make_unique<loop>(std::move(options), delay)) {}
+startup_server::startup_server(gateway_options options, listen_delays delays)
+    : loop_(std::make_unique<loop>(std::move(options), delays)) {}
 
 startup_server::~startup_server() = default;
 

@@ -9,13 +9,18 @@
 
 namespace burrow {
 
+/// How long each kind of listener stays closed.
+struct listen_delays {
+  duration admin, clients;
+};
+
 class startup_server {
  public:
-  /// Opens the listeners after `delay`, so a node that starts quickly never refuses a request. One that cannot be
+  /// Opens the listeners after `delays`, so a node that starts quickly never refuses a request. One that cannot be
   /// opened is skipped: the gateway reports that. Of `options` it uses dialects, listeners, tls, names,
   /// public_metrics, registry and gate.keys. No key can be verified yet, so with gate.keys the registry must hold
   /// nothing confidential.
-  startup_server(gateway_options options, duration delay);
+  startup_server(gateway_options options, listen_delays delays);
   ~startup_server();
   startup_server(const startup_server&) = delete;
   startup_server& operator=(const startup_server&) = delete;
