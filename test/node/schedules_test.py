@@ -154,6 +154,7 @@ def backups():
             with Node() as restored:
                 done = offline('restore', '--from', f'{scratch}/{kind}', '--data', restored.data, '--yes')
                 check(f'also that of a {kind} backup', 'burrow schedule resume --all' in done.stderr, done)
+                check('it mentions the settings of the node', '--config' in done.stderr, done)
                 restart_at(restored, '2031-01-03T12:00:00Z')
                 check(f'so does the restore of a {kind} backup', shown(restored, 'shop/q/s') == {**original, 'paused': True, 'next': []}, done)
                 output(restored, 'schedule', 'resume', '--all', '--yes')
