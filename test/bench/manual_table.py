@@ -6,7 +6,7 @@ import subprocess
 import time
 
 import disk
-from report import SLOW_SYNC_MS
+from report import SLOW_SYNC_MS, ended_early
 from run import note
 from systems import load
 
@@ -14,6 +14,7 @@ KIB, GIB = 1 << 10, 1 << 30
 FAILURES = (RuntimeError, OSError, LookupError, ValueError, subprocess.SubprocessError)
 MAX_FAILURES_PER_TURN = 2  # each can take 30 s if a server hangs
 MAX_BYTES_PER_LOAD = 8 * GIB  # Redis keeps all of it in memory
+BACKLOG_MARGIN = 1.6  # the second attempt can be faster than the first
 
 
 class Turn:
@@ -69,8 +70,18 @@ class Turn:
         written = disk.bytes_written_when_quiet(1, 60) - written_before
         return {'messages': self.stored, 'amplification': written / (self.stored * KIB)}
 
+    def take_from(self, queue, stored):
+        return load(self.servers, 0, self.seconds, queue, workers=self.servers.backlog_workers, messages=stored, partial=1)
+
     def take(self):
-        return load(self.servers, 0, self.seconds, workers=self.servers.backlog_workers, messages=self.stored, partial=1)
+        """A system that empties its backlog early gets a larger one, in a new queue that has no deleted rows to skip."""
+        result = self.take_from(self.servers.targets[0], self.stored)
+        if not ended_early(result['seconds'], self.seconds):
+            return result
+        queue, needed = self.servers.queue('larger'), int(result['rate'] * self.seconds * BACKLOG_MARGIN)
+        stored = load(self.servers, 8, 12 * self.seconds, queue, window=8, allow_refusals=True, random=1, messages=needed)['messages']
+        disk.bytes_written_when_quiet(1, 60)
+        return {**self.take_from(queue, stored), 'larger_backlog': stored}
 
     def one_node(self):
         warm_up = self.servers.queue('warm')

@@ -97,6 +97,10 @@ def versions(results):
     return ', '.join(f'{name} {version}' for name, version in found.items())
 
 
+def ended_early(seconds, planned):
+    return seconds < 0.95 * planned
+
+
 def caveats(results):
     """Sentences on the ways in which a system's load differed from that of the others."""
     sizes = {name: statistics.median(one['messages'] for one in rounds)
@@ -107,8 +111,10 @@ def caveats(results):
         for name, rounds in results['values'].get(row.workload, {}).items():
             if any(one.get('errors') for one in rounds):
                 yield f'{title(name)} refused some requests in "{row.label}"; only confirmed messages count.'
+            if larger := max((one.get('larger_backlog', 0) for one in rounds), default=0):
+                yield f'Where that was too few for {title(name)}, it took from a new backlog of up to {number(larger)}.'
             shortest = min((one['seconds'] for one in rounds if 'seconds' in one), default=math.inf)
-            if shortest < 0.95 * results['seconds']:
+            if ended_early(shortest, results['seconds']):
                 yield f'{title(name)} ran out of messages in "{row.label}" after {shortest:.1f} s.'
 
 

@@ -67,6 +67,9 @@ def tables():
     results['values']['insert']['Redis'][0]['seconds'] = 0.7
     checks.check('so is a load that ended early', 'ran out' not in manual and
                  'Redis ran out of messages in "Insert, 64 × 1" after 0.7 s.' in ' '.join(report.manual_section(results).split()))
+    results['values']['insert']['Redis'][1]['larger_backlog'] = 900
+    checks.check('and one that needed more messages', 'new backlog' not in manual and
+                 'for Redis, it took from a new backlog of up to 900.' in ' '.join(report.manual_section(results).split()))
 
 
 def charts():
