@@ -2,6 +2,8 @@
 
 #include "cluster/sim/history.hpp"
 
+#include <algorithm>
+
 namespace burrow::sim {
 
 bool schedule_runs::logged(const state_hashes::told& entry, findings& found) {
@@ -14,6 +16,8 @@ bool schedule_runs::logged(const state_hashes::told& entry, findings& found) {
       advance(state, change->run, change->action == queue::schedule_action::skip, entry.date(), found);
     else
       define(state, *change, entry.date());
+    if (change->action == queue::schedule_action::postpone && !change->result.empty())
+      state.last_attempted = change->run.due;
   }
   const auto* const insert = std::get_if<queue::insert>(&entry.command.what);
   const auto* const reply = std::get_if<queue::insert_reply>(&entry.reply);
@@ -29,15 +33,20 @@ bool schedule_runs::logged(const state_hashes::told& entry, findings& found) {
 }
 
 void schedule_runs::define(expectation& state, const queue::change_schedule& command, instant now) {
-  const bool erases = command.action == queue::schedule_action::erase;
+  if (command.action == queue::schedule_action::erase) {
+    state = {};
+    return;
+  }
   const bool has_new_timing = command.action != queue::schedule_action::set_paused && command.timing != state.timing;
   if (has_new_timing) {
     state.timing = command.timing;
     state.origin = command.timing.every_s > 0 ? now : instant{0};
   }
+  // After a step of the clock backwards, a schedule does not return to the due times that it has passed.
+  const instant start = std::max({now, state.origin, state.last_attempted});
   if (has_new_timing || !state.is_running)
-    state.due = state.origin + state.interval() * ((now - state.origin) / state.interval() + 1);
-  state.is_running = !erases && !command.paused;
+    state.due = state.origin + state.interval() * ((start - state.origin) / state.interval() + 1);
+  state.is_running = !command.paused;
 }
 
 void schedule_runs::advance(expectation& state, const queue::schedule_run& run, bool settles, instant now,
@@ -47,6 +56,7 @@ void schedule_runs::advance(expectation& state, const queue::schedule_run& run, 
   if (run.due != state.due + state.interval() * static_cast<std::int64_t>(run.missed))
     found.add("schedules", "the messages, skips and misses of " + run.name + " do not add up");
   state.due = settles ? run.due + state.interval() : run.due;
+  if (settles) state.last_attempted = run.due;
 }
 
 } // namespace burrow::sim

@@ -21,6 +21,7 @@ class schedule_runs {
     instant origin; ///< due times are whole intervals after it
     instant due;    ///< the first that is not settled
     instant last_sent;
+    instant last_attempted; ///< the due time of the last message, skip or failure
     [[nodiscard]] duration interval() const { return std::chrono::seconds(timing.every_s > 0 ? timing.every_s : 60); }
   };
 
