@@ -22,6 +22,7 @@ void add_job_finding(findings& found, const state_hashes::told& entry, const std
 } // namespace
 
 void job_promises::logged(const state_hashes::told& entry, findings& found) {
+  if (entry.date_offset != date_offset_) note_date_step(entry);
   if (entry.command.queue.tenant != jobs_tenant) return;
   job_queue& state = queues_[entry.command.queue.queue];
   if (const auto* const settings = std::get_if<queue::settings_reply>(&entry.reply))
@@ -32,6 +33,15 @@ void job_promises::logged(const state_hashes::told& entry, findings& found) {
     check_take(state, entry, found);
   else if (std::holds_alternative<queue::settle>(entry.command.what))
     check_outcomes(state, entry, found);
+}
+
+/// A message whose date has come stays visible, even if the date is then set back.
+void job_promises::note_date_step(const state_hashes::told& entry) {
+  const instant date_before_step = entry.at + date_offset_;
+  for (auto& [name, state] : queues_)
+    for (auto& [at, one] : state.jobs)
+      if (one.due_date != no_instant && one.due_date <= date_before_step) one.not_before = no_instant;
+  date_offset_ = entry.date_offset;
 }
 
 void job_promises::note_settings(job_queue& state, const queue::queue_rules& next) {

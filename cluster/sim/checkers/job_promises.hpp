@@ -30,12 +30,14 @@ class job_promises {
     std::vector<std::pair<instant, std::uint64_t>> takes; ///< since the rate was changed
   };
 
+  void note_date_step(const state_hashes::told& entry);
   static void note_settings(job_queue& state, const queue::queue_rules& next);
   static void note_insert(job_queue& state, const state_hashes::told& entry, const queue::insert& command);
   static void check_take(job_queue& state, const state_hashes::told& entry, findings& found);
   static void check_outcomes(job_queue& state, const state_hashes::told& entry, findings& found);
 
   std::map<std::string, job_queue> queues_;
+  duration date_offset_{0};
 };
 
 } // namespace burrow::sim
