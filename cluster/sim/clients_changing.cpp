@@ -1,5 +1,6 @@
 // Clients that change every queue setting while messages come and go, and that purge and delete queues. Each shard has
 // three such queues per tenant. A queue's name contains its shard, as placement would decide it.
+#include "cluster/queue/records/rehash.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 #include "cluster/sim/clients.hpp"
 
@@ -155,7 +156,9 @@ void clients::draw_changing(operation& op, shard_memory& s, random& chance) {
     op.command = queue::command{queue, {}, forget_settings(tenant == lossy_tenant)};
     s.planned.push_back({queue, {}, queue::purge{true}});
   } else if (what < 90) { // deletes a queue while another one is being regrouped
-    draw_changing_insert(op, queue, true, chance);
+    // Version 4 must keep its wrong result for this (records/rehash.hpp), whose repair regroup_test.cpp covers.
+    const bool has_regroup_bug = plan_.finalize_at > 0 && plan_.upgrade_from < queue::version_repairs_regroups;
+    draw_changing_insert(op, queue, !has_regroup_bug, chance);
     s.planned = {{queue, {}, set_groups(chance)}, {other, {}, forget_settings()}, {other, {}, remove_everything()}};
   } else {
     // Lists fill the caches of the replica that serves them, and of no other.
