@@ -16,8 +16,8 @@ bool schedule_runs::logged(const state_hashes::told& entry, findings& found) {
       advance(state, change->run, change->action == queue::schedule_action::skip, entry.date(), found);
     else
       define(state, *change, entry.date());
-    if (change->action == queue::schedule_action::postpone && !change->result.empty())
-      state.last_attempted = change->run.due;
+    const bool has_failed = change->action == queue::schedule_action::postpone && !change->result.empty();
+    if (has_failed && change->run.due <= entry.date()) state.last_attempted = change->run.due;
   }
   const auto* const insert = std::get_if<queue::insert>(&entry.command.what);
   const auto* const reply = std::get_if<queue::insert_reply>(&entry.reply);

@@ -227,6 +227,25 @@ TEST_CASE("clock steps: dates follow a large step after an hour, and schedules r
   CHECK(shard.minutes_until(shard.message("m").expires) == 180);
 }
 
+TEST_CASE("clock steps: a failure that is logged after a step backwards does not let a schedule run twice") {
+  using queue::schedule_action;
+  stepped_shard shard(1);
+  const auto stored = [&] { return shard.read<queue::schedules_answer>(queue::list_schedules{}).items.at(0); };
+  const auto next_run = [&] {
+    shard.group.run(61s);
+    const auto item = stored();
+    return queue::schedule_run{"s", item.revision, item.due, item.due, item.due + 1min};
+  };
+  shard.run(queue::change_schedule{.run = {.name = "s"}, .timing = {.every_s = 60}});
+  shard.run(queue::change_schedule{.action = schedule_action::skip, .run = next_run()});
+  const auto refused = next_run();
+  shard.step(-2h);
+  shard.run(queue::change_schedule{.action = schedule_action::postpone, .run = refused, .result = "queue-full"});
+  for (const bool paused : {true, false})
+    shard.run(queue::change_schedule{.action = schedule_action::set_paused, .run = {.name = "s"}, .paused = paused});
+  CHECK(stored().due == refused.due);
+}
+
 TEST_CASE("clock steps: nothing is logged for them before the upgrade is finalized") {
   stepped_shard shard(1, queue::version_0_4 - 1);
   const auto last = shard.status().last;

@@ -3,6 +3,7 @@
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/commands/arrivals/destination.hpp"
 #include "cluster/queue/commands/quota.hpp"
+#include "cluster/queue/commands/redate.hpp"
 #include "cluster/queue/commands/walk.hpp"
 
 #include <algorithm>
@@ -208,7 +209,10 @@ errc postpone_schedule(work& txn, queue_state& queue, const stored_schedule& bef
   item.due = planned.due;
   item.missed += planned.missed;
   item.retry_at = no_instant;
-  if (!command.result.empty()) {
+  // If the date was set back since the attempt, the run is no longer due. Recording its failure would replace the time
+  // of the last run, which restart_schedule needs.
+  const bool is_ahead = txn.version() >= version_due_dates && planned.next != no_instant && planned.due > txn.date();
+  if (!command.result.empty() && !is_ahead) {
     item.retry_at =
         earlier(txn.date() + schedule_retry_interval, planned.next > txn.date() ? planned.next : no_instant);
     item.last = schedule_attempt{planned.due, txn.date(), command.result};
