@@ -60,6 +60,7 @@ class Pod:
         self.volumes, self.contents = {}, {}
         self.process, self.restarts, self.ready, self.deleted_at, self.terminated = None, 0, None, None, False
         self.started, self.next_start, self.is_reported = False, 0, True
+        self.last_passed = 0
         for volume in self.spec['volumes']:
             self.create_volume(volume)
         self.update_volumes()
@@ -184,9 +185,18 @@ class Pod:
             self.started, self.next_start = False, time.monotonic() + BACK_OFF_SECONDS
             self.start()
 
+    def is_ready(self):
+        """As in Kubernetes, a container that runs stays ready until failureThreshold probes in a row have failed."""
+        if self.passes('readinessProbe'):
+            self.last_passed = time.monotonic()
+            return True
+        probe = self.container['readinessProbe']
+        tolerated = probe['periodSeconds'] * (probe['failureThreshold'] - 1)
+        return bool(self.ready) and self.process.poll() is None and time.monotonic() - self.last_passed < tolerated
+
     def report(self):
         self.started = self.started or self.passes('startupProbe')
-        ready = self.started and self.passes('readinessProbe')
+        ready = self.started and self.is_ready()
         if ready == self.ready or not self.is_reported:
             return
         self.ready = ready
