@@ -30,8 +30,9 @@ void replica_world::drain_queue(std::size_t shard, const queue_ref& queue) {
     return ask_leader(shard, queue::command{queue, {}, reset_settings(mask)}) != nullptr;
   };
   if (!reset(bit_of(queue::setting::pause_take) | bit_of(queue::setting::dead_letter))) return;
-  // A low rate outlasts the idle rounds. This is a separate command, because earlier machine versions refuse it.
-  if (plan_.jobs > 0 && !reset(bit_of(queue::setting::rate))) return;
+  // A low rate outlasts the idle rounds, and a topic stores dead letters but refuses takes. This is a separate command,
+  // because earlier machine versions refuse it.
+  if (plan_.jobs > 0 && !reset(bit_of(queue::setting::rate) | bit_of(queue::setting::topic))) return;
   queue::list_messages left;
   left.match_hidden = true;
   for (int round = 0, idle = 0; round < drain_rounds_max && idle < idle_rounds_max; ++round) {
