@@ -211,7 +211,7 @@ errc postpone_schedule(work& txn, queue_state& queue, const stored_schedule& bef
   item.retry_at = no_instant;
   // If the date was set back since the attempt, the run is no longer due. Recording its failure would replace the time
   // of the last run, which restart_schedule needs.
-  const bool is_ahead = txn.version() >= version_due_dates && planned.next != no_instant && planned.due > txn.date();
+  const bool is_ahead = txn.version() >= version_due_dates && planned.due > txn.date();
   if (!command.result.empty() && !is_ahead) {
     item.retry_at =
         earlier(txn.date() + schedule_retry_interval, planned.next > txn.date() ? planned.next : no_instant);
