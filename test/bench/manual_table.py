@@ -76,9 +76,10 @@ class Turn:
     def take(self):
         """A system that empties its backlog early gets a larger one, in a new queue that has no deleted rows to skip."""
         result = self.take_from(self.servers.targets[0], self.stored)
-        if not ended_early(result['seconds'], self.seconds):
+        if result['messages'] < self.stored or not ended_early(result['seconds'], self.seconds):
             return result
-        queue, needed = self.servers.queue('larger'), int(result['rate'] * self.seconds * BACKLOG_MARGIN)
+        queue = self.servers.queue('larger')
+        needed = min(int(result['rate'] * self.seconds * BACKLOG_MARGIN), MAX_BYTES_PER_LOAD // KIB)
         stored = load(self.servers, 8, 12 * self.seconds, queue, window=8, allow_refusals=True, random=1, messages=needed)['messages']
         disk.bytes_written_when_quiet(1, 60)
         return {**self.take_from(queue, stored), 'larger_backlog': stored}

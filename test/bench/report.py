@@ -112,7 +112,7 @@ def caveats(results):
             if any(one.get('errors') for one in rounds):
                 yield f'{title(name)} refused some requests in "{row.label}"; only confirmed messages count.'
             if larger := max((one.get('larger_backlog', 0) for one in rounds), default=0):
-                yield f'Where that was too few for {title(name)}, it took from a new backlog of up to {number(larger)}.'
+                yield f'When {title(name)} emptied its backlog early, it was measured again with a new backlog of up to {number(larger)}.'
             shortest = min((one['seconds'] for one in rounds if 'seconds' in one), default=math.inf)
             if ended_early(shortest, results['seconds']):
                 yield f'{title(name)} ran out of messages in "{row.label}" after {shortest:.1f} s.'

@@ -69,7 +69,7 @@ def tables():
                  'Redis ran out of messages in "Insert, 64 × 1" after 0.7 s.' in ' '.join(report.manual_section(results).split()))
     results['values']['insert']['Redis'][1]['larger_backlog'] = 900
     checks.check('and one that needed more messages', 'new backlog' not in manual and
-                 'for Redis, it took from a new backlog of up to 900.' in ' '.join(report.manual_section(results).split()))
+                 'measured again with a new backlog of up to 900.' in ' '.join(report.manual_section(results).split()))
 
 
 def charts():
