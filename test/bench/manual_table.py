@@ -81,7 +81,7 @@ class Turn:
         queue = self.servers.queue('larger')
         needed = min(int(result['rate'] * self.seconds * BACKLOG_MARGIN), MAX_BYTES_PER_LOAD // KIB)
         stored = load(self.servers, 8, 12 * self.seconds, queue, window=8, allow_refusals=True, random=1, messages=needed)['messages']
-        disk.bytes_written_when_quiet(1, 60)
+        disk.bytes_written_when_quiet(1, 300)  # PostgreSQL spreads a checkpoint over up to 270 s
         return {**self.take_from(queue, stored), 'larger_backlog': stored}
 
     def one_node(self):
