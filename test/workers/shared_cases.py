@@ -349,7 +349,7 @@ def partitioned(case):
 
 def throughput(case):
     """Without a backlog of `count` jobs, the rate would be that of the sender."""
-    count = 5000 if case.front_end == 'command' else 100000
+    count = 5000 if case.front_end == 'command' else 175000
     case.configure(paused={'take': True})
     case.send_all([{'body': 'x' * 100}] * (2 * count))
     worker = case.start(concurrency=100 if count > 5000 else 8, variables={'EMPTY_HANDLER': '1'})
