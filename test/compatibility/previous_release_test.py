@@ -19,6 +19,8 @@ from support.releases import extract
 
 RELEASE = '0.4.0'
 TOTALS = re.compile(r'^\d+ passed, (\d+) failed$', re.M)
+# The manual replaces `n1` in a template, into which the release's tests write a temporary path with a random name.
+HEXADECIMAL_NAMES = "import tempfile\ntempfile._RandomNameSequence.characters = '0123456789abcdef'\n"
 
 
 @dataclass
@@ -46,6 +48,7 @@ def run_released(command: list[str]) -> subprocess.CompletedProcess[str]:
         shutil.copytree(f'{ROOT}/deploy/clients', f'{tree}/deploy/clients')
         shutil.copy(f'{ROOT}/CMakeLists.txt', tree)  # the tests read the expected version from it
         os.symlink(f'{ROOT}/build', f'{tree}/build')  # for downloaded tools
+        Path(tree, 'test/sitecustomize.py').write_text(HEXADECIMAL_NAMES)
         variables = {'PYTHONPATH': '', 'BURROW_BINARY': os.path.abspath(BINARY), 'BURROW_TREE': os.path.abspath(TREE)}
         return subprocess.run(command, cwd=tree, env=os.environ | variables, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors='replace')

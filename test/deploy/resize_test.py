@@ -4,12 +4,11 @@ import os
 import signal
 import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
 from support.burrow_cluster import Cluster, Member
 from support.burrow_node import Checks
-from support.manual_pages import ThreeZones, blocks, cluster_of, pasted, replaced
+from support.manual_pages import ThreeZones, blocks, cluster_of, pasted, replaced, scratch_directory
 from support.waiting import eventually
 
 EMPTY, CONFIGURE, RESEAL, BACK_UP, RESTORE, RESUME = blocks('deploy/manual/resize.md', 'sh')
@@ -92,7 +91,7 @@ def shrink(zones: ThreeZones, cluster: Cluster) -> None:
 
 
 def main() -> int:
-    with tempfile.TemporaryDirectory(prefix='burrow-resize-') as scratch:
+    with scratch_directory() as scratch:
         zones = ThreeZones(checks, scratch)
         with cluster_of(zones.members, scratch) as cluster:
             for step in (start_single_node, grow, shrink):

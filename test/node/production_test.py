@@ -15,14 +15,13 @@ import socket
 import ssl
 import subprocess
 import sys
-import tempfile
 import threading
 import urllib.parse
 
 import yaml
 
 from support.burrow_node import ROOT, SHIM, Checks, Client
-from support.manual_pages import ThreeZones, block_with, cluster_of, pasted, read, replaced
+from support.manual_pages import ThreeZones, block_with, cluster_of, pasted, read, replaced, scratch_directory
 from support.ports import free_ports
 
 PAGE, ZAQAR_PAGE = 'deploy/manual/production.md', 'deploy/manual/openstack.md#A load balancer for Zaqar'
@@ -236,7 +235,7 @@ def renewal(site):
 
 
 def main():
-    with tempfile.TemporaryDirectory(prefix='burrow-production-') as scratch:
+    with scratch_directory() as scratch:
         zones = ThreeZones(checks, scratch)
         with cluster_of(zones.members, scratch) as cluster:
             site = Site(zones, cluster)

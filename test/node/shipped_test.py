@@ -14,14 +14,13 @@ import socket
 import ssl
 import subprocess
 import sys
-import tempfile
 import time
 
 import yaml
 
 from support.burrow_cluster import Member
 from support.burrow_node import BINARY, ROOT, Checks, Client
-from support.manual_pages import SYSTEMD, Shipped, ThreeZones, cluster_of, pasted, read, run, unit_values
+from support.manual_pages import SYSTEMD, Shipped, ThreeZones, cluster_of, pasted, read, run, scratch_directory, unit_values
 from support.ports import free_ports
 from support.waiting import eventually
 
@@ -248,7 +247,7 @@ def main():
     checks = Checks()
     parts = [[installed, unit_runs], [zone_settings], [composed], [image], [other_system]]
     for part in parts:
-        with tempfile.TemporaryDirectory(prefix='burrow-shipped-') as scratch:
+        with scratch_directory() as scratch:
             try:
                 for step in part:
                     step(checks, scratch)

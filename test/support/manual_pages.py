@@ -1,10 +1,13 @@
 """Runs the commands that the manual prints, with test addresses and directories in place of the real ones."""
+import contextlib
 import os
 import re
+import secrets
 import shlex
 import shutil
 import ssl
 import subprocess
+import tempfile
 
 from support.burrow_cluster import Cluster, Member
 from support.burrow_node import BINARY, ROOT
@@ -84,6 +87,17 @@ def pasted(checks, script, scratch, what, seconds=120, **environment):
     done = run('bash', '-euc', PRELUDE + program + script, cwd=scratch, env=env, timeout=seconds)
     checks.check(what, done.returncode == 0, f'{script}\n{done.stdout}{done.stderr}')
     return done
+
+
+@contextlib.contextmanager
+def scratch_directory():
+    """The manual replaces `n1` in a template that contains this path, so the random part of the name is hexadecimal."""
+    path = f'{tempfile.gettempdir()}/burrow-manual-{secrets.token_hex(8)}'
+    os.mkdir(path, 0o700)
+    try:
+        yield path
+    finally:
+        shutil.rmtree(path)
 
 
 class ThreeZones:
