@@ -349,7 +349,10 @@ burrow_test(sqs PART compatibility COST 120 HEAVY COMMAND ${previous} test/confo
 burrow_test(sns PART compatibility COST 90 COMMAND ${previous} test/conformance/sns/run --full)
 burrow_test(zaqar PART compatibility COST 30 COMMAND ${previous} test/conformance/zaqar/run)
 burrow_test(workers PART compatibility COST 260 ALONE COMMAND ${previous} test/node/workers_test.py --full)
-burrow_test(job_clients PART compatibility COMMAND ${previous} test/node/job_clients_test.py)
+burrow_test(job_clients PART compatibility COST 90 COMMAND ${previous} test/node/job_clients_test.py --full)
+burrow_test(javascript PART compatibility COST 30 COMMAND ${previous} test/conformance/sqs/run --only javascript)
+burrow_test(sns_clients PART compatibility COST 200
+  COMMAND ${previous} test/conformance/sns/run --only real_clients --matrix keys)
 # These run the examples of its manual.
 foreach(suite declarations dev_mode documents export import jobs partition_tools production queue_lifecycle schedules topics)
   burrow_test(${suite} PART compatibility COST 20 COMMAND ${previous} test/node/${suite}_test.py)

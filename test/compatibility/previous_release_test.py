@@ -25,7 +25,7 @@ HEXADECIMAL_NAMES = "import tempfile\ntempfile._RandomNameSequence.characters = 
 
 @dataclass
 class Correction:
-    script: str
+    command: str
     check: str
     output: str
     reason: str
@@ -35,9 +35,9 @@ class Correction:
         return failure.removeprefix('three nodes: ').startswith(self.check) and self.output in failure
 
 
-def corrections_of(script: str) -> list[Correction]:
+def corrections_of(command: list[str]) -> list[Correction]:
     entries = tomllib.loads(Path(__file__).with_name('corrections.toml').read_text())['correction']
-    return [Correction(**entry) for entry in entries if entry['script'] == script]
+    return [Correction(**entry) for entry in entries if entry['command'].split() == command]
 
 
 def run_released(command: list[str]) -> subprocess.CompletedProcess[str]:
@@ -80,4 +80,4 @@ def judge(done: subprocess.CompletedProcess[str], corrections: list[Correction])
 if __name__ == '__main__':
     if len(sys.argv) < 2 or sys.argv[1].startswith('-'):
         sys.exit(__doc__)
-    sys.exit(judge(run_released(sys.argv[1:]), corrections_of(sys.argv[1])))
+    sys.exit(judge(run_released(sys.argv[1:]), corrections_of(sys.argv[1:])))
