@@ -97,7 +97,7 @@ def scratch_directory():
     try:
         yield path
     finally:
-        shutil.rmtree(path)
+        shutil.rmtree(path, ignore_errors=True)  # a cluster removes its directory itself
 
 
 class ThreeZones:
