@@ -11,7 +11,7 @@ import os
 import sys
 import time
 
-from support import burrow_node, waiting
+from support import waiting
 from support.burrow_node import BINARY, Checks, Client, Node
 from support.cli_run import burrow, cli, operator_variables
 
@@ -72,7 +72,7 @@ def check_working(name, node):
 
 
 def start(node, program):
-    burrow_node.BINARY = program
+    node.program = program
     node.start(60)
 
 

@@ -9,7 +9,7 @@ import subprocess
 import sys
 import zlib
 
-from support import burrow_node, releases
+from support import releases
 from support.burrow_cluster import Cluster, Member
 from support.burrow_node import BINARY, Checks, Node
 from support.cli_run import cli
@@ -307,7 +307,7 @@ def single_node(old_program):
     def restart(node, program):
         if node.process:
             node.kill()
-        burrow_node.BINARY = program
+        node.program = program
         node.start(60)
 
     def old_program_verifies(node, name, creator):
