@@ -29,6 +29,8 @@ class GitHub(socketserver.ThreadingUnixStreamServer):
                 return 200, {'data': {'repository': {'ref': {'id': 'tag'}}}}
             case 'GET', '':
                 return 200, self.releases
+            case 'HEAD', path if path in [f'/tags/{release["tag_name"]}' for release in self.published()]:
+                return 200, {}
             case 'POST', '':
                 address = f'http://api.{HOST}{self.route}/last'
                 self.releases.append({**json.loads(body), 'url': address, 'upload_url': address + '/assets{?name,label}'})
@@ -58,6 +60,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_header('Content-Type', 'application/json')
         with contextlib.suppress(BrokenPipeError):  # gh abandons its other uploads when one fails
             self.end_headers()
-            self.wfile.write(json.dumps(result).encode())
+            if self.command != 'HEAD':
+                self.wfile.write(json.dumps(result).encode())
 
-    do_GET = do_POST = do_PATCH = do_DELETE = serve
+    do_GET = do_HEAD = do_POST = do_PATCH = do_DELETE = serve
