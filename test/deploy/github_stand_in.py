@@ -1,6 +1,7 @@
-"""The part of GitHub's API that `gh` uses to list and create releases, on a Unix socket."""
+"""The part of GitHub's API that `gh` uses to list, create and edit releases, on a Unix socket."""
 import contextlib
 import http.server
+import itertools
 import json
 import socketserver
 import threading
@@ -15,6 +16,8 @@ class GitHub(socketserver.ThreadingUnixStreamServer):
         super().__init__(path, Handler)
         self.route, self.token = f'/repos/{repository}/releases', token
         self.releases: list[dict[str, Any]] = []
+        self.numbers = itertools.count(1)
+        self.latest: str | None = None
         self.files: dict[str, bytes] = {}  # of the last release
         self.refuses_uploads = False
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -22,26 +25,41 @@ class GitHub(socketserver.ThreadingUnixStreamServer):
     def published(self) -> list[dict[str, Any]]:
         return [release for release in self.releases if not release['draft']]
 
+    def create(self, **fields: Any) -> dict[str, Any]:
+        number = next(self.numbers)
+        address = f'http://api.{HOST}{self.route}/{number}'
+        self.releases.append({'id': number, 'url': address, 'upload_url': address + '/assets{?name,label}', 'draft': True})
+        self.files = {}
+        return self.update(self.releases[-1], fields)
+
+    def update(self, release: dict[str, Any], fields: dict[str, Any]) -> dict[str, Any]:
+        """A draft cannot be the latest release. By default, the request that publishes it makes it the latest."""
+        make_latest = fields.pop('make_latest', 'true' if release['draft'] else 'false')
+        release.update(fields)
+        if make_latest == 'true' and not release['draft']:
+            self.latest = release['tag_name']
+        return release
+
     def respond(self, method: str, target: str, body: bytes) -> tuple[int, Any]:
         url = urllib.parse.urlsplit(target)
-        match method, url.path.removeprefix(self.route):
-            case 'POST', '/graphql':  # whether the tag exists
-                return 200, {'data': {'repository': {'ref': {'id': 'tag'}}}}
-            case 'GET', '':
+        by_number = {str(release['id']): release for release in self.releases}
+        by_tag = {release['tag_name']: release for release in self.published()}
+        match method, url.path.removeprefix(self.route).split('/')[1:]:
+            case 'POST', ['graphql']:  # whether the tag exists
+                return 200, {'data': {'repository': {'ref': {'id': 'tag'}} if b'ref(' in body else {'release': None}}}
+            case 'GET', []:
                 return 200, self.releases
-            case 'HEAD', path if path in [f'/tags/{release["tag_name"]}' for release in self.published()]:
-                return 200, {}
-            case 'POST', '':
-                address = f'http://api.{HOST}{self.route}/last'
-                self.releases.append({**json.loads(body), 'url': address, 'upload_url': address + '/assets{?name,label}'})
-                self.files = {}
-                return 201, self.releases[-1]
-            case 'POST', '/last/assets' if not self.refuses_uploads:
+            case 'GET' | 'HEAD', ['tags', tag] if tag in by_tag:
+                return 200, by_tag[tag]
+            case 'POST', []:
+                return 201, self.create(**json.loads(body))
+            case 'POST', [_, 'assets']:
+                if self.refuses_uploads:
+                    return 422, {'message': 'Validation Failed'}
                 self.files[urllib.parse.parse_qs(url.query)['name'][0]] = body
                 return 201, {}
-            case 'PATCH', '/last':
-                self.releases[-1].update(json.loads(body))
-                return 200, self.releases[-1]
+            case 'PATCH', [number] if number in by_number:
+                return 200, self.update(by_number[number], json.loads(body))
         return 404, {'message': 'Not Found'}
 
 

@@ -132,17 +132,18 @@ def publish(runner: Runner, github: GitHub) -> None:
     runner.fails('so is a refusal by the registry', 'publish', 'invalid username/password', GITHUB_ACTOR='bob')
     checks.check('none of these publishes anything', not github.releases and runner.pull('tags/list').status == 404)
 
-    newer = {'tag_name': 'v100.0.0', 'draft': False}
-    github.releases.append(newer)
+    newer = github.create(tag_name='v100.0.0', draft=False)
     github.refuses_uploads = True
-    runner.fails('a failed upload is an error', 'publish', 'HTTP 404')
+    runner.fails('a failed upload is an error', 'publish', 'HTTP 422')
     checks.equal('and leaves no public release', github.published(), [newer])
-    checks.equal('an older version does not become the latest',
-                 (runner.pull('tags/list').json()['tags'], github.releases[-1]['make_latest']), ([VERSION], 'false'))
-
-    github.releases.remove(newer)
     github.refuses_uploads = False
     runner.succeeds('the next attempt publishes the release', 'publish')
+    checks.equal('an older version does not become the latest',
+                 (runner.pull('tags/list').json()['tags'], github.latest), ([VERSION], 'v100.0.0'))
+
+    github.releases.clear()
+    runner.succeeds('the newest version is published', 'publish')
+    checks.equal('and becomes the latest', github.latest, f'v{VERSION}')
     runner.fails('a published release is not replaced', 'publish', 'already published')
 
 
