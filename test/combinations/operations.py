@@ -239,7 +239,7 @@ def run_schedule(scenario):
     """Lets a schedule send under load. The audit then follows its message like any other."""
     message = Message(len(scenario.ledger.messages), 'schedule', padding=10)
     scenario.ledger.messages.append(message)
-    call_schedule(scenario, 'PUT', '/tick', {'every': 10, 'message': {'body': json.loads(message.body)}})
+    call_schedule(scenario, 'PUT', '/tick', {'every': 10, 'message': {'body': message.body}})
     time.sleep(9.7)
     scenario.run_load()
     for _ in attempts():
