@@ -1,5 +1,5 @@
-# The suites that CTest runs. A label is a part of test/check.sh. COST is an estimate in seconds, which sets the time
-# limit. The longest suites start first, by their duration in costs.txt or else by COST.
+# The suites that CTest runs. A label is a part of test/check.sh. COST is an estimate in seconds. The longest suites
+# start first, by their duration in costs.txt or else by COST. The larger of the two sets the time limit.
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS costs.txt)
 file(STRINGS costs.txt durations REGEX "^[^# ]+ [0-9]+$")
@@ -15,12 +15,16 @@ function(burrow_test name)
   if(NOT arg_COST)
     set(arg_COST 10)
   endif()
-  if(NOT arg_TIMEOUT)
-    # The limit only ends a suite that hangs, so it leaves room for a slow machine.
-    math(EXPR arg_TIMEOUT "240 + 4 * ${arg_COST}")
-  endif()
+  set(longest ${arg_COST})
   if(DEFINED "duration_${arg_PART}/${name}")
     set(arg_COST ${duration_${arg_PART}/${name}})
+  endif()
+  if(arg_COST GREATER longest)
+    set(longest ${arg_COST})
+  endif()
+  if(NOT arg_TIMEOUT)
+    # The limit only ends a suite that hangs, so it leaves room for a slow machine.
+    math(EXPR arg_TIMEOUT "240 + 4 * ${longest}")
   endif()
   set(processors 1)
   if(arg_HEAVY)
