@@ -208,6 +208,11 @@ class Case:
             eq(answer['failed'], 0, 'failed entries of a batch')
         return names
 
+    def claim_many(self, requests):
+        """Claims up to 26 000 messages per request and returns their number. More could time out under a sanitizer."""
+        path = self.q + '?hide=600&limit=26000'
+        return sum(int(want(self.post(path), 204).headers['burrow-count']) for _ in range(requests))
+
     def pour(self, count, queue=None, threads=8):
         """As many nameless empty messages, in hundreds over several connections, in no order."""
         def run(batches):

@@ -183,7 +183,7 @@ def claimed(t):
 def unbounded(t):
     put(t, 201, max_claimed=0)
     t.pour(130000)
-    eq(want(t.post(t.q + '?hide=600'), 204).headers['burrow-count'], '130000')
+    eq(t.claim_many(requests=5), 130000)
     eq(t.get(t.q + '/~stats').json()['claimed'], 130000)
     want(t.delete(t.a), 204)
 
