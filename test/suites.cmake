@@ -1,5 +1,5 @@
 # The suites that CTest runs. A label is a part of test/check.sh. COST is an estimate in seconds. The longest suites
-# start first, by their duration in costs.txt or else by COST. The larger of the two sets the time limit.
+# start first, by their duration in costs.txt or else by COST. The default time limit follows from the larger one.
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS costs.txt)
 file(STRINGS costs.txt durations REGEX "^[^# ]+ [0-9]+$")
