@@ -45,7 +45,7 @@ class GitHub(socketserver.ThreadingUnixStreamServer):
         by_number = {str(release['id']): release for release in self.releases}
         by_tag = {release['tag_name']: release for release in self.published()}
         match method, url.path.removeprefix(self.route).split('/')[1:]:
-            case 'POST', ['graphql']:  # whether the tag exists
+            case 'POST', ['graphql']:  # whether the tag exists, or else a search for a draft
                 return 200, {'data': {'repository': {'ref': {'id': 'tag'}} if b'ref(' in body else {'release': None}}}
             case 'GET', []:
                 return 200, self.releases

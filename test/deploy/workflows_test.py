@@ -140,11 +140,13 @@ def publish(runner: Runner, github: GitHub) -> None:
     runner.succeeds('the next attempt publishes the release', 'publish')
     checks.equal('an older version does not become the latest',
                  (runner.pull('tags/list').json()['tags'], github.latest), ([VERSION], 'v100.0.0'))
+    github.latest = f'v{VERSION}'  # as if that run had ended early
+    runner.fails('a published release is not replaced', 'publish', 'already published')
+    checks.equal('but the attempt restores the latest one', github.latest, 'v100.0.0')
 
     github.releases.clear()
     runner.succeeds('the newest version is published', 'publish')
     checks.equal('and becomes the latest', github.latest, f'v{VERSION}')
-    runner.fails('a published release is not replaced', 'publish', 'already published')
 
 
 def check_release(runner: Runner, github: GitHub) -> None:
