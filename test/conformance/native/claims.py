@@ -140,7 +140,7 @@ def large(t):
 @check('at most 120000 messages are claimed; a finished one makes room', heavy=True)
 def most_claimed(t):
     t.pour(120100)
-    eq(t.claim_many(requests=5), 120000)
+    eq(want(t.post(t.q + '?hide=600'), 204).headers['burrow-count'], '120000')
     want(t.post(t.q + '?hide=600&limit=1'), 404)
     waiting = t.later('POST', t.q + '?hide=600&limit=10&wait=10&detail=id')
     time.sleep(0.3)
