@@ -13,7 +13,9 @@ FIRST_RESULTS = {'migrate': 'migrate', 'disaster': 'recovery', 'shrink': 'resize
                  'nack': 'retries', 'delete queue': 'queues', 'retention': 'queues', 'dead letter': 'retries',
                  'api key': 'security', 'how long dead letters': 'retries', 'macos': 'install', 'processors': 'install',
                  'java go': 'worker-loop', 'tracing': 'http-api', 'transaction': 'http-api', 'dashboard': 'monitoring',
-                 'search messages': 'troubleshooting', 'cron': 'schedules', 'backup': 'backup', 'webhook': 'webhooks'}
+                 'search messages': 'troubleshooting', 'cron': 'schedules', 'backup': 'backup', 'webhook': 'webhooks',
+                 'send job every minute': 'schedules', 'copy message': 'subscriptions',
+                 'keep messages 30 days': 'queues', 'cluster on one machine': 'cluster', 'publish subscribe': 'subscriptions'}
 RESULTS = 'return [...document.querySelectorAll(".md-search-result__item > a:first-child")].map(link => link.pathname)'
 REMOTE_RESOURCES = 'return performance.getEntriesByType("resource").map(entry => entry.name).filter(url => /^http/.test(url))'
 checks = Checks()
