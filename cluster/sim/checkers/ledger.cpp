@@ -22,6 +22,7 @@ void ledger::take(const state_hashes::told& t, const queue::insert& c, const que
     if (done.status == queue::insert_status::replaced && !q.contains(done.place))
       std::erase_if(q, [&](const auto& m) { return m.second.name == item.name; });
     q[done.place] = {item.name, item.attributes.group, item.body_size, item.body_hash, done.expires, {}, {}};
+    q[done.place].has_own_ttl = item.ttl.has_value();
   }
 }
 
@@ -36,6 +37,7 @@ void ledger::take(const state_hashes::told& t, const queue::take& c, const queue
     ours.claim = m.claim;
     ours.until = m.hidden_until;
     ours.expires = m.expires;
+    if (c.ttl) ours.has_own_ttl = true;
   }
 }
 
@@ -54,6 +56,12 @@ void ledger::take_targets(const state_hashes::told& t, const queue::targets_repl
   }
 }
 
+void ledger::note_raised_ttl(const state_hashes::told& t) {
+  for (auto& [at, message] : queues_[t.command.queue]) {
+    if (!message.has_own_ttl && message.expires > t.at) message.may_be_extended = true;
+  }
+}
+
 void ledger::take(const state_hashes::told& t) {
   if (has_own_checker(t.command.queue.tenant)) return;
   const auto& what = t.command.what;
@@ -66,6 +74,7 @@ void ledger::take(const state_hashes::told& t) {
   if (const auto* const r = std::get_if<queue::settings_reply>(&t.reply)) {
     fifo_.erase(t.command.queue);
     if (r->value.rules.grouping() == queue::group_mode::fifo) fifo_.insert(t.command.queue);
+    if (r->extends_ttls) note_raised_ttl(t);
   }
 }
 

@@ -17,6 +17,8 @@ struct ledger_message {
   instant expires;
   claim_id claim; ///< the last one, until it was released; what a receipt must name
   instant until;  ///< hidden by it
+  bool has_own_ttl = false;
+  bool may_be_extended = false; ///< by a raised default_ttl, so `expires` is only a lower bound
 };
 
 class ledger {
@@ -34,6 +36,7 @@ class ledger {
   void take(const state_hashes::told& t, const queue::insert& c, const queue::insert_reply& r);
   void take(const state_hashes::told& t, const queue::take& c, const queue::take_reply& r);
   void take_targets(const state_hashes::told& t, const queue::targets_reply& r, bool removes);
+  void note_raised_ttl(const state_hashes::told& t);
   std::map<queue_ref, queue_messages> queues_; ///< of what was not removed; expired ones stay
   std::set<queue_ref> fifo_;
 };

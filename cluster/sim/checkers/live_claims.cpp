@@ -19,7 +19,8 @@ void check_take(const state_hashes::told& t, const queue::take& c, const queue::
     if (ours == nullptr && t.command.queue.tenant == lossy_tenant) continue; // a dead letter
     if (ours == nullptr) return found.add("claims", name_of(t, m.place) + " is taken after it was removed");
     // There a change of retention, or the return of a dead letter, extends the ttl without any reply saying so.
-    const instant expires = t.command.queue.tenant == lossy_tenant ? m.expires : ours->expires;
+    const bool is_lossy = t.command.queue.tenant == lossy_tenant;
+    const instant expires = is_lossy || ours->may_be_extended ? m.expires : ours->expires;
     if (expires != no_instant && expires <= t.at) {
       return found.add("claims", name_of(t, m.place) + " is taken after it expired");
     }
