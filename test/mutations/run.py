@@ -112,6 +112,8 @@ def search(builder, mutation):
     if found is None:
         raise Failed('no seed catches it; name a unit test instead')
     mutation.test = f'{world} {found}'
+    if not passes(builder.path_of(SIMULATOR), mutation.test):
+        raise Failed(f'"{mutation.test}" also fails without the mutation; fix that first')
     with LIST_LOCK:
         write_test(mutation, mutation.test)
 
