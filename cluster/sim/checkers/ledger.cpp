@@ -37,12 +37,13 @@ void ledger::take(const state_hashes::told& t, const queue::take& c, const queue
     ours.claim = m.claim;
     ours.until = m.hidden_until;
     ours.expires = m.expires;
-    if (c.ttl) ours.has_own_ttl = true;
+    if (c.ttl) ours.give_own_ttl();
   }
 }
 
 void ledger::take_targets(const state_hashes::told& t, const queue::targets_reply& r, bool removes) {
   auto& q = queues_[t.command.queue];
+  const auto* const change = std::get_if<queue::change>(&t.command.what);
   for (const auto& done : r.items) {
     if (done.problem != errc::ok || !done.item) continue;
     if (removes) {
@@ -53,6 +54,7 @@ void ledger::take_targets(const state_hashes::told& t, const queue::targets_repl
     ours.claim = done.item->claim;
     ours.until = done.item->hidden_until;
     ours.expires = done.item->expires;
+    if (change != nullptr && change->ttl) ours.give_own_ttl();
   }
 }
 

@@ -19,6 +19,11 @@ struct ledger_message {
   instant until;  ///< hidden by it
   bool has_own_ttl = false;
   bool may_be_extended = false; ///< by a raised default_ttl, so `expires` is only a lower bound
+
+  void give_own_ttl() {
+    has_own_ttl = true;
+    may_be_extended = false;
+  }
 };
 
 class ledger {
