@@ -122,7 +122,7 @@ def definitions(source):
     with Node() as target:
         target.start()
         empty, done = output(target, 'export'), apply(target, exported)
-        check('apply creates the exported schedules', done.returncode == 0 and len(exported['schedules']) == 4
+        check('apply creates the exported schedules', done.returncode == 0 and len(exported['schedules']) == 5
               and output(target, 'export') == exported, done)
         check('with the same bodies', all(shown(source, name)['message'] == shown(target, name)['message']
                                           for name in ('cli/q/exact', 'cli/q/binary', 'cli/q/a%20b')))
