@@ -62,7 +62,8 @@ bool is_layout_revision(std::uint64_t revision) { return revision != 0 && revisi
 
 /// A node that is too old for the version does not know the field, and refuses the operation.
 proto::command& command_field(proto::forward_operation& out, std::uint16_t version) {
-  if (version >= 8) return *out.mutable_command_v8();
+  if (version >= 9) return *out.mutable_command_v9();
+  if (version == 8) return *out.mutable_command_v8();
   if (version == 7) return *out.mutable_command_v7();
   if (version == 6) return *out.mutable_command_v6();
   return version == 5 ? *out.mutable_command_v5() : *out.mutable_command();
@@ -74,7 +75,8 @@ const proto::command* command_of(const proto::forward_operation& in) {
   if (in.has_command_v5()) return &in.command_v5();
   if (in.has_command_v6()) return &in.command_v6();
   if (in.has_command_v7()) return &in.command_v7();
-  return in.has_command_v8() ? &in.command_v8() : nullptr;
+  if (in.has_command_v8()) return &in.command_v8();
+  return in.has_command_v9() ? &in.command_v9() : nullptr;
 }
 
 void write(proto::forward_operation& out, const operation& in) {

@@ -91,7 +91,7 @@ struct message_attributes {
 enum class ttl_source : std::uint8_t {
   unknown = 0,  ///< it was stored before version_retention
   queue = 1,    ///< a default: it follows the retention of the queue that holds it
-  presumed = 2, ///< unknown, but it looks like an SQS message: a retention can only extend it
+  presumed = 2, ///< a retention can only extend it, as for an unknown one that looks like that of an SQS message
   own = 3,      ///< a request set it
 };
 
