@@ -44,7 +44,8 @@ SUBFOLDERS = {
     'cluster/queue': ['types', 'records', 'indexes', 'commands', LOOSE],
     'actors/gateway': ['api', 'access', PLUGINS, 'server'],
     'actors/webhooks': ['rules', LOOSE],
-    'node/admin': ['common', 'doctor', 'tasks', 'legacy_tasks', 'backup', 'queues', 'metrics', 'identity', 'api'],
+    'node/admin': ['common', 'doctor', 'tasks', 'legacy_tasks', 'backup', 'survey', 'health', 'messages', 'queues',
+                   'metrics', 'identity', 'api'],
     'node/cli': ['client', 'output', 'names', 'commands', LOOSE],
 }
 # The commands of one noun include those of another only as listed here.

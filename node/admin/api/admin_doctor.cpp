@@ -17,10 +17,10 @@
 #include "node/admin/doctor/partition_doctor.hpp"
 #include "node/admin/doctor/upgrade_doctor.hpp"
 #include "node/admin/doctor/zone_doctor.hpp"
-#include "node/admin/queues/health_findings.hpp"
+#include "node/admin/health/health_findings.hpp"
 #include "node/admin/queues/pause_findings.hpp"
-#include "node/admin/queues/reference_findings.hpp"
-#include "node/admin/queues/topic_findings.hpp"
+#include "node/admin/health/reference_findings.hpp"
+#include "node/admin/health/topic_findings.hpp"
 #include "node/base/node_process.hpp"
 
 #include <caf/all.hpp>

@@ -2,7 +2,7 @@
 
 #include "cluster/queue/types/query.hpp"
 #include "cluster/queue/types/subscription.hpp"
-#include "node/admin/queues/queue_health.hpp"
+#include "node/admin/health/queue_health.hpp"
 
 #include <algorithm>
 #include <tuple>

@@ -2,7 +2,7 @@
 
 #include "node/admin/common/list_cursor.hpp"
 #include "node/admin/common/shard_questions.hpp"
-#include "node/admin/queues/queue_details.hpp"
+#include "node/admin/survey/queue_details.hpp"
 
 #include <algorithm>
 #include <utility>

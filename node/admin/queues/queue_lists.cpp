@@ -1,8 +1,8 @@
 #include "node/admin/queues/queue_lists.hpp"
 
 #include "node/admin/common/cluster_names.hpp"
-#include "node/admin/queues/discard_views.hpp"
-#include "node/admin/queues/queue_health.hpp"
+#include "node/admin/health/discard_views.hpp"
+#include "node/admin/health/queue_health.hpp"
 
 #include <algorithm>
 #include <array>

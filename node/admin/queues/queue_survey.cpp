@@ -3,8 +3,8 @@
 #include "cluster/replica/time/clock_steps.hpp"
 #include "node/admin/common/list_cursor.hpp"
 #include "node/admin/common/shard_questions.hpp"
-#include "node/admin/queues/queue_details.hpp"
-#include "node/admin/queues/queue_health.hpp"
+#include "node/admin/survey/queue_details.hpp"
+#include "node/admin/health/queue_health.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -1,7 +1,7 @@
 // The pure rules for finding messages: error patterns, ids, text, and the shares of a scan.
-#include "node/admin/queues/error_summary.hpp"
-#include "node/admin/queues/message_match.hpp"
-#include "node/admin/queues/message_scan.hpp"
+#include "node/admin/messages/error_summary.hpp"
+#include "node/admin/messages/message_match.hpp"
+#include "node/admin/messages/message_scan.hpp"
 
 #include <doctest/doctest.h>
 

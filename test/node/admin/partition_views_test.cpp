@@ -1,7 +1,7 @@
 // The pure parts of what operators see of partitioned queues.
 #include "node/admin/doctor/partition_doctor.hpp"
 #include "node/admin/metrics/queue_figures.hpp"
-#include "node/admin/queues/message_reader.hpp"
+#include "node/admin/messages/message_reader.hpp"
 #include "node/admin/queues/queue_survey.hpp"
 
 #include <doctest/doctest.h>

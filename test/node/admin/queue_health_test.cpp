@@ -1,7 +1,7 @@
 // The verdict on a queue, its findings, and the shares of the limits on them.
-#include "node/admin/queues/health_findings.hpp"
-#include "node/admin/queues/queue_details.hpp"
-#include "node/admin/queues/queue_health.hpp"
+#include "node/admin/health/health_findings.hpp"
+#include "node/admin/survey/queue_details.hpp"
+#include "node/admin/health/queue_health.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Lists, history and audit lines as an operator sees them: functions of what was surveyed.
 #include "node/admin/common/audit_lines.hpp"
-#include "node/admin/queues/message_views.hpp"
+#include "node/admin/messages/message_views.hpp"
 #include "node/admin/queues/queue_lists.hpp"
 
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-#include "node/admin/common/stalled_delivery.hpp"
+#include "node/admin/health/stalled_delivery.hpp"
 
 #include <doctest/doctest.h>
 

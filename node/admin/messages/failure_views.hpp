@@ -1,9 +1,9 @@
 // Failed jobs in groups by their error: dead letters, and jobs that wait to retry. These views block their caller.
 #pragma once
 
-#include "node/admin/queues/message_match.hpp"
-#include "node/admin/queues/message_scan.hpp"
-#include "node/admin/queues/queue_survey.hpp"
+#include "node/admin/messages/message_match.hpp"
+#include "node/admin/messages/message_scan.hpp"
+#include "node/admin/survey/survey.hpp"
 
 #include <nlohmann/json.hpp>
 

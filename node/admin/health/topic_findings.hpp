@@ -2,7 +2,7 @@
 #pragma once
 
 #include "node/admin/doctor/doctor.hpp"
-#include "node/admin/queues/queue_survey.hpp"
+#include "node/admin/survey/survey.hpp"
 
 #include <cstdint>
 #include <vector>

@@ -1,4 +1,4 @@
-#include "node/admin/queues/message_reader.hpp"
+#include "node/admin/messages/message_reader.hpp"
 
 #include "cluster/queue/types/queue_limits.hpp"
 #include "node/base/text.hpp"

@@ -1,4 +1,4 @@
-#include "node/admin/queues/queue_details.hpp"
+#include "node/admin/survey/queue_details.hpp"
 
 #include "cluster/queue/types/compat/implied_rules.hpp"
 #include "node/admin/common/queue_partitions.hpp"

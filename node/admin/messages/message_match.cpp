@@ -1,10 +1,10 @@
-#include "node/admin/queues/message_match.hpp"
+#include "node/admin/messages/message_match.hpp"
 
 #include "actors/text/hex.hpp"
 #include "actors/text/typed_attributes.hpp"
 #include "actors/text/uuid.hpp"
 #include "cluster/queue/types/task.hpp"
-#include "node/admin/queues/error_summary.hpp"
+#include "node/admin/messages/error_summary.hpp"
 #include "node/base/text.hpp"
 
 #include <nlohmann/json.hpp>

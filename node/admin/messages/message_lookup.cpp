@@ -1,4 +1,4 @@
-#include "node/admin/queues/message_lookup.hpp"
+#include "node/admin/messages/message_lookup.hpp"
 
 #include "cluster/base/name_patterns.hpp"
 

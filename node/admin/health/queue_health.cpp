@@ -1,10 +1,11 @@
-#include "node/admin/queues/queue_health.hpp"
+#include "node/admin/health/queue_health.hpp"
 
 #include "actors/gateway/api/references.hpp"
 #include "node/admin/common/cluster_names.hpp"
-#include "node/admin/common/stalled_delivery.hpp"
-#include "node/admin/queues/discard_views.hpp"
-#include "node/admin/queues/queue_survey.hpp"
+#include "node/admin/health/stalled_delivery.hpp"
+#include "node/admin/health/discard_views.hpp"
+#include "node/admin/health/delivery_views.hpp"
+#include "node/admin/survey/survey.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>

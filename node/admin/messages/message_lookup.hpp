@@ -4,8 +4,8 @@
 // message.
 #pragma once
 
-#include "node/admin/queues/message_match.hpp"
-#include "node/admin/queues/message_scan.hpp"
+#include "node/admin/messages/message_match.hpp"
+#include "node/admin/messages/message_scan.hpp"
 
 namespace burrow {
 

@@ -2,7 +2,7 @@
 // concerns several queues, each gets a share, so that a deep queue cannot hide the others.
 #pragma once
 
-#include "node/admin/queues/message_reader.hpp"
+#include "node/admin/messages/message_reader.hpp"
 
 #include <functional>
 #include <span>

@@ -1,4 +1,4 @@
-#include "node/admin/queues/message_scan.hpp"
+#include "node/admin/messages/message_scan.hpp"
 
 #include "cluster/base/name_patterns.hpp"
 

@@ -1,7 +1,7 @@
 // Deletes the messages that a user has chosen, in whichever partition they are.
 #pragma once
 
-#include "node/admin/queues/message_scan.hpp"
+#include "node/admin/messages/message_scan.hpp"
 
 #include <nlohmann/json.hpp>
 

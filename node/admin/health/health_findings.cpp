@@ -1,8 +1,9 @@
-#include "node/admin/queues/health_findings.hpp"
+#include "node/admin/health/health_findings.hpp"
 
 #include "node/admin/common/cluster_names.hpp"
-#include "node/admin/queues/queue_health.hpp"
-#include "node/admin/queues/queue_survey.hpp"
+#include "node/admin/health/queue_health.hpp"
+#include "node/admin/health/delivery_views.hpp"
+#include "node/admin/survey/survey.hpp"
 
 #include <fmt/format.h>
 

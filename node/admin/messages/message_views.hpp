@@ -3,7 +3,7 @@
 #pragma once
 
 #include "cluster/base/limits.hpp"
-#include "node/admin/queues/message_lookup.hpp"
+#include "node/admin/messages/message_lookup.hpp"
 
 #include <nlohmann/json.hpp>
 

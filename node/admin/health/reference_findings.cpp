@@ -1,4 +1,4 @@
-#include "node/admin/queues/reference_findings.hpp"
+#include "node/admin/health/reference_findings.hpp"
 
 #include "actors/gateway/api/references.hpp"
 

@@ -1,4 +1,4 @@
-#include "node/admin/queues/topic_findings.hpp"
+#include "node/admin/health/topic_findings.hpp"
 
 #include "cluster/queue/types/subscription.hpp"
 

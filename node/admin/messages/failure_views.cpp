@@ -1,9 +1,9 @@
-#include "node/admin/queues/failure_views.hpp"
+#include "node/admin/messages/failure_views.hpp"
 
 #include "cluster/queue/types/queue_limits.hpp"
 #include "node/admin/common/cluster_names.hpp"
-#include "node/admin/queues/error_summary.hpp"
-#include "node/admin/queues/message_views.hpp"
+#include "node/admin/messages/error_summary.hpp"
+#include "node/admin/messages/message_views.hpp"
 
 #include <algorithm>
 #include <map>

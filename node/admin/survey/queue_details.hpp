@@ -2,7 +2,7 @@
 // /metrics and the view of one queue all use this reader, so their verdicts have the same inputs.
 #pragma once
 
-#include "node/admin/queues/queue_survey.hpp"
+#include "node/admin/survey/survey.hpp"
 
 #include <optional>
 #include <vector>

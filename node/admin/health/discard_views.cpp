@@ -1,4 +1,4 @@
-#include "node/admin/queues/discard_views.hpp"
+#include "node/admin/health/discard_views.hpp"
 
 #include "cluster/queue/types/discard_counts.hpp"
 #include "node/admin/common/cluster_names.hpp"

@@ -1,10 +1,10 @@
-#include "node/admin/queues/message_views.hpp"
+#include "node/admin/messages/message_views.hpp"
 
 #include "actors/text/base64.hpp"
 #include "actors/text/json_scan.hpp"
 #include "cluster/routing/summary_sum.hpp"
 #include "node/admin/common/cluster_names.hpp"
-#include "node/admin/queues/discard_views.hpp"
+#include "node/admin/health/discard_views.hpp"
 
 #include <fmt/ranges.h>
 

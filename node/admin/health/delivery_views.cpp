@@ -1,8 +1,8 @@
-#include "node/admin/queues/delivery_views.hpp"
+#include "node/admin/health/delivery_views.hpp"
 
 #include "cluster/queue/types/subscription.hpp"
 #include "node/admin/common/cluster_names.hpp"
-#include "node/admin/queues/queue_survey.hpp"
+#include "node/admin/survey/survey.hpp"
 
 #include <fmt/format.h>
 

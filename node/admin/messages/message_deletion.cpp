@@ -1,4 +1,4 @@
-#include "node/admin/queues/message_deletion.hpp"
+#include "node/admin/messages/message_deletion.hpp"
 
 #include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/queue/types/version.hpp"

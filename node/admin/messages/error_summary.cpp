@@ -1,4 +1,4 @@
-#include "node/admin/queues/error_summary.hpp"
+#include "node/admin/messages/error_summary.hpp"
 
 #include <algorithm>
 
