@@ -15,7 +15,7 @@ from support.burrow_node import BINARY, Checks, Client, Node
 from support.cli_run import cli
 from support.cluster_load import stored
 from support.ports import free_ports
-from support.waiting import wait
+from support.waiting import eventually, wait
 
 DAY = 86400
 FLAGS = ['--shards', '4', '--sqs', '127.0.0.1:0', '--sqs-account', 'shop']
@@ -82,6 +82,25 @@ def raised_ttl(node: Any) -> None:
             checks.equal(f'{days} days extend {queue}', days_left(node, queue), {'plain': days, 'own': 1, 'late': 5 + days})
 
 
+def shorter_retention(node: Any) -> None:
+    """The message is five days old, and comes from a queue that keeps 14."""
+    def keep(queue: str, days: int) -> None:
+        sqs.json('SetQueueAttributes', QueueUrl=queue, Attributes={'MessageRetentionPeriod': str(days * DAY)})
+
+    sqs = Sqs(node.http)
+    sqs.json('CreateQueue', QueueName='brief-dead')
+    arn = sqs.json('GetQueueAttributes', QueueUrl='brief-dead', AttributeNames=['QueueArn'])['Attributes']['QueueArn']
+    sqs.json('CreateQueue', QueueName='brief', Attributes={'RedrivePolicy': json.dumps({'deadLetterTargetArn': arn, 'maxReceiveCount': 1})})
+    import_lines(node, 'brief', json.dumps({'id': 'job', 'body': 'x', 'ttl': 9 * DAY, 'default_ttl': 14 * DAY}))
+    keep('brief', 4)
+    checks.equal('an imported message outlasts the same retention', days_left(node, 'brief'), {'job': 9})
+    for _ in range(2):
+        sqs.receive('brief', VisibilityTimeout=0)
+    checks.equal('and that of its dead-letter queue', eventually(lambda: days_left(node, 'brief-dead'), 20), {'job': 9})
+    configure(node, 'brief-dead', default_ttl=30 * DAY)
+    checks.equal('a longer one still extends it', days_left(node, 'brief-dead'), {'job': 25})
+
+
 def exported_fields(node: Any, size: int = 1) -> None:
     configure(node, 'aged', max_body=16 << 20)
     line = {'id': 'job', 'body': 'x' * size, 'ttl': DAY, 'default_ttl': 4 * DAY, 'original_deduplication_id': 'first'}
@@ -135,7 +154,7 @@ def recreation(node: Any) -> None:
     checks.equal('a group that holds messages does not move', spread('used'), [41, 0, 0, 0])
 
 
-CASES = dead_letters, raised_ttl, exported_fields, deduplication_ids, recreation
+CASES = dead_letters, raised_ttl, shorter_retention, exported_fields, deduplication_ids, recreation
 
 
 def one_node() -> None:

@@ -18,9 +18,10 @@ namespace burrow::queue {
 
 namespace {
 
-/// Lets an imported message follow the retention of its queue, counted from when its ttl began in the original.
-void continue_default_ttl(message& item, duration length) {
-  item.ttl_from = ttl_source::queue;
+/// Lets an imported message follow the retention of its queue, counted from when its ttl began in the original. The
+/// message can be older than that retention, which must therefore only extend the ttl that the import gave it.
+void continue_default_ttl(work& txn, message& item, duration length) {
+  item.ttl_from = txn.version() >= version_0_6 ? ttl_source::presumed : ttl_source::queue;
   if (item.expires == no_instant) return;
   const instant latest = std::max(item.created, item.hidden_until);
   item.ttl_restarted = std::max(instant{1}, std::min(item.expires - length, latest));
@@ -54,7 +55,7 @@ void describe(work& txn, const insert_request& request, const body_ref& body, ar
   }
   in.item.expires = after(in.item.ttl_start(), bounded_ttl(item.ttl, {}));
   if (txn.version() >= version_retention) in.item.ttl_from = ttl_source::own;
-  if (item.default_ttl) continue_default_ttl(in.item, *item.default_ttl);
+  if (item.default_ttl) continue_default_ttl(txn, in.item, *item.default_ttl);
 }
 
 errc insert_message(work& txn, queue_state& queue, const insert_request& request, const body_ref& body,

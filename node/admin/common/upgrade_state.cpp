@@ -50,6 +50,7 @@ constexpr versioned_feature versioned_features[] = {
     {8, "deleting chosen messages of a queue with require_receipt"},
     {8, "SQS receipt handles, ids and move tasks as on Amazon SQS"},
     {8, "fixes to the ttl of dead letters, imported messages, and queues or topics that are created again"},
+    {9, "pauses in exports, and a fix to the ttl of imported messages"},
 };
 
 template <class T>

@@ -176,6 +176,7 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
   }
   if (waits) keep_claim(m, before, t.now());
   if (version >= 5) m.ttl_from = item.ttl && !item.default_ttl ? ttl_source::own : ttl_source::queue;
+  if (version >= 9 && item.ttl && item.default_ttl) m.ttl_from = ttl_source::presumed;
   if (found) {
     ++m.revision;
     if (before.hidden_until != no_instant && m.hidden_until == no_instant) ++shown[t.ref];
