@@ -124,8 +124,25 @@ def reading(c, owner):
     checks.check('it names a node that is down', done.returncode == 8 and ' n2 ' in done.stdout and 'n3' in done.stderr, done)
 
 
+def kept_archive():
+    for flags, is_kept in ([], True), (['--log-audit-keep=365'], True), (['--log-audit-keep=365s'], False), (['--log-audit-keep=86400'], False):
+        with Node(arguments=['--shards=1', '--log-audit-size=1KiB', *flags]) as node:
+            node.start()
+            before = cli(node, 'doctor')
+            archive = node.data + '/audit-archive/'
+            os.mkdir(archive)
+            with open(archive + '20200101T000000.000000Z.log', 'wb') as old:
+                old.truncate(2 << 30)
+            found = [one['severity'] for one in admin(node).call('GET', '/admin/v1/doctor').json()['findings'] if one['check'] == 'audit']
+            checks.equal('doctor mentions only a large archive, and not as a fault', ('audit log' in before.stdout, found), (False, ['ok']))
+            for number in range(10):
+                succeeds(admin(node), 'POST', '/admin/v1/tenants', {'action': 'create', 'tenant': f't{number}'})
+            checks.equal(f'an old file after rotations with {flags}', (len(os.listdir(archive)) > 1, os.path.exists(old.name)), (True, is_kept))
+            checks.equal('only an ignored value warns', 'write 365d for days' in node.log_tail(10**9), is_kept and bool(flags))
+
+
 def rotation():
-    with Node(arguments=['--log-audit-size=2KiB']) as node:
+    with Node(arguments=['--log-audit-size=2KiB', '--log-audit-keep=90d']) as node:
         node.start()
         archive = node.data + '/audit-archive/'
         os.mkdir(archive)
@@ -170,6 +187,7 @@ def beside_logrotate() -> None:
 
 def main():
     rotation()
+    kept_archive()
     beside_logrotate()
     with Cluster(3, ['--shards', '4', '--auth', 'keys', '--http-dashboard', 'true', *ALLOW_RECEIVER]) as c:
         port, = free_ports(1)

@@ -4,6 +4,7 @@
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
 #include "node/admin/doctor/recent_counters.hpp"
+#include "node/base/files/audit_archive.hpp"
 #include "node/base/resource_usage.hpp"
 #include "node/base/resources/disk_reserve.hpp"
 #include "node/base/resources/file_guard.hpp"
@@ -42,6 +43,7 @@ class examiner {
 
   std::vector<finding> run() {
     disk();
+    audit_log();
     sync();
     files();
     clock();
@@ -77,6 +79,14 @@ class examiner {
                           : "free disk space: inserts are rejected");
     if (f.disk_free < 2 * low) return say(severity::warn, "disk", s.data, seen, "free disk space before inserts stop");
     say(severity::ok, "disk", s.data, seen);
+  }
+
+  /// Keeping the log is no fault. The check of the disk warns before the space runs out.
+  void audit_log() {
+    constexpr std::uint64_t large_bytes = 1ULL << 30U;
+    if (f.audit_bytes <= std::min(large_bytes, f.disk_total / 20)) return;
+    say(severity::ok, "audit", f.with.data, "the audit log and its archive take " + human_size(f.audit_bytes),
+        "move old files out of audit-archive, or limit their age, as with log.audit_keep = 365d");
   }
 
   void sync() {
@@ -340,6 +350,7 @@ doctor_facts machine_facts(const settings& with, bool disk_hung) {
   out.disk_used = disk.used;
   out.store_files = count_store_files(with.data);
   out.table_bytes = read_table_bytes(with.data);
+  out.audit_bytes = audit_log_bytes(with.data);
   struct statfs kind {};
   if (::statfs(with.data.c_str(), &kind) == 0) out.in_memory = kind.f_type == TMPFS_MAGIC || kind.f_type == RAMFS_MAGIC;
   // The rounds stop after sync_rounds_time, so only a single sync that exceeds disk.timeout reaches this limit.

@@ -38,6 +38,7 @@ struct doctor_facts {
   std::vector<std::string> ports_taken;   ///< of a stopped node: it could not start
   bool ports_known = true;                ///< false: nothing says which ones a stopped node has
   // The node or its directory.
+  std::uint64_t audit_bytes = 0;
   std::uint32_t format = 0;               ///< 0 = nothing stored yet
   std::string store_problem;              ///< the store does not open, and why
   bool restore_unfinished = false;

@@ -49,6 +49,17 @@ std::vector<std::string> archived_audit_files(const std::string& directory) {
   return paths;
 }
 
+std::uint64_t audit_log_bytes(const std::string& directory) {
+  auto paths = archived_audit_files(directory);
+  paths.push_back(directory + '/' + audit_file);
+  std::uint64_t total = 0;
+  for (const auto& path : paths) {
+    std::error_code cause;
+    if (const auto size = std::filesystem::file_size(path, cause); !cause) total += size;
+  }
+  return total;
+}
+
 result<void> rotate_audit_log(const std::string& directory, const audit_rotation& limits) {
   const auto path = directory + '/' + audit_file, archive = directory + '/' + audit_archive_directory;
   std::error_code cause;

@@ -24,5 +24,7 @@ struct audit_rotation {
 [[nodiscard]] result<void> rotate_audit_log(const std::string& directory, const audit_rotation& limits);
 /// The paths of the archived files, newest first.
 [[nodiscard]] std::vector<std::string> archived_audit_files(const std::string& directory);
+/// The size of the log and its archive, as far as they can be read.
+[[nodiscard]] std::uint64_t audit_log_bytes(const std::string& directory);
 
 } // namespace burrow

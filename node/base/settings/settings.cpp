@@ -334,6 +334,7 @@ class settings_reader {
   result<loaded_settings> finish() {
     if (const auto applied = apply_mode_defaults(out_); !applied) return applied.error();
     resolve_automatic_settings(out_, detect_resources(), read_volume_bytes(out_.values.data));
+    ignore_ambiguous_audit_keep();
     // Some clouds label zones in upper case, and nodes accept only lower case from each other.
     if (in_cluster(out_.values)) out_.values.zone = lower_case(out_.values.zone);
     for (const auto& wrong : check(out_.values)) {
@@ -363,9 +364,20 @@ class settings_reader {
   void set(const setting_row& row, const std::string& text, const std::string& where) {
     const auto wrong = set_value(row, out_.values, text);
     out_.sources[index_of(row.key)] = where;
+    if (row.key == "log.audit_keep") audit_keep_lacks_unit_ = parse_count(text).has_value();
     if (wrong.empty()) return;
     mistakes_.push_back(fmt::format("{}: {}", where, wrong));
     unread_.insert(row.key);
+  }
+
+  /// A small number was probably meant as days, and deleted entries cannot be recovered.
+  void ignore_ambiguous_audit_keep() {
+    auto& seconds = out_.values.log_audit_keep;
+    if (!audit_keep_lacks_unit_ || seconds == 0 || seconds >= 86'400) return;
+    out_.warnings.push_back(fmt::format("{0}: log.audit_keep = {1} has no unit, so no audit file is deleted; write "
+                                        "{1}d for days, or {1}s for seconds",
+                                        out_.source_of("log.audit_keep"), seconds));
+    seconds = 0;
   }
 
   void read_line(const setting_row& row, const std::string& raw, const std::string& where) {
@@ -390,6 +402,7 @@ class settings_reader {
   loaded_settings out_;
   std::vector<std::string> mistakes_;
   std::set<std::string_view> unread_; ///< keys whose value could not be read
+  bool audit_keep_lacks_unit_ = false;
 };
 
 } // namespace

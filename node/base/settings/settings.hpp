@@ -107,7 +107,7 @@ struct settings {
   std::string log_format = "text";
   bool log_access = false;
   bool log_audit = false;
-  std::uint64_t log_audit_size = 64ULL << 20U, log_audit_keep = 90ULL * 86'400;
+  std::uint64_t log_audit_size = 64ULL << 20U, log_audit_keep = 0;
   std::uint64_t metrics_queues = 1000, metrics_accounts = 1000;
   std::uint64_t scan_queues = 4000;
 };

@@ -295,7 +295,8 @@ const setting_row setting_rows[] = {
     {"log.audit_size", unit::bytes, &own::log_audit_size, 0, 1024 * gib, true,
      "Size at which audit.log moves into the directory audit-archive. 0 turns this off, for use with logrotate."},
     {"log.audit_keep", unit::seconds, &own::log_audit_keep, 0, 3660ULL * 86'400, true,
-     "Minimum time for which a file stays in audit-archive. Each rotation deletes the older ones. 0 keeps all."},
+     "Minimum time for which a file stays in audit-archive, such as 365d. Each rotation deletes the older ones. 0 "
+     "keeps all."},
     {"log.access", unit::flag, &own::log_access, 0, 0, true,
      "Log one line per request: client, method, path, status, seconds, bytes and request id. Query strings and bodies "
      "are never logged."},

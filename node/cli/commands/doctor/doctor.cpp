@@ -50,7 +50,7 @@ void print_findings(const cli_context& context, const cli_json& all) {
   for (const auto& one : all) {
     const bool fine = text_of(one, "severity") == "ok";
     const auto node = text_of(one, "node");
-    if (fine && of_cluster && node != "-" && !context.has("all"))
+    if (fine && of_cluster && node != "-" && !context.has("all") && one.value("advice", "").empty())
       ++in_order[node];
     else if (!fine || !context.quiet)
       print_finding(context, one, of_cluster);
