@@ -105,9 +105,9 @@ std::string add_issuer_entry(const oidc::json& entry, std::vector<oidc::issuer_c
   return {};
 }
 
-std::string check_issuer_files(const oidc::issuer_config& config) {
+std::string check_issuer_files(const oidc::issuer_config& config, const path_filter& skips) {
   for (const auto* const path : {&config.ca, &config.token_file, &config.secret_file}) {
-    if (path->empty()) continue;
+    if (path->empty() || (skips && skips(*path))) continue;
     const auto text = oidc::read_secret_file(*path);
     if (!text) return text.error().context;
     if (path == &config.ca && text->find("CERTIFICATE-----") == std::string::npos)
@@ -134,7 +134,7 @@ result<std::vector<oidc::issuer_config>> parse_oidc_issuers(std::string_view tex
   return issuers;
 }
 
-result<std::vector<oidc::issuer_config>> read_oidc_issuers(const std::string& path) {
+result<std::vector<oidc::issuer_config>> read_oidc_issuers(const std::string& path, const path_filter& skips) {
   const auto invalid = [](const std::string& reason) { return error{errc::config_invalid, "oidc.issuers: " + reason}; };
   if (const auto file = check_is_file(path); !file) return invalid(path + " is " + file.error().context);
   const auto text = read_text_file(path);
@@ -142,7 +142,7 @@ result<std::vector<oidc::issuer_config>> read_oidc_issuers(const std::string& pa
   auto issuers = parse_oidc_issuers(*text);
   if (!issuers) return invalid(path + ": " + issuers.error().context);
   for (const auto& config : *issuers)
-    if (const auto why = check_issuer_files(config); !why.empty()) return invalid(config.name + ": " + why);
+    if (const auto why = check_issuer_files(config, skips); !why.empty()) return invalid(config.name + ": " + why);
   return issuers;
 }
 

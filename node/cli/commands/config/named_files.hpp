@@ -10,7 +10,7 @@ namespace burrow {
 
 struct file_findings {
   std::vector<std::string> errors;
-  std::vector<std::string> warnings; ///< about files that are read only for a backup, and so can be supplied later
+  std::vector<std::string> warnings; ///< about files of another machine, and those that are read only for a backup
 };
 
 [[nodiscard]] file_findings check_named_files(const settings& config);
