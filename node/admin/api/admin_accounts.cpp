@@ -44,7 +44,9 @@ json endpoints_json(admin_context& admin, const admin_request& request, const st
           {"account_number", tenant && !is_open ? json(std::to_string(tenant->number)) : json()},
           {"sqs_account", is_open ? json(config.sqs_account) : json()},
           {"region", config.sqs_region == "client" ? settings{}.sqs_region : config.sqs_region},
-          {"urls", std::move(urls)}};
+          {"urls", std::move(urls)},
+          {"role", request.viewer ? json(identity::to_string(request.viewer->role)) : json()},
+          {"version", admin.facts.version->in_force()}};
 }
 
 } // namespace

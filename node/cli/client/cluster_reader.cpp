@@ -3,10 +3,23 @@
 #include "actors/gateway/api/names.hpp"
 #include "cluster/queue/types/subscription.hpp"
 #include "node/base/text.hpp"
+#include "node/cli/client/managed_queues.hpp"
 
 #include <set>
 
 namespace burrow {
+namespace {
+
+std::vector<cli_json> subscriptions_with_account(const cli_json& subscriptions, const std::string& account) {
+  std::vector<cli_json> out;
+  for (const auto& subscription : subscriptions) {
+    out.push_back(cli_json::object({{"account", account}}));
+    out.back().update(subscription);
+  }
+  return out;
+}
+
+} // namespace
 
 cli_json read_all(cli_client& client, const std::string& target, json_shape list) {
   auto all = cli_json::array();
@@ -48,15 +61,21 @@ account_listing read_account(cli_client& client, const std::string& account) {
     if (count_in(item, "schedules") > 0) out.scheduled.push_back(id);
     if (queue::looks_like_delivery_queue(id)) possible_sources.insert(id.substr(0, id.rfind('@')));
   });
-  for (const auto& source : possible_sources) {
-    if (!name_problem(source).empty()) continue;
-    for (auto& subscription : read_subscriptions(client, {account, source})) {
-      configured.erase(text_of(subscription, "delivery_queue"));
-      out.subscriptions.push_back(std::move(subscription));
-    }
-  }
+  for (const auto& source : possible_sources)
+    if (name_problem(source).empty()) add_subscriptions_of(client, {account, source}, out);
+  for (const auto& subscription : out.subscriptions) configured.erase(text_of(subscription, "delivery_queue"));
   for (const auto& queue : configured) out.configured.push_back(account + '/' + queue);
   return out;
+}
+
+void add_subscriptions_of(cli_client& client, const named_queue& source, account_listing& listing) {
+  const auto reply = client.send("GET", source.path() + "/~subscriptions", {.expected = {403}});
+  if (is_unmanaged(client, reply)) {
+    listing.unmanaged.insert(source.account + '/' + source.name);
+    return;
+  }
+  for (auto& subscription : subscriptions_with_account(json_of(reply, json_array), source.account))
+    listing.subscriptions.push_back(std::move(subscription));
 }
 
 cli_json read_stats(cli_client& client, const named_queue& target) {
@@ -64,12 +83,7 @@ cli_json read_stats(cli_client& client, const named_queue& target) {
 }
 
 std::vector<cli_json> read_subscriptions(cli_client& client, const named_queue& source) {
-  std::vector<cli_json> out;
-  for (const auto& subscription : client.get(source.path() + "/~subscriptions", json_array)) {
-    out.push_back(cli_json::object({{"account", source.account}}));
-    out.back().update(subscription);
-  }
-  return out;
+  return subscriptions_with_account(client.get(source.path() + "/~subscriptions", json_array), source.account);
 }
 
 std::vector<cli_json> read_schedules(cli_client& client, const named_queue& target, bool with_messages) {

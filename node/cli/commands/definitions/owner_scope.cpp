@@ -1,5 +1,6 @@
 #include "node/cli/commands/definitions/owner_scope.hpp"
 
+#include "cluster/queue/types/subscription.hpp"
 #include "node/base/text.hpp"
 
 #include <algorithm>
@@ -39,10 +40,14 @@ account_listing read_own_account(cli_client& client, const std::string& account)
     known.insert({text_of(subscription, "source"), text_of(subscription, "delivery_queue")});
   for (const auto& name : listing.queues) {
     const auto source = named_queue::split(name);
-    if (known.contains(source.name)) continue;
-    for (auto& subscription : read_subscriptions(client, source))
-      listing.subscriptions.push_back(std::move(subscription));
+    if (!known.contains(source.name)) add_subscriptions_of(client, source, listing);
   }
+  auto& unmanaged = listing.unmanaged;
+  std::erase_if(listing.configured, [&](const std::string& name) { return unmanaged.contains(name); });
+  std::erase_if(listing.scheduled, [&](const std::string& name) { return unmanaged.contains(account + '/' + name); });
+  // No export has these.
+  std::erase_if(unmanaged,
+                [](const std::string& name) { return queue::is_reserved_for_delivery(named_queue::split(name).name); });
   return listing;
 }
 

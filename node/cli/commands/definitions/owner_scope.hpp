@@ -7,7 +7,8 @@
 
 namespace burrow {
 
-/// Like read_account(), but also finds the subscriptions whose delivery queues are outside the key's patterns.
+/// Like read_account(), but also finds the subscriptions whose delivery queues are outside the key's patterns,
+/// and all unmanaged queues.
 [[nodiscard]] account_listing read_own_account(cli_client& client, const std::string& account);
 
 /// Fails if the file has tenants, keys, or items of another account.

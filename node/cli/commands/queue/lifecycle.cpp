@@ -4,6 +4,7 @@
 #include "cluster/queue/types/subscription.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/client/cluster_reader.hpp"
+#include "node/cli/client/managed_queues.hpp"
 #include "node/cli/names/reference_check.hpp"
 #include "node/cli/output/subscription_output.hpp"
 #include "node/server/dialects.hpp"
@@ -149,7 +150,7 @@ void find_subscription_effects(cli_client& client, const named_queue& target, co
 }
 
 void find_deletion_effects(cli_client& client, const named_queue& target, deletion_effects& effects) {
-  const auto listing = read_account(client, target.account);
+  auto listing = read_account(client, target.account);
   find_subscription_effects(client, target, listing, effects);
   if (std::ranges::count(listing.scheduled, target.name) > 0)
     for (const auto& one : read_schedules(client, target, false))
@@ -157,11 +158,20 @@ void find_deletion_effects(cli_client& client, const named_queue& target, deleti
   const auto& configured = listing.configured;
   for (std::size_t i = 0; i < std::min(configured.size(), searched_rules_max); ++i) {
     const named_queue source{target.account, configured[i].substr(target.account.size() + 1)};
-    const auto stored = client.get(source.path() + "/~settings", "paused");
+    if (queue::is_reserved_for_delivery(source.name)) continue; // of an unmanaged queue
+    const auto reply = client.send("GET", source.path() + "/~settings", {.expected = {403}});
+    if (is_unmanaged(client, reply)) {
+      listing.unmanaged.insert(configured[i]);
+      continue;
+    }
+    const auto stored = json_of(reply, "paused");
     if (source.name == target.name) effects.contents.emplace_back("its settings");
     if (const auto& rule = stored.at("dead_letter"); rule.is_object() && rule.at("queue") == target.name)
       effects.references.push_back(fmt::format("the queue {} sends its dead letters to it", source.name));
   }
+  if (!listing.unmanaged.empty())
+    effects.references.push_back(
+        fmt::format("perhaps {} that you cannot manage", human_count(listing.unmanaged.size(), "queue")));
   if (configured.size() > searched_rules_max)
     effects.references.push_back(fmt::format("perhaps the dead-letter rules of {}, which were not read",
                                              human_count(configured.size() - searched_rules_max, "more queue")));

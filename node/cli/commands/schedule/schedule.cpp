@@ -7,6 +7,7 @@
 #include "node/base/files/document.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/client/cluster_reader.hpp"
+#include "node/cli/client/managed_queues.hpp"
 #include "node/cli/names/reference_check.hpp"
 #include "node/cli/commands/command.hpp"
 
@@ -183,6 +184,15 @@ void select_schedules_to_resume(std::vector<cli_json>& all) {
   std::erase_if(all, [&](const cli_json& item) { return item.at("paused") == false || is_held_alone(item); });
 }
 
+void omit_unmanaged_schedules(cli_client& client, std::vector<cli_json>& all) {
+  const auto queue_of = [](const cli_json& item) { return text_of(item, "account") + '/' + text_of(item, "queue"); };
+  std::set<std::string> names;
+  for (const auto& item : all) names.insert(queue_of(item));
+  std::erase_if(names, [&](const std::string& name) { return !is_unmanaged(client, named_queue::split(name)); });
+  std::erase_if(all, [&](const cli_json& item) { return names.contains(queue_of(item)); });
+  warn_of_unmanaged(names);
+}
+
 int set_schedules_paused(const cli_context& context, bool paused) {
   if (context.has("all") == (context.words.size() == 2))
     throw cli_failure(exit_usage, "specify either ACCOUNT/QUEUE NAME or --all");
@@ -196,6 +206,7 @@ int set_schedules_paused(const cli_context& context, bool paused) {
   auto all = schedules_in_scope(context, client);
   // An operator's pause also replaces that of an application.
   if (!paused) select_schedules_to_resume(all);
+  if (context.target.name.empty()) omit_unmanaged_schedules(client, all);
   const auto question = fmt::format("This {} {}.", paused ? "pauses" : "resumes", human_count(all.size(), "schedule"));
   if (!all.empty()) confirm(context, question);
   for (auto& item : all) {

@@ -7,6 +7,7 @@
 #include "cluster/queue/types/subscription.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/client/cluster_reader.hpp"
+#include "node/cli/client/managed_queues.hpp"
 #include "node/cli/output/subscription_output.hpp"
 #include "node/cli/output/progress.hpp"
 #include "node/cli/names/reference_check.hpp"
@@ -129,6 +130,7 @@ std::vector<cli_json> subscriptions_in_scope(const cli_context& context, cli_cli
   std::uint64_t done = 0;
   for (const auto& account : accounts) {
     auto listing = read_account(client, account);
+    warn_of_unmanaged(listing.unmanaged);
     std::ranges::move(listing.subscriptions, std::back_inserter(all));
     bar.show(++done, accounts.size());
   }
