@@ -68,7 +68,10 @@ def pauses(node: Node | Member) -> None:
     before = cli(node, 'export').stdout
     operator('pause')
     during = cli(node, 'export')
-    checks.check("an export omits an operator's pause, and says so", during.stdout == before and 'omits' in during.stderr, during)
+    exported = json.loads(during.stdout)
+    fields = [item.pop('create_paused', None) for section in ('queues', 'schedules') for item in exported[section] if item['queue'] == 'held/q']
+    checks.equal("an operator's pause adds only one field to an export", (fields, exported), (['take', True], json.loads(before)))
+    fails(checks, 'which matches its own node', apply(node, during.stdout), 0, 'no changes')
     fails(checks, 'the pause is a difference', apply(node, before), 8, '--accept-pauses')
     fails(checks, 'which a flag accepts', apply(node, before, '--accept-pauses'), 0, 'stays paused')
     checks.equal('it stays', paused(), (True, True))
@@ -86,6 +89,36 @@ def pauses(node: Node | Member) -> None:
         done = apply(node, json.dumps(new, sort_keys=sort_keys))
         checks.equal('a new one does', (done.returncode, paused()[1]), (0, False))
     fails(checks, 'a later revision', apply(node, HEAD + 'revision: 2'), 2, 'line 2')
+
+
+def moved_pauses(node: Node | Member) -> None:
+    def definitions(of: Node | Member) -> list[Any]:
+        exported = as_operator(of, 'export')
+        return [item for section in ('queues', 'schedules') for item in exported[section] if item['queue'].startswith('moved/')]
+
+    def paused_schedules() -> list[str]:
+        return [one['name'] for one in as_operator(empty, 'schedule', 'list', 'moved') if one['paused']]
+    apply(node, HEAD + """queues: [{queue: moved/half, settings: {paused: {insert: true}}}]
+schedules: [{queue: moved/q, name: billing, every: 1h}, {queue: moved/q, name: reports, every: 1h}]""")
+    for words in 'queue pause moved/q', 'queue pause moved/half --take', 'schedule pause moved/q billing', 'schedule pause moved --all --yes':
+        as_operator(node, *words.split())
+    file = cli(node, 'export').stdout
+    with Node(arguments=['--shards', '2']) as empty:
+        empty.start()
+        fails(checks, 'an export is applied to an empty node', apply(empty, file), 0, 'paused for takes')
+        checks.equal('its queue is paused', call(empty, 'GET', 'moved/q/~settings').json()['paused'], {'insert': True, 'take': True})
+        checks.equal('and its schedules', paused_schedules(), ['billing', 'reports'])
+        checks.equal("as an operator's pauses", definitions(empty), definitions(node))
+        as_operator(empty, 'schedule', 'resume', '--all', '--yes')
+        as_operator(empty, 'queue', 'resume', 'moved/q')
+        fails(checks, 'the file does not pause again', apply(empty, file), 0, 'no changes')
+        checks.equal('resume --all has left the pause by name', paused_schedules(), ['billing'])
+        written = HEAD + 'queues: [{queue: moved/t, sns: {}}]\nschedules: [{queue: moved/t, name: typed, every: 1h, create_paused: yes}]'
+        fails(checks, 'a wrong value', apply(empty, written.replace('yes', 'take')), 2, 'create_paused must be')
+        apply(empty, written)
+        checks.equal('the field can be written by hand', paused_schedules(), ['billing', 'typed'])
+    for queue in 'q', 'half':
+        cli(node, 'queue', 'delete', f'moved/{queue}', '--yes').check_returncode()
 
 
 def references(node: Node | Member) -> None:
@@ -107,9 +140,12 @@ schedules: [{{queue: shop/events, name: s, every: 1h}}]
         done = apply(node, file, '--prune', *flags)
         checks.check(f'references are reported with {flags}', done.returncode == 0 and all(text in done.stderr for text in expected), done)
     fails(checks, '--prune keeps the queues that they need', apply(node, file, '--prune'), 0, 'no changes')
-    for name in 'audti', 'failed':
-        call(node, 'DELETE', f'shop/{name}/~settings')
-    fails(checks, 'deleted ones are created again', apply(node, file), 0, 'applied 2 changes')
+    call(node, 'DELETE', 'shop/audti/~settings')
+    done = apply(node, cli(node, 'export').stdout)
+    checks.check('an export only warns of a deleted target',
+                 (done.returncode, done.stdout, done.stderr.count('shop/audti')) == (0, 'no changes\n', 1), done)
+    call(node, 'DELETE', 'shop/failed/~settings')
+    fails(checks, 'a file written by hand creates deleted ones again', apply(node, file), 0, 'applied 2 changes')
     exported = as_operator(node, 'export')
     checks.equal('an ARN reads back', {one['queue'] for one in exported['subscriptions']}, {arn, 'jobs', 'audti'})
     checks.equal('the schedule is on the topic', exported['schedules'][0]['queue'], 'shop/events:topic')
@@ -181,6 +217,9 @@ schedules: [{queue: shop/mail, name: s, every: 1h}]
         exported = cli(node, 'export', **options).stdout
         checks.check('its export has only its own', 'shop/exact' in exported and invisible not in exported, exported)
         fails(checks, 'and matches', apply(node, exported, '--prune', **options), 0, 'no changes')
+    cli(node, 'queue', 'pause', 'shop/mail', **team).check_returncode()
+    fails(checks, "an owner's export has its pause", cli(node, 'export', **team), 0, '"create_paused": true')
+    cli(node, 'queue', 'resume', 'shop/mail', **team).check_returncode()
     hidden = 'queues: [{queue: shop/hr, sns: {}}]\nsubscriptions: [{source: shop/hr, queue: mail-hr, sns: {}}]'
     apply(node, HEAD + hidden).check_returncode()
     fails(checks, 'the target of a hidden topic stays', apply(node, file, '--prune', **team), 0, 'shop/mail-hr is kept')
@@ -189,7 +228,7 @@ schedules: [{queue: shop/mail, name: s, every: 1h}]
 def one_node() -> None:
     with Node(arguments=['--shards', '2']) as node:
         node.start()
-        for case in values, pauses, references, stable_sources:
+        for case in values, pauses, moved_pauses, references, stable_sources:
             case(node)
 
 
@@ -202,7 +241,7 @@ def owners() -> None:
 def three_nodes() -> None:
     with tempfile.TemporaryDirectory() as directory:
         burrow('cert', 'ca', '--out', directory).check_returncode()
-        for auth, cases in ('none', [values, pauses, references, stable_sources]), ('keys', [owner_files]):
+        for auth, cases in ('none', [values, pauses, moved_pauses, references, stable_sources]), ('keys', [owner_files]):
             with Cluster(arguments=['--shards', '2', '--auth', auth, '--secret-key-file', f'{directory}/secret-keys']) as cluster:
                 cluster.form()
                 cluster.wait(cluster.settled, 120, 'three voters')
@@ -211,6 +250,7 @@ def three_nodes() -> None:
 
 
 def named_files() -> None:
+    pipeline_code = 2 if pathlib.Path('/var/lib/burrow').exists() else 0
     with tempfile.TemporaryDirectory() as directory:
         def config_check(text: str, *flags: str) -> Any:
             pathlib.Path(directory, 'conf').write_text(text + '\n')
@@ -228,6 +268,12 @@ def named_files() -> None:
             for name in 'missing', 'broken':
                 fails(checks, f'but not if it is {name}', config_check(text + name), 2, name)
             fails(checks, 'unless files are skipped', config_check(text + 'missing', '--skip-files'), 0, 'valid')
+            fails(checks, 'a pipeline lacks its directory', config_check(text + 'absent/file'), pipeline_code, 'absent/file')
+            fails(checks, 'a node must have it', config_check(f'data = .\n{text}absent/file'), 2, 'absent/file')
+        fails(checks, 'another missing file stays an error', config_check('tls.key = absent/key\ntls.certificate = missing'), 2, 'missing')
+        pathlib.Path(directory, 'issuers').write_text('[{name: corp, url: "https://id.example", audience: burrow, ca: absent/ca}]')
+        fails(checks, 'the file of an issuer', config_check('auth = keys,oidc\nsecret_key_file = secret-keys\noidc.issuers = issuers'),
+              pipeline_code, 'absent/ca')
         fails(checks, 'a file for backups', config_check(f'backup.key_file = {directory}/missing'), 0, 'warning: backup.key_file')
 
 

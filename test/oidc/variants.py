@@ -3,12 +3,13 @@ import json
 import re
 import shlex
 import socket
+from typing import Any
 
 from oidc.setting import Setting, admin, checks, create_key, findings, new_setting
 from oidc.sign_in import Visitor
 from oidc.sts import assume, use
 from support.burrow_node import ROOT, Client
-from support.cli_run import cli
+from support.cli_run import burrow, cli
 from support.manual_pages import read
 from support.oidc_issuer import CLIENT_ID, Issuer, Json, SigningKey
 from support.waiting import eventually, wait
@@ -120,8 +121,30 @@ def two_groups(site: Setting, zaqar: int) -> None:
     def shows_targets() -> list[bool]:
         return ['orders2' in json.dumps(row) for row in rows() if 'subscription' in row]
     checks.check('only the queues that the person owns show their targets', eventually(lambda: shows_targets() == [False, True]), rows())
+    commands_of_two_groups(site, owner, token)
     admin(node, 'keys', action='disable', id=bills)
     checks.check('a disabled key adds nothing', 'bills' not in listed())
+
+
+def commands_of_two_groups(site: Setting, owner: Client, both: str) -> None:
+    """What the owner of `orders*` can do still works if it may also read `bills*`."""
+    def run(token: str, words: str, stdin: str = '') -> Any:
+        return burrow(*words.split(), stdin=stdin, env={'BURROW_ENDPOINT': f'http://127.0.0.1:{site.node.http}',
+                                                        'BURROW_KEY_FILE': site.write('token', token)})
+    for queue in ('bills', 'bills2', 'orders', 'orders-old'):
+        owner.call('PUT', f'/v1.0/shop/{queue}/~settings', {'retry_delay': 5})
+        owner.call('PUT', f'/v1.0/shop/{queue}/~schedules/s', {'every': 86400, 'message': {}})
+    sales, finance = (site.issuer.token('gil', groups=[group]) for group in ('sales', 'finance'))
+    exported = run(both, 'export')
+    checks.equal('the export is that of the owner', (exported.returncode, exported.stdout), (0, run(sales, 'export').stdout))
+    checks.equal('it names what it omits', re.findall(r'(\S+) is left out', exported.stderr), ['shop/bills', 'shop/bills2'])
+    checks.equal('it is applied', run(both, 'apply -f - --prune --yes', exported.stdout).stdout, 'no changes\n')
+    checks.equal('but not to a queue that is only read', run(both, 'apply -f - --yes', exported.stdout.replace('orders-old', 'bills2')).returncode, 4)
+    for words in ('export', 'subscription list shop', 'schedule pause shop --all --yes', 'queue delete shop/orders-old --yes'):
+        checks.equal(f'{words} works, but not for the reader', [run(token, words).returncode for token in (finance, both)], [4, 0])
+    checks.equal('only its own schedule is paused',
+                 [owner.call('GET', f'/v1.0/shop/{queue}/~schedules/s').json()['paused'] for queue in ('bills', 'orders')], [False, True])
+    checks.equal('the other queue is refused by name', run(both, 'schedule pause shop/bills --all --yes').returncode, 4)
 
 
 # The claims that each provider documents: those of a member, and what differs for a stranger.

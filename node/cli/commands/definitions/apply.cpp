@@ -12,8 +12,10 @@
 #include "node/base/text.hpp"
 #include "node/cli/client/cluster_reader.hpp"
 #include "node/cli/client/keys.hpp"
+#include "node/cli/client/managed_queues.hpp"
 #include "node/cli/output/progress.hpp"
 #include "node/cli/commands/definitions/apply_check.hpp"
+#include "node/cli/commands/definitions/creation_pauses.hpp"
 #include "node/cli/commands/definitions/definitions.hpp"
 #include "node/cli/commands/definitions/file_references.hpp"
 #include "node/cli/commands/definitions/kept_settings.hpp"
@@ -79,6 +81,14 @@ class definitions_reader {
 
   /// After read(): the version of the queue machine.
   [[nodiscard]] std::uint64_t version() const { return facts_.version; }
+
+  /// For a tenant, version() presumes the newest. This is 0 instead if the node is too old to tell a tenant.
+  std::uint64_t read_exact_version() {
+    return own_account_.empty() ? facts_.version : count_in(client_.get("/admin/v1/endpoints", "urls"), "version");
+  }
+
+  /// After read(): ACCOUNT/QUEUE of the queues that were left out, because the caller may only read them.
+  [[nodiscard]] const std::set<std::string>& unmanaged() const { return unmanaged_; }
 
   /// After read(): the messages in the backlogs of all subscriptions.
   [[nodiscard]] std::uint64_t undelivered() const { return undelivered_; }
@@ -149,6 +159,7 @@ class definitions_reader {
       if (facts_.deleted_tenants.contains(account)) continue;
       const auto listing = is_operator ? read_account(client_, account) : read_own_account(client_, account);
       facts_.queues.insert(listing.queues.begin(), listing.queues.end());
+      unmanaged_.insert(listing.unmanaged.begin(), listing.unmanaged.end());
       configured_.insert(configured_.end(), listing.configured.begin(), listing.configured.end());
       for (const auto& queue : listing.scheduled) {
         for (const auto& schedule : read_schedules(client_, {account, queue}, true)) {
@@ -181,6 +192,7 @@ class definitions_reader {
   apply_facts facts_;
   std::string own_account_;
   std::vector<std::string> configured_; ///< ACCOUNT/QUEUE
+  std::set<std::string> unmanaged_;
   std::uint64_t undelivered_ = 0;
 };
 
@@ -192,13 +204,14 @@ void note_subscriptions_of_other_apis(const definitions& all) {
 }
 
 void note_exported_pauses(const definitions& all) {
-  const auto note_omitted = [](const char* kind, const std::string& name) {
-    fmt::print(stderr, "note: an operator has paused {} {}; the export omits that pause\n", kind, one_line(name, 200));
-  };
-  for (const auto& [name, settings] : all.queues.value())
-    if (has_held_pause(settings)) note_omitted("queue", name);
-  for (const auto& [name, schedule] : all.schedules.value())
-    if (schedule.contains("hold")) note_omitted("schedule", name);
+  for (const auto& pause : operator_pauses(all)) {
+    const auto& name = pause.first;
+    fmt::print(stderr, "note: an operator has paused {} {}; {}\n",
+               all.queues.value().contains(name) ? "queue" : "schedule", one_line(name, 200),
+               all.creation_pauses.contains(name)
+                   ? "where it does not exist, the file creates it paused"
+                   : "the export omits that pause until the upgrade to 0.6.0 is finalized");
+  }
   for (const auto& [name, subscription] : all.subscriptions.value())
     if (subscription.at("paused") == true)
       fmt::print(stderr, "note: subscription {} is exported as paused, so applying the file pauses it\n",
@@ -218,6 +231,8 @@ int export_definitions(const cli_context& context) {
   cli_client client(context);
   definitions_reader reader(client, !context.quiet);
   auto all = reader.read();
+  warn_of_unmanaged(reader.unmanaged());
+  if (reader.read_exact_version() >= queue::version_0_6) all.creation_pauses = operator_pauses(all);
   if (!context.quiet) note_exported_pauses(all);
   // Until the upgrade is finalized, 0.2.0 can still read the file.
   if (reader.version() < queue::version_schedules && all.schedules.value().empty()) all.schedules.reset();
@@ -282,7 +297,9 @@ void save_new_secret(const cli_context& context, const apply_step& step, const c
 int run_apply_step(const cli_context& context, cli_client& client, const apply_step& step) {
   // Repeating a POST whose outcome is unknown could create a second key.
   client.retry(step.method == "POST" ? cli_client::retries::refusals : cli_client::retries::all);
-  const auto reply = client.send(step.method, step.path, {.json = step.body});
+  request_options request{.json = step.body};
+  if (!step.preference.empty()) request.headers.emplace_back("Prefer", step.preference);
+  const auto reply = client.send(step.method, step.path, std::move(request));
   if (step.method != "POST") return exit_done;
   const auto done = json_of(reply, step.kind == "subscription" ? "id" : "missing");
   save_new_secret(context, step, done);
@@ -412,7 +429,8 @@ int apply_definitions(const cli_context& context) {
   for (const auto* const notes : {&references.notes, &omitted})
     plan.notes.insert(plan.notes.end(), notes->begin(), notes->end());
   print_apply_plan(context, plan);
-  for (const auto& warning : references.warnings) fmt::print(stderr, "warning: {}\n", one_line(warning, 1500));
+  for (const auto& warning : reference_warnings(references, plan))
+    fmt::print(stderr, "warning: {}\n", one_line(warning, 1500));
   if (is_tenant) check_queue_rights(client, plan);
   if (const auto refused = find_refused_step(current, facts, plan))
     throw cli_failure(refused->code, refused_step_text(*refused));
@@ -456,12 +474,13 @@ result<void> apply_unattended(cli_client& client, definitions wanted, const std:
   const auto current = reader.read();
   const auto facts = reader.read_facts();
   const auto references = resolve_file_references(client, current, facts.queues, wanted);
-  for (const auto& warning : references.warnings) spdlog::warn("definitions: {}", one_line(warning, 1500));
   for (const auto& note : references.notes) spdlog::info("definitions: {}", one_line(note, 1500));
   const std::int64_t planned_unix = std::time(nullptr);
   auto plan = plan_apply(current, wanted,
                          {false, !keys_to.empty(), planned_unix, facts.version >= identity::version_aliases,
                           facts.serves_zaqar, facts.queues});
+  for (const auto& warning : reference_warnings(references, plan))
+    spdlog::warn("definitions: {}", one_line(warning, 1500));
   if (const auto refused = find_refused_step(current, facts, plan))
     return error{errc::config_invalid, refused_step_text(*refused)};
   for (const auto& warning : plan.warnings) spdlog::warn("definitions: {}", one_line(warning, 400));

@@ -5,6 +5,7 @@
 #include "actors/text/timestamp.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 #include "node/base/text.hpp"
+#include "node/cli/commands/definitions/creation_pauses.hpp"
 #include "node/cli/commands/definitions/definitions.hpp"
 #include "node/cli/commands/definitions/kept_settings.hpp"
 #include "node/cli/commands/definitions/schedule_definitions.hpp"
@@ -335,7 +336,7 @@ void plan_queues(const definitions& current, const definitions& wanted, const ap
     if (options.prune && partitions_in(entry.second) > 1)
       plan.warnings.push_back(
           fmt::format("queue {} is not in the file, but its settings stay, because it has partitions", entry.first));
-    else if (options.prune && has_held_pause(entry.second))
+    else if (options.prune && !held_directions(entry.second).empty())
       plan.kept_pauses.push_back(fmt::format(
           "queue {0} is not in the file, but its settings stay until burrow queue resume {0}", entry.first));
     else if (options.prune && current.shared_sources.contains(entry.first))
@@ -362,6 +363,7 @@ void plan_queues(const definitions& current, const definitions& wanted, const ap
     const bool exists = found != current.queues->end();
     auto body = exists ? keeping_partitions(name, found->second, settings, plan) : settings;
     if (exists) body = with_kept_settings(name, found->second, std::move(body), plan);
+    if (exists) keep_holds(wanted, name, found->second, body, plan);
     if (name.ends_with(".fifo") && is_ordered_by_name(name, body, current, wanted, options))
       body.emplace("groups", "fifo");
     if (name.ends_with(".fifo") && !body.contains("groups"))
@@ -547,11 +549,16 @@ void plan_missing_receivers(const definitions& current, const definitions& wante
   if (!current.queues || !current.subscriptions) return;
   std::set<std::string> written;
   for (const auto& step : plan.steps) written.insert(step.name);
+  const auto restored = receivers_to_restore(current, wanted);
   for (const auto& [name, referrer] : queues_needing_settings(current, wanted)) {
     const bool has_settings =
         current.queues->contains(name) || current.shared_sources.contains(name) || written.contains(name);
     const bool referrer_exists = current.queues->contains(referrer) || current.subscriptions->contains(referrer);
     if (has_settings || !referrer_exists || written.contains(referrer) || name.ends_with(sns_topic_suffix())) continue;
+    if (!restored.contains(name) && !options.existing_queues.contains(name)) {
+      plan.deleted_receivers.insert(name);
+      continue;
+    }
     apply_json body;
     body["labels"][registered_label] = "true";
     if (name.ends_with(".fifo") && is_ordered_by_name(name, body, current, wanted, options)) body["groups"] = "fifo";
@@ -579,6 +586,7 @@ apply_plan plan_apply(const definitions& current, const definitions& wanted, con
   plan_missing_receivers(current, wanted, options, plan);
   postpone_ends_of_topics(current, plan);
   plan_schedules(current, wanted, plan);
+  plan_creation_pauses(wanted, plan);
   plan_keys(current, wanted, options, plan);
   auto& reports = options.accepts_pauses ? plan.notes : plan.warnings;
   reports.insert(reports.end(), plan.kept_pauses.begin(), plan.kept_pauses.end());

@@ -12,6 +12,7 @@
 #include "node/base/files/document.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/commands/definitions/aws_definitions.hpp"
+#include "node/cli/commands/definitions/creation_pauses.hpp"
 #include "node/cli/commands/definitions/file_references.hpp"
 #include "node/cli/commands/definitions/kept_settings.hpp"
 #include "node/cli/commands/definitions/schedule_definitions.hpp"
@@ -43,8 +44,11 @@ definition key_defaults() {
           {"expires", nullptr}, {"disabled", false}};
 }
 definition queue_defaults() {
-  return {
-      {"queue", ""}, {"settings", definition::object()}, {"sqs", definition::object()}, {"sns", definition::object()}};
+  return {{"queue", ""},
+          {"settings", definition::object()},
+          {"sqs", definition::object()},
+          {"sns", definition::object()},
+          {creation_pause_field, nullptr}};
 }
 definition subscription_defaults() {
   definition all{{"source", ""},           {"url", nullptr},
@@ -61,7 +65,7 @@ definition subscription_defaults_and(std::initializer_list<const char*> fields) 
   return all;
 }
 definition schedule_defaults() {
-  definition out{{"queue", ""}, {"name", ""}};
+  definition out{{"queue", ""}, {"name", ""}, {creation_pause_field, nullptr}};
   for (const auto& row : schedule_timing_rows) out[row.name] = row.text != nullptr ? definition() : definition(0U);
   for (const auto& row : schedule_option_rows)
     out[row.name] = row.is_switch() ? definition(false) : definition(row.word(false));
@@ -160,6 +164,7 @@ std::string field_mistake(definition& item, const definition& defaults) {
     if (auto why = convert_at(item, name, type); !why.empty()) return why;
     if (name == "expires" && value.is_string() && !parse_timestamp(value.get<std::string>()))
       return "expires must be a time like 2031-04-02T09:00:00Z";
+    if (name == creation_pause_field && convert_text(value, boolean).empty() && value.is_boolean()) continue;
     if (value.type() == like.type() || (like.is_null() && value.is_string())) continue;
     if (name == "filter" && value.is_object()) continue;
     return fmt::format("{} must be of type {}", name,
@@ -229,6 +234,7 @@ std::string add_queue(definitions& to, definition item) {
   item = with_defaults(item, queue_defaults());
   const std::string name = item.at("queue");
   if (!is_full_queue_name(name)) return "queue must be a valid ACCOUNT/QUEUE";
+  if (auto why = read_queue_creation_pause(item, to); !why.empty()) return why;
   if (const auto why = settings_mistake(item.at("settings")); !why.empty()) return name + ": " + why;
   return to.queues->emplace(name, std::move(item.at("settings"))).second ? "" : name + " is listed twice";
 }
@@ -262,6 +268,7 @@ std::string insert_subscription(definitions& to, definition item) {
 }
 
 std::string add_subscription(definitions& to, definition item) {
+  const bool is_exported = item.contains("dialect_data") && !item.contains("sns");
   if (auto why = expand_aws_subscription(item); !why.empty()) return why;
   item = with_defaults(item, subscription_defaults_and({"named", "arns"}));
   if (!is_full_queue_name(item.at("source").get<std::string>())) return "source must be a valid ACCOUNT/QUEUE";
@@ -284,6 +291,7 @@ std::string add_subscription(definitions& to, definition item) {
   for (const auto& row : subscription_rows)
     if (!row.is_switch() && (item.at(row.name) < row.min || item.at(row.name) > row.max))
       return fmt::format("{} must be {} to {}", row.name, row.min, row.max);
+  if (is_exported) to.exported_subscriptions.insert(subscription_name(item));
   return insert_subscription(to, std::move(item));
 }
 
@@ -294,6 +302,7 @@ std::string add_schedule(definitions& to, definition item) {
   using enum queue::setting_type;
   if (!is_full_queue_name(item.at("queue").get<std::string>())) return "queue must be a valid ACCOUNT/QUEUE";
   if (!is_definition_name(item.at("name").get<std::string>())) return "name must be a valid name";
+  if (auto why = read_schedule_creation_pause(item, to); !why.empty()) return why;
   if (item.at("every") == 0U) item.erase("every");
   for (const auto& [path, type] :
        {std::pair{"message.ttl", seconds}, {"message.priority", count}, {"message.persistent", boolean}})
@@ -485,11 +494,15 @@ std::string definitions_text(const definitions& all, bool has_revision) {
       if (key.at("issuer").is_null())
         for (const auto* const field : {"issuer", "claims"}) key.erase(field);
   }
+  const auto add_creation_pause = [&all](const std::string& name, definition& item) {
+    if (all.creation_pauses.contains(name)) item[creation_pause_field] = all.creation_pauses.at(name);
+  };
   if (all.queues) {
     auto& list = out["queues"] = definition::array();
     for (const auto& [name, settings] : *all.queues) {
       list.push_back({{"queue", name}, {"settings", exported_settings(settings)}});
       if (name.ends_with(".fifo")) list.back().at("settings").emplace("groups", nullptr); // overrides the name
+      add_creation_pause(name, list.back());
     }
   }
   if (all.subscriptions) {
@@ -503,6 +516,7 @@ std::string definitions_text(const definitions& all, bool has_revision) {
       // False would end a later pause, and an operator's pause would return after it has ended.
       if (!entry.second.value("paused", false) || entry.second.contains("hold")) list.back().erase("paused");
       list.back().erase("hold");
+      add_creation_pause(entry.first, list.back());
     }
   }
   return out.dump(2) + '\n';

@@ -33,6 +33,8 @@ struct definitions {
   std::optional<std::map<std::string, json>> schedules{}; ///< by schedule_name()
   std::set<std::string> ignored_resumes{}; ///< the schedules whose `"paused": false` only an export of 0.3.0 wrote
   std::set<std::string> shared_sources{};  ///< ACCOUNT/QUEUE of those that may have a route that the key cannot see
+  std::map<std::string, json> creation_pauses{};  ///< by the name of a queue or schedule; see creation_pauses.hpp
+  std::set<std::string> exported_subscriptions{}; ///< those of SNS that have the form in which an export writes them
   std::vector<file_reference> references{};
   std::vector<std::string> warnings{}; ///< of the parser
 };
@@ -65,6 +67,7 @@ struct apply_step {
   std::string method, path;
   definitions::json body; ///< null if there is none
   std::string source{};   ///< ACCOUNT/QUEUE of a subscription or schedule that is created or changed
+  std::string preference{}; ///< the value of the header Prefer, if any
 };
 
 /// A key of the file that has an issuer, and is meant to work.
@@ -80,6 +83,7 @@ struct apply_plan {
   std::vector<std::string> notes{};  ///< what the file has, but is not meant to be created
   std::vector<key_to_review> keys_to_review{};
   std::vector<std::string> kept_pauses{}; ///< plan_apply() adds them to the warnings, or to the notes
+  std::set<std::string> deleted_receivers{}; ///< ACCOUNT/QUEUE of those that the file names, but does not create
 };
 
 struct apply_options {

@@ -127,6 +127,7 @@ void move_items_to_topics(definitions& wanted, const source_section& section, co
     auto& item = entry.second;
     if (topics.contains(text_of(item, section.source_field))) item = item_on_topic(section, item);
     const auto name = section.name_of(item);
+    if (auto pause = wanted.creation_pauses.extract(entry.first)) wanted.creation_pauses[name] = pause.mapped();
     moved.emplace(name, std::move(item));
   }
   items = std::move(moved);
@@ -169,7 +170,7 @@ reference_report resolve_file_references(cli_client& client, const definitions& 
   auto catalogs = catalogs_for_file(current, existing_queues, wanted);
   optional_reads reads(client);
   reference_report report;
-  report.warnings = wanted.warnings;
+  for (const auto& text : wanted.warnings) report.warnings.push_back({{}, text});
   std::set<std::string> topics;
   std::set<std::tuple<std::string, reference_role, std::string>> seen;
   for (const auto& [account, value, line] : wanted.references) {
@@ -177,11 +178,23 @@ reference_report resolve_file_references(cli_client& client, const definitions& 
     const auto resolved = catalog_of_account(catalogs, account).resolve(value);
     if (resolved.is_unknown && is_polled_queue(reads, {account, resolved.name})) continue;
     if (!resolved.note.empty()) report.notes.push_back(fmt::format("line {}: {}", line, resolved.note));
-    if (!resolved.warning.empty()) report.warnings.push_back(fmt::format("line {}: {}", line, resolved.warning));
+    if (!resolved.warning.empty())
+      report.warnings.push_back({account + '/' + resolved.name, fmt::format("line {}: {}", line, resolved.warning)});
     if (resolved.name == value.written + sns_topic_suffix()) topics.insert(account + '/' + value.written);
   }
   for (const auto& section : source_sections) move_items_to_topics(wanted, section, topics);
   return report;
+}
+
+std::vector<std::string> reference_warnings(const reference_report& report, const apply_plan& plan) {
+  std::vector<std::string> texts;
+  for (const auto& warning : report.warnings)
+    if (!plan.deleted_receivers.contains(warning.queue)) texts.push_back(warning.text);
+  for (const auto& name : plan.deleted_receivers)
+    texts.push_back(fmt::format("an SNS subscription names the queue {}, which does not exist and receives nothing; "
+                                "add the queue to the file, or use burrow subscription delete",
+                                name));
+  return texts;
 }
 
 void restore_written_arns(cli_client& client, const definitions& wanted, apply_plan& plan) {

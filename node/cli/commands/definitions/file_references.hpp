@@ -20,9 +20,19 @@ struct invalid_reference {
                                                                     std::size_t index,
                                                                     std::vector<file_reference>& references);
 
-struct reference_report {
-  std::vector<std::string> notes, warnings; ///< each starts with its line; none changes the exit code
+struct reference_warning {
+  std::string queue; ///< ACCOUNT/QUEUE, if it is about one
+  std::string text;
 };
+
+/// Each text starts with its line. None changes the exit code.
+struct reference_report {
+  std::vector<std::string> notes;
+  std::vector<reference_warning> warnings;
+};
+
+/// The warnings of the report. For a deleted receiver, that of the resolver is replaced by one that names the remedy.
+[[nodiscard]] std::vector<std::string> reference_warnings(const reference_report& report, const apply_plan& plan);
 
 /// Moves the subscriptions and schedules whose source means an SNS topic to that topic.
 [[nodiscard]] reference_report resolve_file_references(cli_client& client, const definitions& current,

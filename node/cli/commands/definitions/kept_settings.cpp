@@ -1,6 +1,7 @@
 #include "node/cli/commands/definitions/kept_settings.hpp"
 
 #include "cluster/queue/types/settings_table.hpp"
+#include "node/cli/commands/definitions/creation_pauses.hpp"
 #include "node/server/dialects.hpp"
 
 #include <fmt/format.h>
@@ -74,17 +75,6 @@ void keep_values(const kept_json& current, bool keeps_labels, kept_json& wanted)
     wanted["dialect_data"].emplace("dead_letter", kept_json(data.at("dead_letter")));
 }
 
-void keep_holds(const std::string& name, const kept_json& current, kept_json& wanted, apply_plan& plan) {
-  if (wanted.contains("paused") && wanted.at("paused").is_null()) return;
-  const auto properties = properties_in(current);
-  for (const auto& direction : queue::pause_directions) {
-    if (!properties.contains(direction.property)) continue;
-    if (wanted["paused"].emplace(direction.name, true).second)
-      plan.kept_pauses.push_back(fmt::format(
-          "queue {0} stays paused for {1}s; to resume it, run burrow queue resume {0}", name, direction.name));
-  }
-}
-
 } // namespace
 
 definitions::json with_kept_settings(const std::string& name, const kept_json& current, kept_json wanted,
@@ -103,8 +93,18 @@ definitions::json with_kept_settings(const std::string& name, const kept_json& c
     plan.notes.push_back(fmt::format("queue {} keeps what SQS, SNS or Zaqar manage: {}; write null to reset a setting",
                                      name, fmt::join(kept, ", ")));
   keep_values(without_holds(current), is_managed_by_aws(name, current), wanted);
-  keep_holds(name, current, wanted, plan);
   return wanted;
+}
+
+void keep_holds(const definitions& file, const std::string& name, const kept_json& current, kept_json& wanted,
+                apply_plan& plan) {
+  if (wanted.contains("paused") && wanted.at("paused").is_null()) return;
+  for (const auto& direction : held_directions(current)) {
+    if (!wanted["paused"].emplace(direction, true).second) continue;
+    auto& reports = is_created_paused(file, name, direction) ? plan.notes : plan.kept_pauses;
+    reports.push_back(
+        fmt::format("queue {0} stays paused for {1}s; to resume it, run burrow queue resume {0}", name, direction));
+  }
 }
 
 definitions::json with_kept_fields(const kept_json& current, kept_json wanted) {
@@ -161,7 +161,19 @@ std::map<std::string, std::string> queues_needing_settings(const definitions& cu
   return names;
 }
 
-bool has_held_pause(const kept_json& settings) { return without_holds(settings) != settings; }
+std::map<std::string, std::string> receivers_to_restore(const definitions& current, definitions wanted) {
+  for (const auto& name : wanted.exported_subscriptions)
+    if (current.subscriptions.value().contains(name)) wanted.subscriptions.value().erase(name);
+  return queues_needing_settings(current, wanted);
+}
+
+std::vector<std::string> held_directions(const kept_json& settings) {
+  const auto properties = properties_in(settings);
+  std::vector<std::string> names;
+  for (const auto& direction : queue::pause_directions)
+    if (properties.contains(direction.property)) names.emplace_back(direction.name);
+  return names;
+}
 
 definitions::json exported_settings(kept_json settings) {
   const auto properties = properties_in(settings);

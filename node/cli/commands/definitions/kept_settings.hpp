@@ -6,7 +6,7 @@
 
 namespace burrow {
 
-/// The settings of the file with those values. Adds notes and warnings about them to the plan.
+/// The settings of the file with the values of those APIs. Adds notes about them to the plan.
 [[nodiscard]] definitions::json with_kept_settings(const std::string& name, const definitions::json& current,
                                                    definitions::json wanted, apply_plan& plan);
 /// Likewise for a subscription.
@@ -17,7 +17,15 @@ namespace burrow {
 [[nodiscard]] std::map<std::string, std::string> queues_needing_settings(const definitions& current,
                                                                          const definitions& wanted);
 
-[[nodiscard]] bool has_held_pause(const definitions::json& settings);
+/// Those of them that `apply` creates again if they were deleted. An export also lists the subscriptions that
+/// applications have left behind, and their queues would only collect copies.
+[[nodiscard]] std::map<std::string, std::string> receivers_to_restore(const definitions& current, definitions wanted);
+
+/// The directions in which an operator has paused the queue: insert, take, both or none.
+[[nodiscard]] std::vector<std::string> held_directions(const definitions::json& settings);
+/// Adds those pauses to the settings of the file, unless it ends them, and reports them in the plan.
+void keep_holds(const definitions& file, const std::string& name, const definitions::json& current,
+                definitions::json& wanted, apply_plan& plan);
 /// Only with the pauses that were declared. An export must neither repeat an operator's pause nor end a later one.
 [[nodiscard]] definitions::json exported_settings(definitions::json settings);
 /// Without the properties that mark a pause as an operator's.

@@ -87,8 +87,9 @@ void plan_schedules(const definitions& current, const definitions& wanted, apply
           wanted.ignored_resumes.contains(name)
               ? R"(, and "paused": false is ignored in an old export unless you add "revision": 1 to the file)"
               : "";
-      plan.kept_pauses.push_back(fmt::format("schedule {} is paused{}; to resume it, run burrow schedule resume {} {}",
-                                             name, reason, queue, entry.at("name").get<std::string>()));
+      auto& reports = wanted.creation_pauses.contains(name) ? plan.notes : plan.kept_pauses;
+      reports.push_back(fmt::format("schedule {} is paused{}; to resume it, run burrow schedule resume {} {}", name,
+                                    reason, queue, entry.at("name").get<std::string>()));
     }
     std::string detail = entry.value("paused", false) ? "paused" : "";
     if (exists) detail = schedule_differences(found->second, entry);
