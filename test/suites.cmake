@@ -304,7 +304,7 @@ burrow_test(prometheus PART scenarios COST 240 COMMAND test/python test/node/pro
 burrow_test(cluster_backup PART scenarios COST 200 COMMAND test/python test/node/cluster_backup_test.py --full)
 burrow_test(backup_speed PART timing COST 150 ALONE COMMAND test/python test/node/backup_speed.py)
 burrow_test(upgrade PART scenarios COST 200 ALONE COMMAND test/python test/node/upgrade_test.py)
-foreach(release 0.2.0 0.3.0 0.4.0)
+foreach(release 0.2.0 0.3.0 0.4.0 0.5.0)
   burrow_test(upgrade_from:${release} PART scenarios COST 200 ALONE
     COMMAND test/python test/node/upgrade_from_test.py ${release})
 endforeach()
@@ -345,10 +345,9 @@ burrow_test(archive PART package COST 400 ALONE COMMAND test/python test/deploy/
 burrow_test(workflows PART package COST 300 ALONE COMMAND test/deploy/workflows_test.py)
 burrow_test(chart PART kubernetes COST 900 ALONE COMMAND test/python test/deploy/kubernetes_test.py)
 
-# The previous release's own tests. Two of its native cases fill limits.waiters, whose default was 1000.
+# The previous release's own tests.
 set(previous test/compatibility/previous_release_test.py)
-burrow_test(native PART compatibility COST 150 HEAVY ENVIRONMENT BURROW_LIMITS_WAITERS=1000
-  COMMAND ${previous} test/conformance/native/run)
+burrow_test(native PART compatibility COST 150 HEAVY COMMAND ${previous} test/conformance/native/run)
 burrow_test(sqs PART compatibility COST 120 HEAVY COMMAND ${previous} test/conformance/sqs/run)
 burrow_test(sns PART compatibility COST 90 COMMAND ${previous} test/conformance/sns/run --full)
 burrow_test(zaqar PART compatibility COST 30 COMMAND ${previous} test/conformance/zaqar/run)
@@ -361,6 +360,8 @@ burrow_test(sns_clients PART compatibility COST 200
 foreach(suite declarations dev_mode documents export import jobs partition_tools production queue_lifecycle schedules topics)
   burrow_test(${suite} PART compatibility COST 20 COMMAND ${previous} test/node/${suite}_test.py)
 endforeach()
+
+burrow_test(commands PART compatibility COST 40 TIMEOUT 3000 COMMAND test/compatibility/commands_test.py)
 
 # By name only.
 burrow_test(root PART debian13 COST 4500 ALONE COMMAND test/python test/deploy/debian13_test.py)

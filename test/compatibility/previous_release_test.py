@@ -10,40 +10,21 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import tomllib
-from dataclasses import dataclass
 from pathlib import Path
 
+from compatibility.corrections import check_corrections
 from support.burrow_node import BINARY, ROOT, TREE, Checks
-from support.releases import extract
+from support.releases import PREVIOUS, extract
 
-RELEASE = '0.4.0'
 TOTALS = re.compile(r'^\d+ passed, (\d+) failed$', re.M)
 # The manual replaces `n1` in a template, into which the release's tests write a temporary path with a random name.
 HEXADECIMAL_NAMES = "import tempfile\ntempfile._RandomNameSequence.characters = '0123456789abcdef'\n"
 
 
-@dataclass
-class Correction:
-    command: str
-    check: str
-    output: str
-    reason: str
-    changelog: str
-
-    def explains(self, failure: str) -> bool:
-        return failure.removeprefix('three nodes: ').startswith(self.check) and self.output in failure
-
-
-def corrections_of(command: list[str]) -> list[Correction]:
-    entries = tomllib.loads(Path(__file__).with_name('corrections.toml').read_text())['correction']
-    return [Correction(**entry) for entry in entries if entry['command'].split() == command]
-
-
 def run_released(command: list[str]) -> subprocess.CompletedProcess[str]:
     with tempfile.TemporaryDirectory() as tree:
         os.chmod(tree, 0o755)  # some tests run programs as another user
-        extract(RELEASE, tree)
+        extract(PREVIOUS, tree)
         shutil.rmtree(f'{tree}/deploy/clients')
         shutil.copytree(f'{ROOT}/deploy/clients', f'{tree}/deploy/clients')
         shutil.copy(f'{ROOT}/CMakeLists.txt', tree)  # the tests read the expected version from it
@@ -54,7 +35,7 @@ def run_released(command: list[str]) -> subprocess.CompletedProcess[str]:
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors='replace')
 
 
-def judge(done: subprocess.CompletedProcess[str], corrections: list[Correction]) -> int:
+def judge(done: subprocess.CompletedProcess[str], command: list[str]) -> int:
     checks, failures = Checks(), []
     for result in re.split(r'^(?=ok   |FAIL |skipped: )', TOTALS.sub('', done.stdout), flags=re.M):
         if result.startswith('FAIL '):
@@ -65,19 +46,11 @@ def judge(done: subprocess.CompletedProcess[str], corrections: list[Correction])
             print(result, end='')
     if TOTALS.findall(done.stdout)[-1:] != [str(len(failures))] or done.returncode != (1 if failures else 0):
         failures.append(f'the script runs to its end  exit status {done.returncode}: {done.stdout[-2000:]}')
-    for failure in failures:
-        if not any(correction.explains(failure) for correction in corrections):
-            checks.check(failure, False)
-
-    changes = ' '.join(Path(ROOT, 'deploy/CHANGELOG.md').read_text().partition(f'\n## {RELEASE}\n')[0].split())
-    for correction in corrections:
-        checks.check(f'differs as listed: {correction.check}', any(map(correction.explains, failures)),
-                     'it no longer fails in this way; update corrections.toml')
-        checks.check('the changelog says so', correction.changelog in changes, correction.changelog)
+    check_corrections(checks, command, failures)
     return checks.finish()
 
 
 if __name__ == '__main__':
     if len(sys.argv) < 2 or sys.argv[1].startswith('-'):
         sys.exit(__doc__)
-    sys.exit(judge(run_released(sys.argv[1:]), corrections_of(sys.argv[1:])))
+    sys.exit(judge(run_released(sys.argv[1:]), sys.argv[1:]))

@@ -73,12 +73,34 @@ def use_version_7(c: Cluster, name: str) -> None:
         succeeds('a schedule is run now', cli(member, 'schedule', 'run', f'{account}/reports', 'often'))
 
 
+def use_version_8(c: Cluster, name: str) -> None:
+    line = json.dumps({'id': 'a', 'body': 'needle', 'ttl': DAY, 'default_ttl': 2 * DAY, 'original_deduplication_id': 'd'})
+    for member in c.members:
+        queue = f'{name}-{member.name}/imported'
+        succeeds('a message is imported', cli(member, 'queue', 'import', queue, '-', stdin=line))
+        member.client().call('PATCH', f'/v1.0/{queue}/~settings', {'default_ttl': 9 * DAY, 'require_receipt': True})
+        message = member.client().call('GET', f'/v1.0/{queue}/a?detail=full').json()
+        checks.equal('it keeps its history', (round(message['ttl'] / DAY), message['producer']), (8, 'd'))
+        succeeds('matches are deleted', cli(member, 'queue', 'purge', queue, '--text', 'needle', '--yes', program=member.program))
+        checks.equal('without their receipts', member.client().call('GET', f'/v1.0/{queue}/a').status, 404)
+
+
+def exports_pauses(c: Cluster) -> bool:
+    """Those of use_version_6. Releases before 0.6.0 cannot read such a file."""
+    done = cli(c[0], 'export')
+    succeeds('the definitions are exported', done)
+    return 'create_paused' in done.stdout
+
+
 def use_version(c: Cluster, version: int, name: str) -> None:
     use_version_5(c, name)
     if version >= 6:
         use_version_6(c, name)
     if version >= 7:
         use_version_7(c, name)
+    if version >= 8:
+        use_version_8(c, name)
+        checks.equal(f'{name}: pauses are exported only after the finalization', exports_pauses(c), version >= 9)
 
 
 def backs_up(c, name, verifier):
