@@ -11,7 +11,7 @@ from oidc.setting import oidc_flags
 from support.burrow_node import Client, Node, operator_token
 from support.cli_run import burrow, cli
 from support.oidc_issuer import Issuer, replace_file
-from support.waiting import wait
+from support.waiting import eventually
 
 
 @dataclass
@@ -52,9 +52,9 @@ class Session:
         self.node, self.second = node, second
         self.fields: dict[str, str] = {}
 
-    def wait_for(self, queue: str, count: int) -> None:
-        wait(lambda: sum(map(read_native(self.node, queue + '/~stats').get, ('visible', 'delayed', 'claimed'))) == count,
-             f'{count} messages in {queue}')
+    def depth(self, queue: str) -> int:
+        stats = read_native(self.node, queue + '/~stats')
+        return int(stats['visible'] + stats['delayed'] + stats['claimed'])
 
     def execute(self, step: Step, words: list[str]) -> Any:
         options = {'stdin': step.stdin, 'cwd': self.node.scratch, 'program': self.node.program}
@@ -67,8 +67,7 @@ class Session:
     def run(self, step: Step) -> dict[str, Any]:
         words = shlex.split(string.Template(step.command).safe_substitute(self.fields))
         if words[0] == 'wait':
-            self.wait_for(words[1], int(words[2]))
-            return {}
+            return {'reached': eventually(lambda: self.depth(words[1]) == int(words[2]))}
         done = self.execute(step, words if '--' in words else [*words, '--output', 'json'])
         result = {'exit': done.returncode, 'stderr': done.stderr}
         is_export = words[:2] == ['export', '--out'] and done.returncode == 0

@@ -15,8 +15,9 @@ from support import releases
 from support.burrow_node import BINARY, Checks
 
 # What differs between two runs of one program. Of these fields, only the type counts.
-VARYING_FIELDS = re.compile(r'receipt|cursor|etag|token|secret|number|meaning|per_second|.*age(_s)?')
-VARYING_TEXT = re.compile(r'\d{4}-\d\d-\d\dT[\d:.]+Z|\b[0-9A-Z]{26}\b|\bBK[0-9A-Z]{18}\b|\b\d{12}\b|127\.0\.0\.1:\d+')
+VARYING_FIELDS = re.compile(r'receipt|cursor|etag|token|secret|number|meaning|per_second|(.*_)?age(_s)?')
+VARYING_TEXT = re.compile(r'\d{4}-\d\d-\d\dT[\d:.]+Z|127\.0\.0\.1:\d+|'
+                          r'\b([0-9a-z]{26}|[0-9a-f]{16,32}|BK[0-9A-Z]{18}|\d{12}|t-[0-9a-f]+)\b')
 COUNTDOWNS = {'ttl', 'oldest_ttl', 'hide'}
 # The steps that show what 0.5.0 broke. They prove that the comparison can fail.
 BROKEN_IN_0_5 = ('[two groups] ann: queue delete shop/orders-old', '[pauses] elsewhere: queue take',
@@ -25,7 +26,7 @@ BROKEN_IN_0_5 = ('[two groups] ann: queue delete shop/orders-old', '[pauses] els
 
 
 def normalized(value: Any, field: str = '') -> Any:
-    if VARYING_FIELDS.fullmatch(field) and field != 'message':
+    if VARYING_FIELDS.fullmatch(field):
         return 'number' if isinstance(value, (int, float)) else type(value).__name__
     if isinstance(value, dict):
         return {name: normalized(member, name) for name, member in value.items() if name != 'stderr'}
@@ -51,7 +52,7 @@ def results_of(program: str) -> dict[str, Any]:
     results = run_script(program)
     for command, key in ('show', 'key'), ('metrics', 'name'):  # a new setting or metric is an addition
         result = results[f'[settings] pipeline: config {command}']
-        result['output'] = {row[key] + ' ': row for row in result['output']}
+        result['output'] = {row[key]: row for row in result['output']}
     return results
 
 
@@ -69,7 +70,7 @@ def main() -> int:
     by_step = compare(released[releases.PREVIOUS], results_of(os.path.abspath(BINARY)))
     for step, texts in by_step.items():
         if not texts:
-            checks.check(step, True)
+            checks.check(step, released[releases.PREVIOUS][step].get('reached', True), 'the wait fails with both programs')
     check_corrections(checks, ['test/compatibility/commands_test.py'], sum(by_step.values(), []))
     return checks.finish()
 

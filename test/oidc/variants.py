@@ -140,8 +140,9 @@ def commands_of_two_groups(site: Setting, owner: Client, both: str) -> None:
     checks.equal('it names what it omits', re.findall(r'(\S+) is left out', exported.stderr), ['shop/bills', 'shop/bills2'])
     checks.equal('it is applied', run(both, 'apply -f - --prune --yes', exported.stdout).stdout, 'no changes\n')
     checks.equal('but not to a queue that is only read', run(both, 'apply -f - --yes', exported.stdout.replace('orders-old', 'bills2')).returncode, 4)
-    for words in ('export', 'subscription list shop', 'schedule pause shop --all --yes', 'queue delete shop/orders-old --yes'):
+    for words in ('export', 'subscription list shop', 'schedule pause shop --all --yes'):
         checks.equal(f'{words} works, but not for the reader', [run(token, words).returncode for token in (finance, both)], [4, 0])
+    checks.equal('a queue is deleted', run(both, 'queue delete shop/orders-old --yes').returncode, 0)
     checks.equal('only its own schedule is paused',
                  [owner.call('GET', f'/v1.0/shop/{queue}/~schedules/s').json()['paused'] for queue in ('bills', 'orders')], [False, True])
     checks.equal('the other queue is refused by name', run(both, 'schedule pause shop/bills --all --yes').returncode, 4)

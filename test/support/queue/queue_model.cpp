@@ -27,6 +27,12 @@ place new_place(const insert_result* real, std::uint64_t& highest, std::string& 
   return at;
 }
 
+ttl_source inserted_ttl_source(const insert_item& item, std::uint16_t version) {
+  if (!item.ttl) return ttl_source::queue;
+  if (!item.default_ttl) return ttl_source::own;
+  return version >= 9 ? ttl_source::presumed : ttl_source::queue;
+}
+
 } // namespace
 
 /// What max_messages and max_bytes say; makes room if it is to be made.
@@ -175,8 +181,7 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
     m.ttl_restarted = m.hidden_until;
   }
   if (waits) keep_claim(m, before, t.now());
-  if (version >= 5) m.ttl_from = item.ttl && !item.default_ttl ? ttl_source::own : ttl_source::queue;
-  if (version >= 9 && item.ttl && item.default_ttl) m.ttl_from = ttl_source::presumed;
+  if (version >= 5) m.ttl_from = inserted_ttl_source(item, version);
   if (found) {
     ++m.revision;
     if (before.hidden_until != no_instant && m.hidden_until == no_instant) ++shown[t.ref];
