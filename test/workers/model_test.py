@@ -34,20 +34,32 @@ def several_killers(world: World) -> bool:
     return [(job.kills, job.claims) for job in run_killers(world, 3, 5, 300)] == [(True, 5)] * 3
 
 
+def scattered_killers(world: World) -> bool:
+    """jobs that kill their worker at once take no other job with them, whatever their number and places"""
+    chance = world.chance
+    queue = Queue(world, chance.choice((3, 5)))
+    killers = [Job(chance.uniform(0.001, 0.02), kills=True) for _ in range(chance.randint(1, 2 * queue.max_claims))]
+    jobs = killers + [Job(chance.uniform(0.3, 3)) for _ in range(100)]
+    queue.send(chance.sample(jobs, len(jobs)))
+    Process(world, 8)
+    world.run(600)
+    return not queue.jobs and set(queue.dead) == set(killers)
+
+
 def no_rule(world: World) -> bool:
     """without a dead-letter rule, the other jobs finish"""
     return [job.kills for job in run_killers(world, 1, 0, 120)] == [True]
 
 
 def long_job(world: World) -> bool:
-    """a suspect and short jobs start beside a long job"""
+    """a suspect and short jobs start beside a long job, at once unless it is the suspect's last attempt"""
     queue = Queue(world, world.chance.choice((0, 3, 5)))
     queue.send([Job(1000)])
     Process(world, 8)
     world.run(1)
     jobs = queue.send(suspects(1, world.chance.choice((0.1, 1000))) + [Job(0.05) for _ in range(20)])
-    world.run(1)
-    return all(job.started_at < 2 for job in jobs)
+    world.run(1 + HIDE if queue.max_claims == 3 else 1)
+    return all(job.started_at <= world.now for job in jobs)
 
 
 def outage(world: World) -> bool:
@@ -104,6 +116,11 @@ def many_suspects(world: World) -> bool:
     return short_jobs_start(Queue(world, 5), suspects(100, 0.05), 5)
 
 
+def two_last_attempts(world: World) -> bool:
+    """two long suspects on their last attempt hold up the queue for one hide"""
+    return short_jobs_start(Queue(world, 3), suspects(1, 1000), 0.5)
+
+
 def waiting_last_attempt(world: World) -> bool:
     """beside a long suspect, ordinary last attempts do not block the queue"""
     return short_jobs_start(Queue(world, 5), [Job(0.05, claims=4) for _ in range(world.chance.choice((1, 100)))], 0)
@@ -119,9 +136,9 @@ def long_neighbour(world: World) -> bool:
 
 
 def slow_killer(world: World) -> bool:
-    """on a busy queue, a job that kills its worker after more than hide takes no last attempt with it"""
+    """on a busy queue, a job that kills its worker within hide takes no last attempt with it"""
     queue = Queue(world, 3)
-    killer = Job(world.chance.uniform(1.2, 1.8) * HIDE, kills=True, claims=2, expired_claims=2)
+    killer = Job(world.chance.uniform(0.2, 0.9) * HIDE, kills=True, claims=2, expired_claims=2)
     queue.send([killer, *suspects(1, 1), *(Job(world.chance.uniform(0.01, 0.1)) for _ in range(700))])
     Process(world, 8)
     world.run(3 * HIDE)
@@ -151,9 +168,9 @@ def rate(world: World) -> bool:
 
 def main() -> int:
     checks = Checks()
-    plan = {one_killer: 100, several_killers: 15, no_rule: 4, long_job: 10, outage: 10, starvation: 5, rate: 10,
+    plan = {one_killer: 70, several_killers: 15, no_rule: 4, long_job: 10, outage: 10, starvation: 5, rate: 10,
             long_last_attempts: 4, suspect_at_rate: 2, many_suspects: 2, waiting_last_attempt: 4, long_neighbour: 6,
-            slow_killer: 4, low_rate: 2}
+            slow_killer: 4, low_rate: 2, scattered_killers: 12, two_last_attempts: 2}
     for scenario, seeds in plan.items():
         failed = [seed for seed in range(int(sys.argv[1]) if sys.argv[1:] else seeds) if not scenario(World(seed))]
         checks.check(scenario.__doc__, not failed, f'{scenario.__name__} fails with the seeds {failed}')

@@ -71,7 +71,7 @@ def prepare_suspects(case: Case, entries: list[dict[str, Any]]) -> Callable[[], 
 
 
 def suspect_beside_long_job(case: Case) -> None:
-    case.keep_dead_letters(3)
+    case.keep_dead_letters(5)
     show_suspect = prepare_suspects(case, [case.entry('suspect', 'hold')])
     case.send('long', 'hold')
     case.start(concurrency=8)
@@ -98,16 +98,34 @@ def suspects_after_probation(case: Case) -> None:
 
 
 def last_attempt_beside_suspect(case: Case) -> None:
-    case.keep_dead_letters(3, retry_delay=0)
+    case.keep_dead_letters(4, retry_delay=0)
     prepare_suspects(case, [case.entry('suspect', 'hold')])()
     case.start(concurrency=2, hide=600)
     case.wait_for('start')
-    case.send('last', 'flaky 2')
-    wait(lambda: len(case.events('start')) == 3 and case.stats()['delayed'] == 1, 'the last attempt to be put off')
+    case.send('last', 'flaky 3')
+    wait(lambda: len(case.events('start')) == 4 and case.stats()['delayed'] == 1, 'the last attempt to be put off')
     case.send_all([case.entry(f'short-{index}') for index in range(20)])
     case.check('a last attempt that waits for a suspect holds up no other job',
                eventually(lambda: len(finished(case)) == 20) and 'last' not in finished(case), case.events('start'))
-    case.check('it keeps its attempt', case.stats()['delayed'] == 1 and case.messages()['last']['claims'] == 2, case.messages())
+    case.check('it keeps its attempt', case.stats()['delayed'] == 1 and case.messages()['last']['claims'] == 3, case.messages())
+
+
+def killer_behind_last_attempt(case: Case) -> None:
+    case.keep_dead_letters(3)
+    prepare_suspects(case, [case.entry('suspect', 'slow')])()
+    case.send('killer', 'kill')
+    case.start(concurrency=8).exit_code()
+    case.check('a new job cannot kill the last attempt of a suspect',
+               finished(case) == ['suspect'] and case.attempts() == [3, 1], case.events('start', 'end'))
+
+
+def jobs_behind_last_attempts(case: Case) -> None:
+    case.keep_dead_letters(3)
+    prepare_suspects(case, [case.entry(f'suspect-{index}', 'hold') for index in range(2)])()
+    case.send_all([case.entry(f'short-{index}') for index in range(100)])
+    case.start(concurrency=4, hide=HIDE)
+    case.check('two long suspects on their last attempt hold up other jobs only once',
+               eventually(lambda: len(finished(case)) == 100, 15 * HIDE), len(finished(case)))
 
 
 def suspects_after_outage(case: Case) -> None:
@@ -165,6 +183,6 @@ def over_the_byte_rate(case: Case) -> None:
                    code == 0 and len(finished(case)) == 4 and 'lost' not in worker.output() and 'job-' not in left, (code, left))
 
 
-QUICK = (parallel_groups, suspect_beside_long_job, jobs_behind_suspects, suspects_after_outage)
+QUICK = (parallel_groups, suspect_beside_long_job, jobs_behind_suspects, suspects_after_outage, killer_behind_last_attempt)
 FULL = (*QUICK, suspects_after_probation, killer_in_group, killer_with_neighbours, killer_with_three_attempts, killer_without_rule,
-        last_attempt_beside_suspect, ttl_ends_during_job, over_the_byte_rate)
+        last_attempt_beside_suspect, jobs_behind_last_attempts, ttl_ends_during_job, over_the_byte_rate)

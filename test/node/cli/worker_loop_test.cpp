@@ -186,12 +186,38 @@ TEST_CASE_FIXTURE(driven_loop, "worker loop: a last attempt is not held beside a
 
 TEST_CASE_FIXTURE(driven_loop, "worker loop: a suspect waits until the outcome of a last attempt is confirmed") {
   const auto poll = only_request(1000);
-  CHECK(respond(poll, third_attempts(poll, {0, 2}, 3), 1100).starts.size() == 1);
+  const auto claimed = respond(poll, third_attempts(poll, {0}, 3), 1100);
+  CHECK(claimed.starts.size() == 1);
+  const auto& next = claimed.requests.at(0);
+  CHECK(respond(next, third_attempts(next, {2}, 3), 1200).starts.empty());
   loop.on_result(1, {}, now);
   const auto ended = at(5000);
   CHECK(ended.starts.empty());
   const auto& done = ended.requests.at(0);
   CHECK(respond(done, reply_to(done), 5100).starts.size() == 1);
+}
+
+TEST_CASE_FIXTURE(driven_loop, "worker loop: no job joins the last attempt of a suspect during its first hide") {
+  const auto poll = only_request(1000);
+  auto reply = third_attempts(poll, {0, 2, 2}, 3);
+  reply.messages[0].attempt = 1;
+  const auto release = respond(poll, reply, 1100).requests.at(0);
+  REQUIRE(release.entries.size() == 2);
+  CHECK(!release.entries[0].result.after);
+  CHECK(release.limit == 0);
+  CHECK(respond(release, reply_to(release), 1400).starts.size() == 1);
+  const auto extension = only_request(30'000);
+  CHECK(respond(extension, reply_to(extension), 30'001).requests.empty());
+  CHECK(loop.wake_at() == instant{31'100});
+
+  // The other suspect is released again, but it causes no second wait.
+  const auto next = only_request(31'100);
+  reply = third_attempts(next, {2, 0}, 3);
+  reply.messages[1].attempt = 1;
+  const auto claimed = respond(next, reply, 31'200);
+  CHECK(respond(claimed.requests.at(0), reply_to(claimed.requests.at(0)), 31'300).requests.empty());
+  loop.on_result(claimed.starts.at(0).job, {}, now);
+  CHECK(only_request(31'301).limit == 3);
 }
 
 } // namespace burrow::work

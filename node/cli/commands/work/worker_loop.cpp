@@ -206,7 +206,7 @@ void worker_loop::on_claimed(const lane_state& sent, response& reply, instant no
     held_job job;
     if (reply.is_fifo) job.fifo_group = message.group;
     job.confirmed = sent.first_sent;
-    job.started = now;
+    job.received = job.started = now;
     job.risk = risk_of(message, reply.max_claims);
     job.message = std::make_shared<const claimed_message>(std::move(message));
     if (free == 0) { // the claim allowed for declined jobs that are gone
@@ -220,15 +220,11 @@ void worker_loop::on_claimed(const lane_state& sent, response& reply, instant no
     }
     jobs_.emplace(next_job_++, std::move(job));
   }
+  if (!await_last_attempt(now)) release_new_jobs();
   if (!reply.messages.empty() || !sent.open) return;
   if (options_.exit_when_empty && sent.was_idle && jobs_.empty()) stop({}, now);
   // A node that is shutting down ends its polls early.
   if (sent.open->via == lane::poll) pause_claims(sent.first_sent + back_off_first);
-}
-
-std::size_t worker_loop::suspects() const {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      jobs_, [](const auto& job) { return job.second.risk.is_suspect && job.second.state != phase::finished; }));
 }
 
 std::size_t worker_loop::suspects_on_probation(instant now) const {
@@ -258,11 +254,31 @@ void worker_loop::decline(held_job& job, instant now) {
   }
   ++declined_.count;
   declined_.pause_ends = now + declined_pause;
-  if (job.risk.is_last) declined_.protection_ends = now + options_.hide;
+}
+
+/// They need no delay, because nothing is claimed until they can run.
+void worker_loop::release_new_jobs() {
+  for (auto at = jobs_.begin(); at != jobs_.end(); ++at) {
+    auto& job = at->second;
+    if (job.state != phase::waiting || job.risk.has_lost_worker) continue;
+    job.is_declined = true;
+    job.state = phase::finished;
+    job.result = {.kind = outcome::release};
+    release_successors(at);
+  }
+}
+
+/// A suspect may be healthy, and any new job may kill the worker. The time limit keeps the queue moving.
+bool worker_loop::await_last_attempt(instant now) {
+  const auto suspect = std::ranges::find_if(jobs_, [](const auto& entry) {
+    const auto& job = entry.second;
+    return job.risk.is_suspect && job.risk.is_last && job.state != phase::finished;
+  });
+  return suspect == jobs_.end() || await_time(suspect->second.received + options_.hide, now);
 }
 
 bool worker_loop::await_isolation(const held_job& suspect, instant now) {
-  if (suspect.risk.is_last && !await_time(suspect.started + arrival_time, now)) return false;
+  if (suspect.risk.is_last && !await_time(suspect.received + arrival_time, now)) return false;
   return std::ranges::none_of(jobs_, [&](const auto& entry) {
     const auto& job = entry.second;
     return &job != &suspect && (job.is_declined || job.risk.conflicts_with(suspect.risk));
@@ -271,7 +287,6 @@ bool worker_loop::await_isolation(const held_job& suspect, instant now) {
 
 bool worker_loop::await_declined(instant now) {
   if (declined_.count == 0) return true;
-  if (suspects() > 0 && !await_time(declined_.protection_ends, now)) return false;
   return await_time(declined_.pause_ends, now) &&
          std::ranges::none_of(jobs_, [](const auto& job) { return job.second.is_declined; });
 }
@@ -363,7 +378,7 @@ void worker_loop::check_deadlines(instant now) {
   if (options_.max_jobs && jobs_run_ >= *options_.max_jobs && unfinished() == 0) stop({}, now);
   for (auto at = jobs_.begin(); at != jobs_.end(); ++at) {
     auto& job = at->second;
-    if (job.state == phase::waiting && job.risk.is_suspect && await_time(job.started + options_.hide, now)) {
+    if (job.state == phase::waiting && job.risk.is_suspect && await_time(job.received + options_.hide, now)) {
       decline(job, now); // another worker may be able to run it
       release_successors(at);
     }
@@ -451,7 +466,7 @@ void worker_loop::plan_settlement(instant now) {
       next.entries.push_back({number, job.message->id, job.message->receipt, job.result});
   // Outcomes that cannot be reported must not pile up.
   const bool may_claim = !is_polling && jobs_.size() - unfinished() <= entries_max && claimable() > 0;
-  if (may_claim && await_declined(now) && await_time(claims_paused_until_, now))
+  if (may_claim && await_last_attempt(now) && await_declined(now) && await_time(claims_paused_until_, now))
     next.limit = std::min(claimable() + std::exchange(declined_, {}).count, entries_max);
   if (!next.entries.empty()) {
     next.via = lane::settle; // without a wait, because the results are needed now

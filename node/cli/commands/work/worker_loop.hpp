@@ -80,7 +80,8 @@ class worker_loop {
     bool is_declined = false;
     cancel_reason cancelled = cancel_reason::none;
     instant confirmed;               ///< when the last request that claimed or extended it was sent
-    instant started;                 ///< or, while it waits, when it was received
+    instant received;
+    instant started;                 ///< equal to `received` while it waits
     std::optional<duration> elapsed; ///< set if it ran
     job_result result;
     instant report_at; ///< not before, after a node has refused the outcome
@@ -100,7 +101,6 @@ class worker_loop {
   struct declined_jobs {
     std::size_t count = 0;
     instant pause_ends;
-    instant protection_ends; ///< one is on its last attempt, and until then is not claimed beside a suspect
   };
 
   lane_state& state_of(lane via) { return lanes_.at(static_cast<std::size_t>(via)); }
@@ -115,12 +115,13 @@ class worker_loop {
   void on_claimed(const lane_state& sent, response& reply, instant now);
   void on_take_error(const lane_state& sent, const request_status& status, instant now);
 
-  [[nodiscard]] std::size_t suspects() const;
   [[nodiscard]] std::size_t suspects_on_probation(instant now) const;
   [[nodiscard]] bool admits(const job_risk& risk, instant now) const;
   void decline(held_job& job, instant now);
+  void release_new_jobs();
   /// Like await_time(), these return whether the wait is over.
   bool await_isolation(const held_job& suspect, instant now);
+  bool await_last_attempt(instant now);
   bool await_declined(instant now);
 
   void cancel(std::uint64_t number, held_job& job, cancel_reason reason);

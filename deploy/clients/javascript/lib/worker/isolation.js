@@ -43,7 +43,6 @@ function probationTime(suspect, hide) {
 class Declined {
   count = 0;
   pauseEnds = -Infinity;
-  lastAttemptAt = -Infinity;
 }
 
 class Isolation {
@@ -84,6 +83,7 @@ class Isolation {
         }
       }
     }
+    if (this.#protectsLastAttempt(now)) this.#releaseNewJobs();
   }
 
   /**
@@ -102,9 +102,9 @@ class Isolation {
    * @param {number} now
    */
   mayClaim(claims, now) {
+    if (this.#protectsLastAttempt(now)) return false;
     const declined = this.#declined.get(claims);
     if (!declined) return true;
-    if (now < declined.lastAttemptAt + this.#hide && this.#watched.some((claim) => claim.isSuspect)) return false;
     return now >= declined.pauseEnds && [...claims.held].every((claim) => claim.admission !== 'declined');
   }
 
@@ -122,6 +122,25 @@ class Isolation {
   onJobEnded(claim) {
     if (claim.isSuspect) this.#maxSuspects = Math.min(2 * this.#maxSuspects, MAX_BATCH_ENTRIES);
     for (const declined of this.#declined.values()) declined.pauseEnds = -Infinity;
+  }
+
+  /**
+   * A suspect may be healthy, and any new job may kill the worker. The time limit keeps the queues moving.
+   * @param {number} now
+   */
+  #protectsLastAttempt(now) {
+    return this.#watched.some((claim) => claim.isSuspect && claim.isLast && now < claim.receivedAt + this.#hide);
+  }
+
+  /** They need no delay, because nothing is claimed until they can run. */
+  #releaseNewJobs() {
+    for (const claims of this.#queues) {
+      for (const claim of claims.unfinished()) {
+        if (claim.hasLostWorker || claims.running.has(claim)) continue;
+        claim.admission = 'declined';
+        claims.finish(claim, RELEASE);
+      }
+    }
   }
 
   /** @param {number} now */
@@ -171,7 +190,6 @@ class Isolation {
     const declined = this.#declined.get(claims) ?? new Declined();
     declined.count++;
     declined.pauseEnds = now + PAUSE_TIME;
-    if (claim.isLast) declined.lastAttemptAt = now;
     this.#declined.set(claims, declined);
   }
 }

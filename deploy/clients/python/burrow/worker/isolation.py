@@ -38,7 +38,6 @@ class Declined:
 
     count: int = 0
     pause_ends: float = -math.inf
-    last_attempt_at: float = -math.inf
 
 
 class Isolation:
@@ -60,6 +59,8 @@ class Isolation:
                 elif claim.is_suspect and claim not in claims.running and now >= claim.received_at + self._hide:
                     self._decline(claims, claim, now)
                     self._expected_until[claims] = now + self._hide
+        if self._protects_last_attempt(now):
+            self._release_new_jobs()
 
     def may_start(self, claim: Claim, now: float) -> bool:
         if not claim.is_suspect:
@@ -70,11 +71,11 @@ class Isolation:
         return not any(other.admission == 'declined' or _conflict(claim, other) for other in held)
 
     def may_claim(self, claims: Claims, now: float) -> bool:
+        if self._protects_last_attempt(now):
+            return False
         declined = self._queues[claims]
         if not declined.count:
             return True
-        if now < declined.last_attempt_at + self._hide and any(claim.is_suspect for claim in self._watched):
-            return False
         return now >= declined.pause_ends and all(claim.admission != 'declined' for claim in claims.held)
 
     def begin_claim(self, claims: Claims) -> int:
@@ -88,6 +89,19 @@ class Isolation:
             self._max_suspects = min(2 * self._max_suspects, MAX_BATCH_ENTRIES)
         for declined in self._queues.values():
             declined.pause_ends = -math.inf
+
+    def _protects_last_attempt(self, now: float) -> bool:
+        """A suspect may be healthy, and any new job may kill the worker. The time limit keeps the queues moving."""
+        return any(claim.is_suspect and claim.is_last and now < claim.received_at + self._hide
+                   for claim in self._watched)
+
+    def _release_new_jobs(self) -> None:
+        """They need no delay, because nothing is claimed until they can run."""
+        for claims in self._queues:
+            for claim in claims.unfinished():
+                if not claim.has_lost_worker and claim not in claims.running:
+                    claim.admission = 'declined'
+                    claims.finish(claim, RELEASE)
 
     def _suspects_on_probation(self, now: float) -> int:
         return sum(claim.is_suspect and now < claim.started_at + _probation_time(claim, self._hide)
@@ -117,5 +131,3 @@ class Isolation:
         declined = self._queues[claims]
         declined.count += 1
         declined.pause_ends = now + PAUSE_TIME
-        if claim.is_last:
-            declined.last_attempt_at = now
