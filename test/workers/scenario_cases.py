@@ -160,5 +160,7 @@ QUICK = (self_checking('arguments', 'natural arguments work, or fail with the re
          self_checking('invalid_and_refused', 'an invalid message does not let a group overtake its refused message'),
          self_checking('custom_fetch', 'a replaced fetch() and a global dispatcher are used', ['javascript']),
          self_checking('cancelled_send', 'a cancelled call does not keep the process alive', ['python']),
+         self_checking('short_lived_queues', 'a queue that is no longer referenced holds no thread and no socket', ['python']),
+         self_checking('cancelled_flag', 'job.cancelled is true only when it is set', ['python']),
          renamed_package, warnings, two_workers, own_signals)
 FULL = (*QUICK, self_checking('time_limit', 'a job that exceeds its time is retried, and frees its slot'), silent_node, surplus_job)

@@ -4,6 +4,7 @@ import atexit
 import concurrent.futures
 import contextlib
 import contextvars
+import gc
 import os
 import pickle
 import signal
@@ -15,7 +16,7 @@ import unittest
 import uuid
 from datetime import datetime, timedelta, timezone
 
-from burrow import AsyncQueue, BurrowError, DuplicateError, Message, Queue, Reject, Release, Retry, work, work_async
+from burrow import AsyncQueue, BurrowError, DuplicateError, Message, Queue, Reject, Release, Retry, executor, work, work_async
 
 equal, raises = unittest.TestCase().assertEqual, unittest.TestCase().assertRaisesRegex
 
@@ -304,6 +305,36 @@ async def cancelled_send():
     call.cancel()
     # Exit handlers run after the threads that Python waits for. The argument keeps the connection open until then.
     atexit.register(lambda _: os._exit(0 if threading.active_count() > 1 else 1), connection)
+
+
+async def short_lived_queues():
+    def resources():
+        return threading.active_count(), len(os.listdir('/proc/self/fd'))
+
+    executor.IDLE_TIME = 600
+    gc.disable()
+    before = resources()
+    for _ in range(20):
+        await connect('', AsyncQueue).get(await connect('', AsyncQueue).send('x'))
+        await connect('', AsyncQueue).get('missing')
+    for _ in range(3000):
+        if resources() != before:
+            await asyncio.sleep(0.01)
+    equal(resources(), before)
+
+
+def cancelled_flag():
+    queue, seen = connect(), []
+
+    def handle(job):
+        seen.extend([bool(job.cancelled), bool(pickle.loads(pickle.dumps(job)).cancelled)])
+        connect('-inner').work(print, stop=job.cancelled, signals=False)
+        seen.append(bool(job.cancelled))
+
+    queue.configure(retry_delay=600)
+    queue.send('x')
+    queue.work(handle, job_timeout=1, exit_when_empty=True)
+    equal(seen, [False, False, True])
 
 
 def through_proxy(url, proxy, deadline):

@@ -137,7 +137,7 @@ export class Job extends ReceivedMessage {
   attempt: number;
   /** Whether a failure makes the job a dead letter. Null if the node is older than 0.4.0. */
   isLastAttempt: boolean | null;
-  /** Aborted when the handler should stop. Its result is then ignored. */
+  /** `signal.aborted` becomes true when the handler should stop. Its result is then ignored. */
   signal: AbortSignal;
 }
 

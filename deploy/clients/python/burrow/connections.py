@@ -77,6 +77,10 @@ class IdleConnections:
         self._lock = threading.RLock()  # a signal handler may send too
         self._opened_at: dict[http.client.HTTPConnection, float] = {}
 
+    def __del__(self) -> None:
+        for connection in self._opened_at:  # without the lock, which may have been held during a fork
+            connection.close()
+
     def put(self, connection: http.client.HTTPConnection, opened_at: float) -> None:
         with self._lock:
             self._opened_at[connection] = opened_at

@@ -66,6 +66,13 @@ class StoredMessage(ReceivedMessage):
             self.due = datetime.fromisoformat(message['due'].replace('Z', '+00:00'))
 
 
+class Cancellation(threading.Event):
+    """A plain `Event` is always true, so `if job.cancelled: return` would finish every job without doing it."""
+
+    def __bool__(self) -> bool:
+        return self.is_set()
+
+
 class Job(ReceivedMessage):
     """A claimed message.
 
@@ -73,7 +80,7 @@ class Job(ReceivedMessage):
         queue: The queue that it came from, as `ACCOUNT/QUEUE`.
         attempt: 1 for the first attempt.
         is_last_attempt: Whether a failure makes the job a dead letter. None if the node is older than 0.4.0.
-        cancelled: Set when the handler should stop. Its result is then ignored.
+        cancelled: An event that is set, and true, when the handler should stop. Its result is then ignored.
     """
 
     def __init__(self, message: Mapping[str, Any], is_fifo: bool = False, confirmed: float = 0, *,
@@ -82,7 +89,7 @@ class Job(ReceivedMessage):
         self.queue = queue
         self.attempt: int = message['claims']
         self.is_last_attempt = None if max_claims is None else 0 < max_claims <= self.attempt
-        self.cancelled = threading.Event()
+        self.cancelled: threading.Event = Cancellation()
         self._fifo_group = self.group if is_fifo else None
         self._claimed_at = confirmed
         self._on_cancel: Callable[[], None] | None = None
@@ -97,4 +104,4 @@ class Job(ReceivedMessage):
         return {**vars(self), 'cancelled': None, '_on_cancel': None}
 
     def __setstate__(self, state: Mapping[str, Any]) -> None:
-        vars(self).update(state, cancelled=threading.Event())
+        vars(self).update(state, cancelled=Cancellation())

@@ -151,7 +151,7 @@ def work(handlers: Mapping[Queue, Handler], *, concurrency: int = 1, hide: Durat
     sources = {queue._transport: blocking_handler(handler) for queue, handler in handlers.items()}
     worker = Worker(sources, Options(concurrency, hide, grace, job_timeout, exit_when_empty))
     with SignalWatch(signals) as watch:
-        worker.run(watch, (stop or threading.Event()).is_set)
+        worker.run(watch, lambda: stop is not None and stop.is_set())
 
 
 def _with_defaults(item: Any, defaults: Mapping[str, Any]) -> Message:
