@@ -42,6 +42,24 @@ function batchEntry(message, position) {
 }
 
 /**
+ * Unlike batchEntry(), it throws the error for invalid metadata.
+ * @param {Message} message
+ */
+function singleEntry(message) {
+  if (message.options.meta != null) checkedMetadata(message.options.meta);
+  return batchEntry(message, 0);
+}
+
+/**
+ * @param {Entry[]} batch
+ * @param {string} key
+ */
+function batchRequest(batch, key, isAtomic = false, query = '') {
+  const body = `{"atomic":${isAtomic},"messages":[${batch.map((entry) => entry.json).join(',')}]}`;
+  return { method: 'POST', path: `/~messages${query}`, body, headers: { 'Idempotency-Key': key } };
+}
+
+/**
  * A batch has no conditions, so this is a PUT, which takes its options as parameters and headers.
  * @param {Message} message
  */
@@ -119,4 +137,4 @@ function checkedMetadata(meta) {
   throw new BurrowError(400, { type: '/problems/invalid-parameter', detail });
 }
 
-module.exports = { MESSAGE_OPTIONS, batchEntry, checkedMetadata, putIfAbsent };
+module.exports = { MESSAGE_OPTIONS, batchEntry, batchRequest, checkedMetadata, putIfAbsent, singleEntry };

@@ -1,8 +1,9 @@
 // Queue, and work() for several queues. burrow.d.ts documents both.
 'use strict';
 
+const { Batcher, canShare } = require('./batching.js');
 const { Credentials } = require('./credentials.js');
-const { MESSAGE_OPTIONS } = require('./encoding.js');
+const { MESSAGE_OPTIONS, singleEntry } = require('./encoding.js');
 const { BurrowError } = require('./errors.js');
 const { Message, StoredMessage } = require('./messages.js');
 const { HttpProxy } = require('./proxy.js');
@@ -26,6 +27,7 @@ const transports = new WeakMap();
 
 class Queue {
   #transport;
+  #batcher;
 
   /**
    * @param {string | string[]} url
@@ -38,6 +40,7 @@ class Queue {
     const log = options.log ?? ((text) => console.warn('burrow: %s', text));
     const proxy = options.proxy ? new HttpProxy(options.proxy) : null;
     this.#transport = new Transport(url, credentials, deadline, proxy, log);
+    this.#batcher = new Batcher(this.#transport);
     transports.set(this, this.#transport);
   }
 
@@ -49,6 +52,7 @@ class Queue {
     options ??= {};
     checkOptions(options, SEND_OPTIONS);
     const [message] = withDefaults([body], options);
+    if (canShare(options)) return this.#batcher.send(singleEntry(message));
     return new Sender(this.#transport, options).sendOne(message, options.ifAbsent);
   }
 

@@ -10,7 +10,7 @@
 'use strict';
 
 const { Buffer, crypto } = require('#builtins');
-const { batchEntry, checkedMetadata, putIfAbsent } = require('./encoding.js');
+const { batchEntry, batchRequest, checkedMetadata, putIfAbsent } = require('./encoding.js');
 const { BurrowError, DuplicateError } = require('./errors.js');
 const { entryError } = require('./transport.js');
 const { MAX_BATCH_ENTRIES, text } = require('./values.js');
@@ -25,10 +25,10 @@ const SPANS_PARTITIONS = '/problems/invalid-parameter';
 const DOES_NOT_FIT = ['/problems/batch-rejected', '/problems/batch-too-large'];
 const REASONS_TO_SPLIT = [...DOES_NOT_FIT, SPANS_PARTITIONS, KEY_REUSED]; // an earlier call may have split it
 
-/** One call of send() or sendMany(). */
+/** One call of sendMany(), or of a send() that cannot share its request. */
 class Sender {
   #transport;
-  #path;
+  #query;
   #key;
   /** @type {(string | null)[]} By position; null until the message is known to be stored. */
   #ids = [];
@@ -41,7 +41,7 @@ class Sender {
     if (!['replace', 'wait'].includes(ifClaimed)) throw new TypeError("`ifClaimed` must be 'replace' or 'wait'");
     if (idempotencyKey === '') throw new TypeError('`idempotencyKey` cannot be empty; leave it out for a random key');
     this.#transport = transport;
-    this.#path = ifClaimed === 'wait' ? '/~messages?if_claimed=wait' : '/~messages';
+    this.#query = ifClaimed === 'wait' ? '?if_claimed=wait' : '';
     this.#key = text(idempotencyKey ?? crypto.randomUUID(), 'idempotencyKey');
   }
 
@@ -127,13 +127,10 @@ class Sender {
    * @param {boolean} isAtomic
    */
   #post(batch, isAtomic) {
-    const request = {
-      method: 'POST',
-      path: this.#path,
-      body: `{"atomic":${isAtomic},"messages":[${batch.map((entry) => entry.json).join(',')}]}`,
-      headers: { 'Idempotency-Key': this.#keyAt(batch[0].position) },
-    };
-    return this.#transport.call(request, (response) => this.#recordResults(batch, response), DOES_NOT_FIT);
+    return this.#transport.call(batchRequest(batch, this.#keyAt(batch[0].position), isAtomic, this.#query), {
+      check: (response) => this.#recordResults(batch, response),
+      neverRetry: DOES_NOT_FIT,
+    });
   }
 
   /**
@@ -208,4 +205,4 @@ function splitForPartitions(batch) {
   return rounds.length < groups.size ? rounds : [...groups.values()];
 }
 
-module.exports = { Sender };
+module.exports = { INVALID_STATUSES, Sender };

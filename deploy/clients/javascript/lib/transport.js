@@ -1,6 +1,7 @@
 // Requests to a queue: which node gets them, with which key, and how they are retried.
 'use strict';
 
+const { ConnectionLimit } = require('./connection_limit.js');
 const { Endpoint } = require('./connections.js');
 const { BurrowError } = require('./errors.js');
 const { backOff, monotonic, sleep } = require('./time.js');
@@ -8,6 +9,7 @@ const { backOff, monotonic, sleep } = require('./time.js');
 /** @typedef {import('./connections.js').Request} Request */
 /** @typedef {import('./connections.js').Response} Response */
 
+const MIN_ATTEMPT_TIME = 1; // even with a deadline of 0
 const MAX_ATTEMPT_TIME = 15;
 const MAX_RETRY_AFTER = 60;
 const MAX_WARNINGS = 1000;
@@ -18,6 +20,7 @@ const loggedWarnings = new Set(); // with the queue's name
 class Transport {
   #deadline;
   #current = 0;
+  #connectionLimit = new ConnectionLimit();
 
   /**
    * @param {string | string[]} urls
@@ -33,28 +36,50 @@ class Transport {
     this.queueName = this.endpoints[0].queueName;
     this.log = log;
     this.credentials = credentials;
-    this.#deadline = deadline;
+    this.#deadline = Math.max(deadline, 0);
   }
 
   /**
    * Retries `request` until the deadline.
    * @param {Request} request
-   * @param {(response: Response) => void} [check] Can throw a BurrowError to make a response a failure.
-   * @param {(string | null)[]} [neverRetry] Problem types.
+   * @param {object} [options]
+   * @param {(response: Response) => void} [options.check] Can throw a BurrowError to make a response a failure.
+   * @param {(string | null)[]} [options.neverRetry] Problem types.
+   * @param {() => void} [options.onRetry] Is called before each back-off.
+   * @param {number} [options.calledAt] The time spent waiting for other requests counts towards the deadline.
    */
-  async call(request, check, neverRetry = []) {
-    const end = monotonic() + this.#deadline;
+  async call(request, { check, neverRetry, onRetry, calledAt = monotonic() } = {}) {
+    const end = calledAt + this.#deadline;
     for (let failures = 0; ; failures++) {
       try {
-        const response = await this.attempt(request, this.#timeout(end - monotonic(), failures));
+        const response = await this.#attemptWithinLimit(request, end, failures);
         check?.(response);
         return response;
       } catch (error) {
-        if (!(error instanceof BurrowError) || !error.retryable || neverRetry.includes(error.type)) throw error;
+        if (!(error instanceof BurrowError) || !error.retryable || neverRetry?.includes(error.type)) throw error;
         const remaining = end - monotonic();
         if (error.retryAfter >= remaining) throw error;
+        onRetry?.();
         await sleep(Math.min(Math.max(backOff(failures), error.retryAfter), remaining));
       }
+    }
+  }
+
+  /**
+   * @param {Request} request
+   * @param {number} end
+   * @param {number} failures
+   */
+  async #attemptWithinLimit(request, end, failures) {
+    const patience = end + MIN_ATTEMPT_TIME - monotonic();
+    if ((patience < 0 && !failures) || !await this.#connectionLimit.acquire(patience)) {
+      const detail = `the deadline passed while the call waited for earlier requests to ${this.queueName}`;
+      throw new BurrowError(0, { detail });
+    }
+    try {
+      return await this.attempt(request, this.#timeout(end - monotonic(), failures));
+    } finally {
+      this.#connectionLimit.release();
     }
   }
 
@@ -99,7 +124,7 @@ class Transport {
    */
   #timeout(remaining, failures) {
     const untried = Math.min(this.endpoints.length - failures, 3);
-    const share = untried > 1 && remaining > 0.5 ? remaining / untried : Math.max(remaining, 1);
+    const share = untried > 1 && remaining > 0.5 ? remaining / untried : Math.max(remaining, MIN_ATTEMPT_TIME);
     return Math.min(share, MAX_ATTEMPT_TIME);
   }
 

@@ -14,8 +14,11 @@ import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, TypeVar
 
+from .batching import can_share
+from .encoding import single_entry
 from .executor import DaemonExecutor
-from .messages import StoredMessage
+from .forks import PerProcess
+from .messages import StoredMessage, with_defaults
 from .queue import Queue
 from .sending import IfClaimed
 from .transport import call_cancelled
@@ -31,7 +34,8 @@ AnyQueue = TypeVar('AnyQueue', bound='AsyncQueue')
 class AsyncQueue:
     """A `Queue` whose methods are coroutines. It is not bound to one event loop.
 
-    Cancelling a call ends its retries. A request that is already on its way can still take effect.
+    Cancelling a call ends its retries. A request that is already on its way can still take effect, and so can one
+    that has to be retried for the other calls that share it.
     """
 
     def __init__(self, url: str | Sequence[str], key: str | None = None, *,
@@ -39,7 +43,7 @@ class AsyncQueue:
                  context: ssl.SSLContext | None = None, proxy: str | None = None) -> None:
         self._queue = Queue(url, key, key_file=key_file, deadline=deadline, ca_file=ca_file, context=context,
                             proxy=proxy)
-        self._executors: dict[int, DaemonExecutor] = {}  # by process id, because a fork copies no threads
+        self._executor = PerProcess(functools.partial(DaemonExecutor, MAX_CONCURRENT_CALLS))
 
     async def __aenter__(self: AnyQueue) -> AnyQueue:
         return self
@@ -52,10 +56,12 @@ class AsyncQueue:
                    meta: Meta | None = None, traceparent: str | None = None, content_type: str | None = None,
                    if_absent: bool = False, if_claimed: IfClaimed = 'replace',
                    idempotency_key: Name | None = None) -> str:
-        return await self._call(lambda: self._queue.send(
-            body, id=id, delay=delay, at=at, ttl=ttl, group=group, priority=priority, meta=meta,
-            traceparent=traceparent, content_type=content_type, if_absent=if_absent, if_claimed=if_claimed,
-            idempotency_key=idempotency_key))
+        message = with_defaults(body, dict(id=id, delay=delay, at=at, ttl=ttl, group=group, priority=priority,
+                                           meta=meta, traceparent=traceparent, content_type=content_type))
+        if can_share(idempotency_key, if_absent, if_claimed):
+            return await self._queue._batcher.get().send_async(single_entry(message))
+        return await self._call(lambda: self._queue.send(message, if_absent=if_absent, if_claimed=if_claimed,
+                                                         idempotency_key=idempotency_key))
 
     async def send_many(self, messages: Iterable[Any], **options: Any) -> list[str]:
         return await self._call(lambda: self._queue.send_many(messages, **options))
@@ -92,13 +98,11 @@ class AsyncQueue:
 
     async def _call(self, function: Callable[[], Result]) -> Result:
         # In the loop's default executor, retries during an outage would hold up the rest of the application.
-        if os.getpid() not in self._executors:
-            self._executors[os.getpid()] = DaemonExecutor(MAX_CONCURRENT_CALLS)
         cancelled = threading.Event()
         context = contextvars.copy_context()
         context.run(call_cancelled.set, cancelled)
         try:
-            return await asyncio.wrap_future(self._executors[os.getpid()].submit(lambda: context.run(function)))
+            return await asyncio.wrap_future(self._executor.get().submit(lambda: context.run(function)))
         finally:
             cancelled.set()
 

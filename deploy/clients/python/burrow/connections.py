@@ -6,7 +6,6 @@ import dataclasses
 import http.client
 import json
 import math
-import os
 import re
 import socket
 import ssl
@@ -17,6 +16,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from .errors import BurrowError
+from .forks import PerProcess
 from .proxy import Proxy, proxy_note
 
 QUEUE_URL = re.compile(r'https?://[^/?#@]+(/[^?#]*)?/v1\.0/[^/?#]+/(?!~)[^/?#]+')
@@ -113,11 +113,11 @@ class Endpoint:
         if proxy and self._url.scheme == 'http':
             self._path = f'http://{self._url.netloc}{self._path}'
             self._headers.update(proxy.headers)
-        self._idle: dict[int, IdleConnections] = {}  # by process id, so that a fork shares none
+        self._idle = PerProcess(IdleConnections)
 
     def send(self, request: Request, token: str | None, timeout: float, interrupter: Interrupter) -> Response:
         """Returns a response of any status, or raises a `BurrowError` with status 0."""
-        idle = self._idle.setdefault(os.getpid(), IdleConnections())
+        idle = self._idle.get()
         while True:  # each repetition discards an idle connection
             connection, opened_at = idle.take() or (self._new_connection(timeout), time.monotonic())
             is_reused = connection.sock is not None
@@ -143,8 +143,7 @@ class Endpoint:
             return response
 
     def close(self) -> None:
-        if idle := self._idle.get(os.getpid()):
-            idle.close()
+        self._idle.get().close()
 
     def _new_connection(self, timeout: float) -> http.client.HTTPConnection:
         address = self._proxy.address if self._proxy else self._url.netloc

@@ -25,6 +25,8 @@ class Entry(NamedTuple):
 # A node refuses this in place of any invalid metadata, which JSON may be unable to represent.
 INVALID_META = {'': None}
 
+_ENTRY_ENCODER = json.JSONEncoder(ensure_ascii=False)
+
 
 def checked_metadata(meta: values.Meta) -> dict[str, str]:
     """An invalid name raises the error that a node would respond with, because callers catch that one."""
@@ -53,8 +55,21 @@ def batch_entry(message: Message, position: int) -> Entry:
     else:
         fields['body_base64'] = base64.b64encode(body).decode()
     chooses_partition = 'group' in fields or 'id' in fields
-    document = json.dumps(fields, ensure_ascii=False).encode()
+    document = _ENTRY_ENCODER.encode(fields).encode()
     return Entry(position, fields.get('group'), chooses_partition, document, fault)
+
+
+def single_entry(message: Message) -> Entry:
+    """Unlike `batch_entry`, it raises the error for invalid metadata."""
+    if message.meta:
+        checked_metadata(message.meta)
+    return batch_entry(message, 0)
+
+
+def batch_request(batch: list[Entry], key: str, is_atomic: bool = False, query: str = '') -> Request:
+    entries = b','.join(entry.json for entry in batch)
+    body = b'{"atomic":%b,"messages":[%b]}' % (b'true' if is_atomic else b'false', entries)
+    return Request('POST', '/~messages' + query, body, {'Idempotency-Key': key})
 
 
 def put_if_absent(message: Message) -> Request:

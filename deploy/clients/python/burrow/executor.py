@@ -43,8 +43,7 @@ class _Threads:
     def add_call(self, function: Callable[[], Result], future: Future[Result]) -> None:
         with self._changed:
             if len(self._calls) >= self._idle and self._count < self._limit:
-                threading.Thread(target=self._serve, name='burrow', daemon=True).start()
-                self._count += 1
+                self._start_thread()
             self._calls.append((function, future))
             self._changed.notify()
 
@@ -53,6 +52,15 @@ class _Threads:
             with self._changed:
                 self._is_closed = True
                 self._changed.notify_all()
+
+    def _start_thread(self) -> None:
+        """If the system refuses another thread, the call waits for an existing one."""
+        try:
+            threading.Thread(target=self._serve, name='burrow', daemon=True).start()
+            self._count += 1
+        except RuntimeError:
+            if not self._count:
+                raise
 
     def _next_call(self) -> tuple[Callable[[], Any], Future[Any]] | None:
         with self._changed:

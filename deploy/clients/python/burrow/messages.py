@@ -28,6 +28,13 @@ class Message:
     content_type: str | None = None
 
 
+def with_defaults(item: Any, defaults: Mapping[str, Any]) -> Message:
+    if not isinstance(item, Message):
+        return Message(item, **defaults)
+    own = {name: value for name, value in vars(item).items() if value is not None}
+    return Message(**{**defaults, **own, 'body': item.body})
+
+
 class ReceivedMessage:
     """The content of a message that a node has returned with `detail=full`."""
 

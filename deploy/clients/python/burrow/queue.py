@@ -1,6 +1,7 @@
 """The blocking interface: `Queue`, and `work` for several queues."""
 from __future__ import annotations
 
+import functools
 import os
 import ssl
 import threading
@@ -10,10 +11,13 @@ from datetime import datetime, timedelta, timezone
 from typing import Any, TypeVar
 
 from . import values
+from .batching import Batcher, can_share
 from .connections import Request, Response
 from .credentials import Credentials
+from .encoding import single_entry
 from .errors import BurrowError
-from .messages import Message, StoredMessage
+from .forks import PerProcess
+from .messages import StoredMessage, with_defaults
 from .proxy import Proxy
 from .sending import IfClaimed, Sender
 from .transport import Transport
@@ -41,6 +45,7 @@ class Queue:
         credentials = Credentials(key, key_file)
         self._transport = Transport(url, credentials, values.seconds(deadline, 'deadline'), ca_file, context,
                                     Proxy(proxy) if proxy else None)
+        self._batcher = PerProcess(functools.partial(Batcher, self._transport))
 
     def __enter__(self: AnyQueue) -> AnyQueue:
         return self
@@ -63,8 +68,10 @@ class Queue:
             if_claimed: With 'wait', a running job finishes before its replacement is delivered.
             idempotency_key: Calls with the same key store one message, within the queue's `dedupe_window`.
         """
-        message = _with_defaults(body, dict(id=id, delay=delay, at=at, ttl=ttl, group=group, priority=priority,
-                                            meta=meta, traceparent=traceparent, content_type=content_type))
+        message = with_defaults(body, dict(id=id, delay=delay, at=at, ttl=ttl, group=group, priority=priority,
+                                           meta=meta, traceparent=traceparent, content_type=content_type))
+        if can_share(idempotency_key, if_absent, if_claimed):
+            return self._batcher.get().send(single_entry(message))
         return Sender(self._transport, idempotency_key, if_claimed).send_one(message, if_absent)
 
     def send_many(self, messages: Iterable[Any], *, if_claimed: IfClaimed = 'replace',
@@ -75,7 +82,7 @@ class Queue:
         if 'if_absent' in options:
             raise TypeError('a batch cannot have `if_absent`; call send() for each message')
         sender = Sender(self._transport, idempotency_key, if_claimed)
-        return sender.send_all(_with_defaults(item, options) for item in messages)
+        return sender.send_all(with_defaults(item, options) for item in messages)
 
     def get(self, id: Name) -> StoredMessage | None:
         """Looks up a message without claiming it. Returns None if it is not in the queue."""
@@ -152,10 +159,3 @@ def work(handlers: Mapping[Queue, Handler], *, concurrency: int = 1, hide: Durat
     worker = Worker(sources, Options(concurrency, hide, grace, job_timeout, exit_when_empty))
     with SignalWatch(signals) as watch:
         worker.run(watch, lambda: stop is not None and stop.is_set())
-
-
-def _with_defaults(item: Any, defaults: Mapping[str, Any]) -> Message:
-    if not isinstance(item, Message):
-        return Message(item, **defaults)
-    own = {name: value for name, value in vars(item).items() if value is not None}
-    return Message(**{**defaults, **own, 'body': item.body})

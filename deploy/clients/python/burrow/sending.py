@@ -19,8 +19,8 @@ from collections.abc import Iterable, Iterator
 from typing import Literal, cast
 
 from . import values
-from .connections import Request, Response
-from .encoding import Entry, batch_entry, checked_metadata, put_if_absent
+from .connections import Response
+from .encoding import Entry, batch_entry, batch_request, checked_metadata, put_if_absent
 from .errors import BurrowError, DuplicateError
 from .messages import Message
 from .transport import Transport
@@ -36,7 +36,7 @@ REASONS_TO_SPLIT = (*DOES_NOT_FIT, SPANS_PARTITIONS, KEY_REUSED)  # an earlier c
 
 
 class Sender:
-    """One call of `send` or `send_many`."""
+    """One call of `send_many`, or of a `send` that cannot share its request."""
 
     def __init__(self, transport: Transport, idempotency_key: values.Name | None, if_claimed: IfClaimed) -> None:
         if if_claimed not in ('replace', 'wait'):
@@ -44,7 +44,7 @@ class Sender:
         if idempotency_key == '':
             raise ValueError('`idempotency_key` cannot be empty; pass None for a random key')
         self._transport = transport
-        self._path = '/~messages?if_claimed=wait' if if_claimed == 'wait' else '/~messages'
+        self._query = '?if_claimed=wait' if if_claimed == 'wait' else ''
         self._key = os.urandom(16).hex() if idempotency_key is None else values.text(idempotency_key, 'idempotency_key')
         self._ids: list[str | None] = []  # by position; None until the message is known to be stored
 
@@ -121,9 +121,7 @@ class Sender:
             if errors:  # an invalid message comes last, because the next batch follows it and would overtake the others
                 raise min(errors, key=lambda error: (error.status in INVALID_STATUSES, error.retryable))
 
-        entries = b','.join(entry.json for entry in batch)
-        body = b'{"atomic":%b,"messages":[%b]}' % (b'true' if is_atomic else b'false', entries)
-        request = Request('POST', self._path, body, {'Idempotency-Key': self._key_at(batch[0].position)})
+        request = batch_request(batch, self._key_at(batch[0].position), is_atomic, self._query)
         self._transport.call(request, record_results, never_retry=DOES_NOT_FIT)
 
     def _key_at(self, position: int) -> str:

@@ -13,8 +13,11 @@ from collections.abc import Callable, Sequence
 from .connections import Endpoint, Interrupter, Request, Response
 from .credentials import Credentials
 from .errors import BurrowError
+from .forks import PerProcess
 from .proxy import Proxy
 
+MAX_CONNECTIONS = 128
+MIN_ATTEMPT_TIME = 1  # even with a deadline of 0
 MAX_ATTEMPT_TIME = 15
 MAX_RETRY_AFTER = 60
 MAX_WARNINGS = 1000
@@ -31,6 +34,28 @@ def back_off(failures: int) -> float:
     return min(0.1 * 2.0 ** min(failures, 7), 10) * random.uniform(0.5, 1)
 
 
+class ConnectionLimit:
+    """Limits the connections of the application's calls. A worker's own requests do not count, and never wait."""
+
+    def __init__(self) -> None:
+        self._released = threading.Condition()  # reentrant, unlike a Semaphore, because a signal handler may send too
+        self._users: set[object] = set()
+
+    def acquire(self, user: object, timeout: float) -> bool:
+        with self._released:
+            if not self._released.wait_for(lambda: len(self._users) < MAX_CONNECTIONS,
+                                           min(timeout, threading.TIMEOUT_MAX)):
+                return False
+            self._users.add(user)
+            return True
+
+    def release(self, user: object) -> None:
+        """Can also be called after `acquire` has failed or was interrupted."""
+        with self._released:
+            self._users.discard(user)
+            self._released.notify()
+
+
 class Transport:
     """Uses one node until it fails, and then the next."""
 
@@ -45,7 +70,8 @@ class Transport:
         self.queue_name = self.endpoints[0].queue_name
         self._current = 0
         self.credentials = credentials
-        self._deadline = deadline
+        self.deadline = max(deadline, 0)
+        self.connection_limit = PerProcess(ConnectionLimit)
 
     def call(self, request: Request, check: Callable[[Response], None] | None = None,
              never_retry: Sequence[str] = ()) -> Response:
@@ -53,22 +79,17 @@ class Transport:
 
         `check` can raise a `BurrowError` to make a response a failure.
         """
-        end = time.monotonic() + self._deadline
+        attempts = Attempts(self, time.monotonic())
         cancelled = call_cancelled.get()
-        failures = 0
-        while not cancelled.is_set():
+        while True:  # until the deadline
             try:
-                response = self.attempt(request, self._timeout(end - time.monotonic(), failures), Interrupter())
+                response = attempts.send(request, cancelled.is_set)
                 if check:
                     check(response)
                 return response
             except BurrowError as error:
-                remaining = end - time.monotonic()
-                if not error.retryable or error.type in never_retry or error.retry_after >= remaining:
+                if error.type in never_retry or not attempts.wait_for_retry(error):
                     raise
-                time.sleep(min(max(back_off(failures), error.retry_after), remaining))
-                failures += 1
-        raise BurrowError(0, {'detail': 'the call was cancelled'})
 
     def attempt(self, request: Request, timeout: float, interrupter: Interrupter) -> Response:
         """Sends `request` to the current node, and raises a `BurrowError` unless it succeeds."""
@@ -90,18 +111,50 @@ class Transport:
         for endpoint in self.endpoints:
             endpoint.close()
 
-    def _timeout(self, remaining: float, failures: int) -> float:
-        """Leaves time for up to two more nodes, in case this one accepts the connection and stays silent."""
-        untried = min(len(self.endpoints) - failures, 3)
-        share = remaining / untried if untried > 1 and remaining > 0.5 else max(remaining, 1)
-        return min(share, MAX_ATTEMPT_TIME)
-
     def _log_warnings(self, response: Response) -> None:
         for warning in response.headers.get_all('Burrow-Warning', []):
             code, _, sentence = warning.partition(' ')
             if (self.queue_name, warning) not in _logged_warnings and len(_logged_warnings) < MAX_WARNINGS:
                 _logged_warnings.add((self.queue_name, warning))
                 log.warning('%s: %s (%s)', self.queue_name, sentence, code)
+
+
+class Attempts:
+    """The attempts of one request. The time that it waits for other requests counts towards its deadline."""
+
+    def __init__(self, transport: Transport, called_at: float) -> None:
+        self._transport = transport
+        self._end = called_at + transport.deadline
+        self._failures = 0
+
+    def send(self, request: Request, is_cancelled: Callable[[], bool]) -> Response:
+        limit = self._transport.connection_limit.get()
+        patience = self._end + MIN_ATTEMPT_TIME - time.monotonic()
+        try:
+            if (patience < 0 and not self._failures) or not limit.acquire(self, patience):
+                raise BurrowError(0, {'detail': 'the deadline passed while the call waited for earlier requests to '
+                                                + self._transport.queue_name})
+            if is_cancelled():
+                raise BurrowError(0, {'detail': 'the call was cancelled', 'retryable': False})
+            return self._transport.attempt(request, self._timeout(), Interrupter())
+        finally:
+            limit.release(self)
+
+    def wait_for_retry(self, error: BurrowError) -> bool:
+        """Returns False at once if the error is final."""
+        remaining = self._end - time.monotonic()
+        if not error.retryable or error.retry_after >= remaining:
+            return False
+        time.sleep(min(max(back_off(self._failures), error.retry_after), remaining))
+        self._failures += 1
+        return True
+
+    def _timeout(self) -> float:
+        """Leaves time for up to two more nodes, in case this one accepts the connection and stays silent."""
+        remaining = self._end - time.monotonic()
+        untried = min(len(self._transport.endpoints) - self._failures, 3)
+        share = remaining / untried if untried > 1 and remaining > 0.5 else max(remaining, MIN_ATTEMPT_TIME)
+        return min(share, MAX_ATTEMPT_TIME)
 
 
 def _raise_unless_successful(response: Response) -> None:

@@ -63,7 +63,7 @@ def metadata(meta: Meta) -> dict[str, str]:
 
 
 def body_json(body: object) -> str:
-    return json.dumps(body, allow_nan=False, separators=(',', ':'), default=_refuse)
+    return _BODY_ENCODER.encode(body)
 
 
 def settings_json(settings: Mapping[str, object]) -> bytes:
@@ -77,3 +77,6 @@ def settings_json(settings: Mapping[str, object]) -> bytes:
 def _refuse(value: object) -> object:
     raise TypeError(f'JSON cannot represent a value of type {type(value).__name__}; '
                     'convert it to a dict, a list, text or a number')
+
+
+_BODY_ENCODER = json.JSONEncoder(allow_nan=False, separators=(',', ':'), default=_refuse)

@@ -1,0 +1,149 @@
+"""Lets concurrent calls of `send` share requests.
+
+A request needs one of a few places. The calls that find none wait together for the next one, so batches grow with the
+load, and no call waits for a timer. A request that is slow or is being retried gives up its place.
+
+A thread that finds a place sends its own message. Batches are sent in the background, so that an interrupted caller
+harms no other. While calls wait, one background thread, the collector, waits for their place.
+"""
+from __future__ import annotations
+
+import asyncio
+import collections
+import contextlib
+import math
+import threading
+import time
+from concurrent.futures import Future
+
+from .encoding import Entry
+from .executor import DaemonExecutor
+from .shared_batch import Call, SharedBatch
+from .transport import MAX_CONNECTIONS, Transport
+from .values import MAX_BATCH_ENTRIES
+
+PLACES = 4
+PLACE_TIME = 1  # after which a request without a response gives up its place
+MAX_REQUESTS = 64  # with or without a place
+MAX_BYTES = 256 << 10  # proxies usually accept 1 MiB
+MAX_SPREAD = 0.25  # between the calls of a batch, which has the deadline of the last one
+
+
+def _is_large(entry: Entry) -> bool:
+    """Such a message would gain nothing from waiting for a place."""
+    return len(entry.json) > MAX_BYTES // 4
+
+
+def can_share(idempotency_key: object, if_absent: bool, if_claimed: str) -> bool:
+    """These options apply to a whole request."""
+    return idempotency_key is None and not if_absent and if_claimed == 'replace'
+
+
+class Batcher:
+    """Threads and event loops can share it, but processes cannot."""
+
+    def __init__(self, transport: Transport) -> None:
+        self._transport = transport
+        self._collectors = DaemonExecutor(MAX_REQUESTS + 1)
+        self._large_sends = DaemonExecutor(MAX_CONNECTIONS)
+        self._changed = threading.Condition()
+        self._waiting: collections.deque[Call] = collections.deque()
+        self._requests: dict[Call, float] = {}  # by their first call: when each gives up its place
+        self._has_collector = False
+        self._sending_threads: set[int] = set()
+
+    def send(self, entry: Entry) -> str:
+        call = Call(entry, Future())
+        thread = threading.get_ident()
+        # A signal handler cannot wait for the call that it has interrupted.
+        if _is_large(entry) or thread in self._sending_threads:
+            self._send_batch([call])
+            return call.future.result()
+        try:
+            self._sending_threads.add(thread)
+            if not self._enqueue_if_busy(call):
+                self._send_batch([call])
+            return call.future.result()
+        finally:
+            self._sending_threads.discard(thread)
+            call.future.cancel()
+
+    def send_async(self, entry: Entry) -> asyncio.Future[str]:
+        future: asyncio.Future[str] = asyncio.get_running_loop().create_future()
+        call = Call(entry, future)
+        if _is_large(entry):
+            self._large_sends.submit(lambda: self._send_batch([call]))
+        else:
+            self._enqueue(call)
+        return future
+
+    def _enqueue_if_busy(self, call: Call) -> bool:
+        """Returns False if the caller must send the message itself."""
+        with self._changed:
+            if self._waiting or self._time_until_place() > 0:
+                with contextlib.suppress(RuntimeError):  # Python 3.12 starts no thread once the main thread has ended
+                    self._enqueue(call)
+                    return True
+            self._take_place(call)
+            return False
+
+    def _enqueue(self, call: Call) -> None:
+        with self._changed:
+            self._ensure_collector()
+            self._waiting.append(call)
+
+    def _ensure_collector(self) -> None:
+        if not self._has_collector:
+            self._collectors.submit(self._collect)
+            self._has_collector = True
+
+    def _collect(self) -> None:
+        with self._changed:
+            while (delay := self._time_until_place()) > 0:
+                self._changed.wait(delay)
+            if calls := self._next_batch():
+                self._take_place(calls[0])
+            self._has_collector = False
+            if self._waiting:
+                self._ensure_collector()
+        if calls:
+            self._send_batch(calls)
+
+    def _next_batch(self) -> list[Call]:
+        calls: list[Call] = []
+        size = 0
+        while self._waiting and len(calls) < MAX_BATCH_ENTRIES:
+            call = self._waiting[0]
+            if calls and (size + len(call.entry.json) > MAX_BYTES or call.called_at > calls[0].called_at + MAX_SPREAD):
+                break
+            self._waiting.popleft()
+            if not call.future.cancelled():
+                calls.append(call)
+                size += len(call.entry.json)
+        return calls
+
+    def _send_batch(self, calls: list[Call]) -> None:
+        first = calls[0]
+        try:
+            first.context.run(SharedBatch(self._transport, calls, lambda: self._give_up_place(first)).send)
+        finally:
+            with self._changed:
+                self._requests.pop(first, None)
+                self._changed.notify()
+
+    def _time_until_place(self) -> float:
+        """If no request ends before."""
+        if len(self._requests) < PLACES:
+            return 0
+        if len(self._requests) >= MAX_REQUESTS:
+            return threading.TIMEOUT_MAX
+        return sorted(self._requests.values())[-PLACES] - time.monotonic()
+
+    def _take_place(self, first: Call) -> None:
+        self._requests[first] = time.monotonic() + PLACE_TIME
+
+    def _give_up_place(self, first: Call) -> None:
+        with self._changed:
+            if first in self._requests:
+                self._requests[first] = -math.inf
+                self._changed.notify()
