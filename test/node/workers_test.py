@@ -14,14 +14,16 @@ from workers import manual_cases
 from workers import progress_cases
 from workers import scenario_cases
 from workers import shared_cases
+from workers import sharing_cases
 from workers.harness import FRONT_ENDS, Case, Service
 
 SELECTED = [word for word in sys.argv[1:] if not word.startswith('--')]
 checks = Checks()
 
 
-def run(service, shared=(), command=(), clients=(), at_once=1):
-    plan = [(function, front_end) for functions, front_ends in ((shared, FRONT_ENDS), (command, FRONT_ENDS[:1]), (clients, FRONT_ENDS[1:]))
+def run(service, shared=(), command=(), clients=(), senders=(), at_once=1):
+    groups = ((shared, FRONT_ENDS), (command, FRONT_ENDS[:1]), (clients, FRONT_ENDS[1:]), (senders, sharing_cases.FRONT_ENDS))
+    plan = [(function, front_end) for functions, front_ends in groups
             for function in functions for front_end in front_ends
             if not SELECTED or any(word in f'{function.__name__}-{front_end}' for word in SELECTED)]
     with concurrent.futures.ThreadPoolExecutor(at_once) as pool:
@@ -36,7 +38,7 @@ def on_one_node():
             run(service, [shared_cases.throughput], [command_cases.overhead])
         else:
             run(service, (*shared_cases.QUICK, *progress_cases.QUICK, scenario_cases.late_key, scenario_cases.replaced_key), command_cases.QUICK,
-                (*scenario_cases.QUICK, *client_cases.QUICK, *connection_cases.QUICK), at_once=6)
+                (*scenario_cases.QUICK, *client_cases.QUICK, *connection_cases.QUICK), sharing_cases.QUICK, at_once=6)
 
 
 def on_three_nodes():
@@ -49,7 +51,8 @@ def on_three_nodes():
         run(service, (*shared_cases.FULL, *progress_cases.FULL, *scenario_cases.KEY_FILES, manual_cases.dead_letter_and_redrive),
             (*command_cases.FULL, manual_cases.shipped_files),
             (*client_cases.FULL, *scenario_cases.FULL, *connection_cases.FULL, progress_cases.rate_beside_busy_queue,
-             progress_cases.low_rate_beside_busy_queue, application_cases.loaders, application_cases.generated_worker), at_once=3)
+             progress_cases.low_rate_beside_busy_queue, application_cases.loaders, application_cases.generated_worker),
+            sharing_cases.FULL, at_once=3)
         run(service, [shared_cases.leader_killed], clients=[application_cases.web_application])
 
 

@@ -1,0 +1,74 @@
+"""Programs for sharing_cases.py. usage: sharing.py python|asyncio NAME URL [PLAN]"""
+import asyncio
+import json
+import os
+import pathlib
+import re
+import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+from burrow import AsyncQueue, BurrowError, Queue
+
+front_end, scenario, url = sys.argv[1:4]
+plan = json.loads(pathlib.Path(sys.argv[4]).read_text()) if sys.argv[4:] else {'deadline': 60}
+queue = (AsyncQueue if front_end == 'asyncio' else Queue)(url, key_file=os.environ['BURROW_KEY_FILE'], deadline=plan['deadline'],
+                                                          ca_file=os.environ.get('BURROW_TLS_CA'))
+
+
+async def call(method, **arguments):
+    if front_end == 'asyncio':
+        return await method(**arguments)
+    return await asyncio.wrap_future(ThreadPoolExecutor(1).submit(method, **arguments))
+
+
+async def send(message):
+    try:
+        return await call(queue.send, **message)
+    except BurrowError as error:
+        return {'status': error.status, 'type': error.type, 'text': str(error), 'sent': error.sent, 'has_id': bool(error.request_id)}
+
+
+async def together():
+    results = await asyncio.gather(*map(send, plan['messages']))
+    peak = re.search(r'VmHWM:\s+(\d+)', pathlib.Path('/proc/self/status').read_text())[1]
+    print(json.dumps({'results': results, 'peak_kib': int(peak)}))
+
+
+async def beside_worker():
+    stop = threading.Event()
+    worker = asyncio.create_task(call(queue.work, handler=lambda job: stop.set(), stop=stop, signals=False))
+    await together()
+    await worker
+
+
+async def forked():
+    async def send_twenty(pause):
+        calls = []
+        for _ in range(20):
+            calls.append(asyncio.create_task(call(queue.send, body='x')))
+            await asyncio.sleep(pause)
+        return asyncio.gather(*calls)
+
+    async def in_child():
+        await (await send_twenty(0))
+
+    waiting = await send_twenty(0.01)
+    if not os.fork():
+        asyncio.run(in_child())
+        os._exit(0)
+    await waiting
+    assert os.wait()[1] == 0
+
+
+async def cancelled():
+    sys.setswitchinterval(60)  # so that no thread starts a request between these calls
+    first, second, last = (asyncio.create_task(queue.send(body)) for body in ('first', 'cancelled', 'last'))
+    await first
+    while not os.path.exists('cancel'):
+        await asyncio.sleep(0.01)
+    second.cancel()
+    await last
+
+
+asyncio.run(globals()[scenario]())

@@ -1,0 +1,193 @@
+"""Concurrent sends share requests, in JavaScript, Python's threads and asyncio. The programs are sharing.py and sharing.cjs."""
+import collections
+import contextlib
+import io
+import json
+import threading
+
+from support.stand_in import StandIn
+from support.waiting import eventually, wait
+from workers.harness import HERE, NODE, PYTHON
+
+PLACES, MAX_REQUESTS, MAX_CONNECTIONS = 4, 64, 128
+Insert = collections.namedtuple('Insert', 'key body entries')
+
+
+class InsertProxy(StandIn):
+    """Records inserts. `rule` can delay one, and returns a status, 'lose' for a lost response, or None to forward it."""
+
+    def __init__(self, case, rule):
+        super().__init__(case.service.nodes[0].http, '')
+        self.server.socket.listen(2 * MAX_CONNECTIONS)
+        self.rule, self.inserts = rule, []
+
+    def answer(self, request):
+        body, request.action = request.rfile.read(int(request.headers.get('Content-Length', 0))), None
+        if '~messages' in request.path:
+            insert = Insert(request.headers['Idempotency-Key'], body, len(json.loads(body)['messages']))
+            self.inserts.append(insert)
+            request.action = self.rule(insert)
+        if isinstance(request.action, int):
+            return self.send(request, request.action, {}, b'')
+        socket_file, request.rfile = request.rfile, io.BytesIO(body)
+        super().answer(request)
+        request.rfile = socket_file
+
+    def pass_on(self, request, *response):
+        if request.action == 'lose':
+            request.close_connection = True
+        else:
+            super().pass_on(request, *response)
+
+
+def after_stalled_places(case, rule=lambda insert: None):
+    """The first requests get no response until a batch or a fifth one arrives, so the remaining calls have to wait together."""
+    overtaken = threading.Event()
+
+    def stall(insert):
+        if insert.entries > 1 or sum(len(each.body) < 50_000 for each in proxy.inserts) > PLACES:  # a large one needs no place
+            overtaken.set()
+        return rule(insert) if overtaken.wait(60) else 403
+
+    proxy = InsertProxy(case, stall)
+    return contextlib.closing(proxy)
+
+
+def start(case, scenario, *words, proxy=None):
+    program = [NODE, HERE + '/sharing.cjs'] if case.front_end == 'javascript' else [PYTHON, HERE + '/sharing.py', case.front_end]
+    url = f'{proxy.url if proxy else case.service.urls[0]}/v1.0/{case.queue}'
+    return case.launch([*program, scenario, url, *words], case.service.tokens['owner'])
+
+
+def start_sending(case, messages, proxy=None, scenario='together', deadline=60):
+    return start(case, scenario, case.write('plan', json.dumps({'messages': messages, 'deadline': deadline})), proxy=proxy)
+
+
+def report_of(program):
+    if program.exit_code() != 0:
+        raise RuntimeError('the sender has failed')
+    return json.loads(program.output().splitlines()[-1])
+
+
+def send(*arguments, **options):
+    """Returns an id or an error for each message."""
+    return report_of(start_sending(*arguments, **options))['results']
+
+
+def numbered(count, size=0):
+    return [{'body': str(index).ljust(size)} for index in range(count)]
+
+
+def are_stored_once(case, messages, results):
+    confirmed = {result: message['body'] for message, result in zip(messages, results) if isinstance(result, str)}
+    return confirmed == {name: message['body'] for name, message in case.messages().items()}
+
+
+def failures(results):
+    return [result for result in results if not isinstance(result, str)]
+
+
+def shared_errors(case):
+    case.configure(max_body=100)
+    invalid = [{'body': 'x' * 101}, {'body': 'x' * 100_000}, {'body': '', 'id': 'a/b'}, {'body': '', 'ttl': -1}, {'body': '', 'priority': 'top'}]
+    if case.front_end == 'javascript':
+        invalid.append({'body': '', 'id': '\ud800'})  # the node refuses the whole request
+    messages = [*numbered(20), *invalid, {'body': 'urgent', 'priority': 5}]
+    with after_stalled_places(case) as proxy:
+        results = send(case, messages, proxy)
+    case.check('concurrent sends share a request, and get their own ids',
+               any(insert.entries > 1 for insert in proxy.inserts) and are_stored_once(case, messages, results), results)
+    case.check('a warning about one of them is logged', 'priority-lowered' in case.workers[-1].output())
+    alone = send(case, [{**message, 'idempotency_key': str(index)} for index, message in enumerate(invalid)])
+    case.check('an invalid message fails alone, with the error of a request of its own', failures(results) == alone, (failures(results), alone))
+
+
+def shared_retries(case):
+    messages = numbered(40)
+    with after_stalled_places(case, lambda insert: 'lose' if proxy.inserts.count(insert) <= 2 else None) as proxy:
+        results = send(case, messages, proxy)
+    case.check('a batch whose response is lost is retried unchanged', not failures(results) and are_stored_once(case, messages, results)
+               and sum(insert.entries for insert in set(proxy.inserts)) == 40, results)
+
+
+def shared_size(case):
+    messages = numbered(40, 40_000)
+    with after_stalled_places(case, lambda insert: 413 if len(insert.body) > 100_000 else None) as proxy:
+        results = send(case, messages, proxy)
+    case.check('a batch is limited in bytes', 100_000 < max(len(insert.body) for insert in proxy.inserts) < 300_000)
+    case.check('and is split for a proxy with a lower limit', not failures(results) and case.stats()['visible'] == 40, results)
+
+
+def shared_full_queue(case):
+    case.configure(max_messages=10)
+    messages = numbered(30)
+    with after_stalled_places(case) as proxy:
+        results = send(case, messages, proxy, deadline=4)
+    case.check('only the calls that find the queue full fail at their deadline', are_stored_once(case, messages, results)
+               and [error['type'] for error in failures(results)] == ['/problems/queue-full'] * 20, results)
+
+
+def shared_outage(case):
+    """Four of these messages fill a batch."""
+    has_ended = threading.Event()
+    with contextlib.closing(InsertProxy(case, lambda insert: None if has_ended.is_set() else 503)) as proxy:
+        program = start_sending(case, numbered(300, 60_000), proxy)
+        wait(lambda: sum(count > 2 for count in collections.Counter(list(proxy.inserts)).values()) >= MAX_REQUESTS, 'the retries')
+        case.check('requests that are retried free their places, up to a limit', len(set(proxy.inserts)) == MAX_REQUESTS)
+        has_ended.set()
+        case.check('all are stored after the outage', not failures(report_of(program)['results']) and case.stats()['visible'] == 300)
+
+
+def shared_deadline(case):
+    has_ended = threading.Event()
+    with contextlib.closing(InsertProxy(case, lambda insert: has_ended.wait(120) and 503)) as proxy:
+        results = send(case, numbered(200, 60_000), proxy, deadline=1)
+        has_ended.set()
+    case.check('a call that waits for a place beyond its deadline is not sent', {error['status'] for error in results} == {0}
+               and any('waited for earlier requests' in error['text'] for error in results), results[-1])
+
+
+def shared_connections(case):
+    may_pass = threading.Event()
+    messages = [{**message, 'idempotency_key': message['body']} for message in numbered(MAX_CONNECTIONS + 20)]
+    with contextlib.closing(InsertProxy(case, lambda insert: None if may_pass.wait(120) else 503)) as proxy:
+        program = start_sending(case, messages, proxy, 'beside_worker')
+        wait(lambda: len(proxy.inserts) >= MAX_CONNECTIONS, 'the requests')
+        case.send('job')
+        case.check('a worker does not wait behind sends', eventually(lambda: not case.messages()))
+        case.check('sends with a key go alone, on a limited number of connections', [insert.entries for insert in proxy.inserts] == [1] * MAX_CONNECTIONS)
+        may_pass.set()
+        case.check('the others follow', not failures(report_of(program)['results']))
+
+
+def shared_burst(case):
+    count = 500 if case.front_end == 'python' else 10_000  # one thread for each
+    report = report_of(start_sending(case, numbered(count, 200)))
+    case.check(f'{count} sends at once are stored, within 300 MiB', not failures(report['results']) and len(set(report['results'])) == count
+               and eventually(lambda: case.stats()['visible'] == count) and report['peak_kib'] < 300 << 10, report['peak_kib'])
+
+
+def shared_after_fork(case):
+    if case.front_end != 'javascript':
+        with after_stalled_places(case) as proxy:
+            code = start(case, 'forked', proxy=proxy).exit_code()
+        case.check("a forked process sends its own messages, and none of its parent's", code == 0 and case.stats()['visible'] == 40)
+
+
+def shared_cancellation(case):
+    if case.front_end != 'asyncio':
+        return
+    case.configure(max_messages=1)
+    with contextlib.closing(InsertProxy(case, lambda insert: None)) as proxy:
+        program = start(case, 'cancelled', proxy=proxy)
+        wait(lambda: sum(b'"cancelled"' in insert.body for insert in proxy.inserts) > 1, 'a retry')
+        case.write('cancel', '')
+        wait(lambda: b'"cancelled"' not in proxy.inserts[-1].body, 'a retry without the cancelled call')
+        case.configure(max_messages=10)
+        case.check('a cancelled call is not retried in a full queue, and harms no other',
+                   program.exit_code() == 0 and [message['body'] for message in case.messages().values()] == ['first', 'last'])
+
+
+FRONT_ENDS = ('python', 'asyncio', 'javascript')
+QUICK = (shared_errors, shared_retries, shared_after_fork, shared_cancellation)
+FULL = (*QUICK, shared_size, shared_full_queue, shared_outage, shared_deadline, shared_connections, shared_burst)
