@@ -137,6 +137,14 @@ def key_never_replaced(case):
                worker.exit_code() == (4 if case.front_end == 'command' else 1) and re.search('(401|valid key).*retrying', worker.output()))
 
 
+def blocked_worker(case):
+    case.send('job')
+    worker = start(case, 'blocked_worker')
+    cause = 'interpreter lock was held' if case.front_end == 'python' else 'event loop was blocked'
+    code, stalls = worker.exit_code(), re.findall(cause + r' for ([\d.]+) s.*raise `hide` from 2 to', worker.output())
+    case.check('a blocked worker logs the cause, the time and the remedy', code == 0 and any(float(seconds) >= 1.1 for seconds in stalls))
+
+
 def renamed_package(case):
     if case.front_end == 'javascript':
         package = pathlib.Path(shutil.copytree(ROOT + '/deploy/clients/javascript', case.directory + '/node_modules/@acme/queue'), 'package.json')
@@ -162,5 +170,5 @@ QUICK = (self_checking('arguments', 'natural arguments work, or fail with the re
          self_checking('cancelled_send', 'a cancelled call does not keep the process alive', ['python']),
          self_checking('short_lived_queues', 'a queue that is no longer referenced holds no thread and no socket', ['python']),
          self_checking('cancelled_flag', 'job.cancelled is true only when it is set', ['python']),
-         renamed_package, warnings, two_workers, own_signals)
+         renamed_package, warnings, two_workers, own_signals, blocked_worker)
 FULL = (*QUICK, self_checking('time_limit', 'a job that exceeds its time is retried, and frees its slot'), silent_node, surplus_job)

@@ -210,6 +210,11 @@ const scenarios = {
     for (const body of range(3)) await new Queue(proxy, { keyFile }).send(body);
   },
 
+  async blocked_worker() {
+    const block = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1200);
+    await connect().work((job) => job.attempt > 1 || block(), { hide: 2, exitWhenEmpty: true });
+  },
+
   one_slot: () => work(new Map([[connect(), hold], [connect('-second'), hold]])),
 
   async two_workers() {

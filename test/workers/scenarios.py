@@ -4,6 +4,7 @@ import atexit
 import concurrent.futures
 import contextlib
 import contextvars
+import ctypes
 import gc
 import os
 import pickle
@@ -361,6 +362,10 @@ def silent_node(silent):
 def warnings(url):
     for _ in range(3):
         connect(urls=url).send('x')
+
+
+def blocked_worker():
+    connect().work(lambda job: job.attempt > 1 or ctypes.PyDLL(None).usleep(1_200_000), hide=2, exit_when_empty=True)
 
 
 def one_slot():

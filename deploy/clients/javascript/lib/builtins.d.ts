@@ -4,13 +4,17 @@ export interface Socket { destroy(): void }
 export interface IncomingMessage {
   statusCode: number;
   headers: Record<string, string | undefined>;
-  setEncoding(encoding: string): AsyncIterable<string>;
+  setEncoding(encoding: string): void;
+  on(name: 'data', listener: (chunk: string) => void): void;
+  on(name: 'end', listener: () => void): void;
+  on(name: 'error', listener: (error: Error) => void): void;
 }
 export interface ClientRequest {
   reusedSocket: boolean;
   on(name: 'error', listener: (error: Error) => void): void;
   on(name: 'response', listener: (response: IncomingMessage) => void): void;
   on(name: 'connect', listener: (response: IncomingMessage, socket: Socket) => void): void;
+  destroy(error: Error): void;
   end(body?: Uint8Array): void;
 }
 interface Agent {
@@ -31,6 +35,7 @@ export const crypto: {
 export const fs: { readFileSync(path: string, encoding: string): string };
 export const http: {
   Agent: new (options: { keepAlive: boolean; timeout: number }) => Agent;
+  request(options: object): ClientRequest;
   request(url: string, options: object): ClientRequest;
 };
 export const https: typeof http;

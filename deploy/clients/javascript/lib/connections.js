@@ -32,6 +32,30 @@ const MAX_IDLE_TIME = 4;
 /** @type {Map<string, Pool>} By origin and proxy. Queues share them, because a Queue is never closed. */
 const pools = new Map();
 
+/** Ends a request. Only fetch() and tunnels use its signal, which Node.js is slow to create and to watch. */
+class Interrupter {
+  isInterrupted = false;
+  #controller = new AbortController();
+  /** @type {import('#builtins').ClientRequest | null} */
+  #outgoing = null;
+
+  get signal() {
+    return this.#controller.signal;
+  }
+
+  interrupt() {
+    this.isInterrupted = true;
+    this.#controller.abort();
+    this.#outgoing?.destroy(new Error('the request was interrupted'));
+  }
+
+  /** @param {import('#builtins').ClientRequest | null} outgoing */
+  watch(outgoing) {
+    this.#outgoing = outgoing;
+    if (this.isInterrupted) this.interrupt();
+  }
+}
+
 class Pool {
   expiresAt = monotonic() + MAX_POOL_AGE;
 
@@ -62,6 +86,7 @@ class Pool {
 /** A queue's URL at one node. */
 class Endpoint {
   #url;
+  #address; // so that Node.js need not parse a URL for each request
   #proxy;
   #poolKey;
 
@@ -75,6 +100,8 @@ class Endpoint {
       throw new TypeError('the URL of a queue must be http[s]://HOST[:PORT]/v1.0/ACCOUNT/QUEUE');
     }
     this.#url = new URL(trimmed);
+    const { hostname, port, pathname } = this.#url;
+    this.#address = { hostname: hostname.replace(/^\[|\]$/g, ''), port, pathname };
     this.#proxy = proxy;
     this.#poolKey = JSON.stringify([this.#url.origin, proxy]);
     this.queueName = decodeURIComponent(trimmed.split('/').slice(-2).join('/'));
@@ -84,20 +111,20 @@ class Endpoint {
    * Returns a response of any status, or throws a BurrowError with status 0.
    * @param {Request} request
    * @param {string | undefined} token
-   * @param {AbortSignal} signal
+   * @param {Interrupter} interrupter
    * @returns {Promise<Response>}
    */
-  async send(request, token, signal) {
+  async send(request, token, interrupter) {
     /** @type {Record<string, string>} */
     const headers = { 'Content-Type': 'application/json', ...request.headers };
     if (token) headers.Authorization = `Bearer ${token}`;
     const usesFetch = !this.#proxy && hasCustomFetch();
     try {
-      if (usesFetch) return await this.#sendWithFetch({ ...request, headers }, signal);
-      return await this.#sendWithPool({ ...request, headers }, signal);
+      if (usesFetch) return await this.#sendWithFetch({ ...request, headers }, interrupter);
+      return await this.#sendWithPool({ ...request, headers }, interrupter);
     } catch (/** @type {any} */ error) {
       const cause = error.cause ?? error;
-      const reason = signal.aborted ? 'timed out' : cause.message || cause.code || error.message;
+      const reason = interrupter.isInterrupted ? 'timed out' : cause.message || cause.code || error.message;
       throw new BurrowError(0, {
         detail: `no response from ${this.#url.origin}: ${reason}${usesFetch ? '' : proxyNote(this.#proxy)}`,
         retryable: !/CERT|UNABLE_TO_VERIFY/.test(cause.code ?? ''),
@@ -113,9 +140,9 @@ class Endpoint {
 
   /**
    * @param {Request} request
-   * @param {AbortSignal} signal
+   * @param {Interrupter} interrupter
    */
-  async #sendWithFetch({ method, path, body, headers }, signal) {
+  async #sendWithFetch({ method, path, body, headers }, { signal }) {
     const response = await fetch(this.#url.href + path, { method, body, headers, signal, redirect: 'manual' });
     /** @type {Response['headers']} */
     const fields = {};
@@ -127,16 +154,19 @@ class Endpoint {
 
   /**
    * @param {Request} request
-   * @param {AbortSignal} signal
+   * @param {Interrupter} interrupter
    */
-  async #sendWithPool(request, signal) {
+  async #sendWithPool(request, interrupter) {
     for (;;) { // each repetition discards an idle connection
-      const outgoing = this.#begin(request, signal);
+      const outgoing = this.#begin(request, interrupter);
       try {
+        interrupter.watch(outgoing);
         return await exchange(outgoing, request.body);
       } catch (/** @type {any} */ error) {
         const wasClosedWhileIdle = outgoing.reusedSocket && ['ECONNRESET', 'EPIPE'].includes(error.code);
-        if (!wasClosedWhileIdle || signal.aborted) throw error;
+        if (!wasClosedWhileIdle || interrupter.isInterrupted) throw error;
+      } finally {
+        interrupter.watch(null);
       }
     }
   }
@@ -153,16 +183,19 @@ class Endpoint {
 
   /**
    * @param {Request} request
-   * @param {AbortSignal} signal
+   * @param {Interrupter} interrupter
    */
-  #begin(request, signal) {
+  #begin(request, interrupter) {
     const { protocol, agent } = this.#pool();
-    const url = this.#url.href + request.path;
-    const headers = { ...request.headers };
-    const options = { method: request.method, headers, agent, signal, tunnelSignal: signal }; // agents get no `signal`
-    if (!this.#proxy || protocol === https) return protocol.request(url, options);
-    Object.assign(headers, { Host: this.#url.host }, this.#proxy.headers);
-    return http.request(`http://${this.#proxy.address}`, { ...options, path: url });
+    const { method, path, headers } = request;
+    if (!this.#proxy) {
+      const { hostname, port, pathname } = this.#address;
+      return protocol.request({ hostname, port, path: pathname + path, method, headers, agent });
+    }
+    const url = this.#url.href + path;
+    if (protocol === https) return https.request(url, { method, headers, agent, tunnelSignal: interrupter.signal });
+    const proxyHeaders = { ...headers, Host: this.#url.host, ...this.#proxy.headers };
+    return http.request(`http://${this.#proxy.address}`, { path: url, method, headers: proxyHeaders, agent });
   }
 }
 
@@ -172,15 +205,19 @@ class Endpoint {
  * @returns {Promise<Response>}
  */
 async function exchange(outgoing, body) {
+  let text = '';
   /** @type {import('#builtins').IncomingMessage} */
-  const incoming = await new Promise((resolve, reject) => {
-    outgoing.on('response', resolve);
+  const { statusCode, headers } = await new Promise((resolve, reject) => {
+    outgoing.on('response', (incoming) => {
+      incoming.setEncoding('utf8');
+      incoming.on('data', (chunk) => { text += chunk; });
+      incoming.on('end', () => resolve(incoming));
+      incoming.on('error', reject);
+    });
     outgoing.on('error', reject);
     outgoing.end(typeof body === 'string' ? Buffer.from(body) : body); // text would change the headers' encoding
   });
-  let text = '';
-  for await (const chunk of incoming.setEncoding('utf8')) text += chunk;
-  return parseResponse(incoming.statusCode, incoming.headers, text);
+  return parseResponse(statusCode, headers, text);
 }
 
 /**
@@ -194,4 +231,4 @@ function parseResponse(status, headers, text) {
   return { status, headers, document: isJson ? JSON.parse(text) : null };
 }
 
-module.exports = { Endpoint };
+module.exports = { Endpoint, Interrupter };

@@ -3,6 +3,9 @@
 
 const { Buffer } = require('#builtins');
 
+/** @type {TextDecoder | undefined} Created on first use, because some test environments lack the class. */
+let decoder;
+
 class Message {
   /**
    * @param {unknown} body
@@ -27,7 +30,8 @@ class ReceivedMessage {
   }
 
   get text() {
-    return new TextDecoder('utf-8', { fatal: true }).decode(this.body);
+    decoder ??= new TextDecoder('utf-8', { fatal: true });
+    return decoder.decode(this.body);
   }
 
   get json() {

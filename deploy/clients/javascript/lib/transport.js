@@ -2,7 +2,7 @@
 'use strict';
 
 const { ConnectionLimit } = require('./connection_limit.js');
-const { Endpoint } = require('./connections.js');
+const { Endpoint, Interrupter } = require('./connections.js');
 const { BurrowError } = require('./errors.js');
 const { backOff, monotonic, sleep } = require('./time.js');
 
@@ -48,7 +48,8 @@ class Transport {
    * @param {() => void} [options.onRetry] Is called before each back-off.
    * @param {number} [options.calledAt] The time spent waiting for other requests counts towards the deadline.
    */
-  async call(request, { check, neverRetry, onRetry, calledAt = monotonic() } = {}) {
+  async call(request, options = {}) {
+    const { check, neverRetry, onRetry, calledAt = monotonic() } = options;
     const end = calledAt + this.#deadline;
     for (let failures = 0; ; failures++) {
       try {
@@ -88,24 +89,24 @@ class Transport {
    * @param {Request} request
    * @param {number} timeout
    */
-  async attempt(request, timeout, controller = new AbortController(), log = this.log) {
+  async attempt(request, timeout, interrupter = new Interrupter(), log = this.log) {
     const index = this.#current;
     const timer = setTimeout(() => {
       this.#leaveNode(index);
       this.endpoints[index].discardConnections(); // after a failover, they are all silent
-      controller.abort();
+      interrupter.interrupt();
     }, timeout * 1000);
     try {
       const token = this.credentials.token();
-      let response = await this.endpoints[index].send(request, token, controller.signal);
+      let response = await this.endpoints[index].send(request, token, interrupter);
       if (response.status === 401 && this.credentials.token({ reread: true }) !== token) {
-        response = await this.endpoints[index].send(request, this.credentials.token(), controller.signal);
+        response = await this.endpoints[index].send(request, this.credentials.token(), interrupter);
       }
       this.#logWarnings(response, log);
       throwUnlessSuccessful(response);
       return response;
     } catch (error) {
-      if (error instanceof BurrowError && mayDependOnNode(error) && !controller.signal.aborted) this.#leaveNode(index);
+      if (error instanceof BurrowError && mayDependOnNode(error) && !interrupter.isInterrupted) this.#leaveNode(index);
       throw error;
     } finally {
       clearTimeout(timer);

@@ -5,6 +5,7 @@
 'use strict';
 
 const { crypto } = require('#builtins');
+const { Interrupter } = require('../connections.js');
 const { BurrowError } = require('../errors.js');
 const { backOff, monotonic } = require('../time.js');
 const { entryError } = require('../transport.js');
@@ -30,7 +31,7 @@ class Exchange {
   failures = 0;
   retryAt = 0;
   sentAt = 0;
-  /** @type {AbortController | null} */
+  /** @type {Interrupter | null} */
   inFlight = null;
 
   /**
@@ -156,7 +157,7 @@ class Consumer {
     const poll = this.#claiming;
     if (poll?.wait) {
       this.#nextReportAt = now + POLL_CLOSE_TIME;
-      if (now >= poll.sentAt + POLL_OPEN_TIME) poll.inFlight?.abort();
+      if (now >= poll.sentAt + POLL_OPEN_TIME) poll.inFlight?.interrupt();
     }
     this.#graceEnds = Math.min(this.#graceEnds, now + grace);
     this.claims.drain(now, this.#graceEnds);
@@ -165,7 +166,7 @@ class Consumer {
 
   close() {
     for (const claim of this.claims.running) claim.cancel(RELEASE);
-    for (const exchange of this.#exchanges()) exchange.inFlight?.abort();
+    for (const exchange of this.#exchanges()) exchange.inFlight?.interrupt();
   }
 
   #exchanges() {
@@ -192,7 +193,7 @@ class Consumer {
   #send(exchange, now) {
     const { hide, log } = this.#options;
     const timeout = exchange.wait + Math.min(Math.max(hide / 3, 1), 30); // leaves time to try another node
-    exchange.inFlight = new AbortController();
+    exchange.inFlight = new Interrupter();
     exchange.sentAt = now;
     const attempt = this.#transport.attempt(exchange.request, timeout, exchange.inFlight, log).catch((error) => error);
     this.#tasks.add(attempt, (result) => this.#onResult(exchange, result, monotonic()));

@@ -48,6 +48,7 @@ class Worker {
         this.#advance(now, signals?.isRepeated ? 0 : this.#options.grace);
         if (this.#consumers.every((consumer) => consumer.hasStopped(now))) break;
         await this.#tasks.runCallbacks(TICK);
+        this.#reportStall(monotonic() - now);
       }
     } finally {
       for (const consumer of this.#consumers) consumer.close();
@@ -57,6 +58,18 @@ class Worker {
       if (error) throw error;
     }
     if (this.#holdsJobs()) throw new BurrowError(0, { detail: 'no node confirmed the last outcomes' });
+  }
+
+  /**
+   * A claim can be lost after a stall of two thirds of `hide`, so the warning comes a little earlier.
+   * @param {number} seconds The time of one turn of the worker's loop.
+   */
+  #reportStall(seconds) {
+    const { hide, log } = this.#options;
+    if (seconds < hide / 2) return;
+    log(`the event loop was blocked for ${seconds.toFixed(1)} s, or the process was suspended. No claim was extended, `
+      + 'so jobs may run again. Move blocking code to a worker thread, use `burrow work`, '
+      + `or raise \`hide\` from ${hide} to ${Math.ceil(3 * seconds)}`);
   }
 
   /**

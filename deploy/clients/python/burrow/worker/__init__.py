@@ -5,7 +5,7 @@
         Claims  the jobs that it holds: their order, time limits and outcomes
 
 One thread owns all of this state, so it needs no locks. Requests and handlers run on the threads of a `ThreadPool`,
-which hands their results back to that thread.
+or in the application's event loop. The pool hands their results back to that thread.
 """
 from .handlers import Handler, blocking_handler, event_loop_handler
 from .loop import Worker

@@ -6,25 +6,60 @@ import builtins
 import concurrent.futures
 import contextlib
 import contextvars
+import functools
 import inspect
 import logging
 import sys
 import traceback
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from typing import cast
 
 from ..errors import Outcome, Release, Retry
 from ..messages import Job
 from .claims import DONE
 from .exits import TaskExit, create_handler_task
+from .threads import ThreadPool
 
 Handler = Callable[[Job], object]
+Starting = Mapping[Job, Callable[[Outcome], None]]  # each job with the receiver of its outcome
 
 # Calling such a function runs none of its code, so the job would count as done.
 IS_GENERATOR = 'the handler must be a function, and not a generator'
 IS_ASYNC = 'an async handler needs an event loop; write asyncio.run(AsyncQueue(url).work(handler))'
 
 log = logging.getLogger('burrow')
+
+
+class LoopHandler:
+    """An `async def` handler. Its jobs need no threads, and those that start together wake the event loop once."""
+
+    def __init__(self, function: Callable[[Job], Awaitable[object]], loop: asyncio.AbstractEventLoop) -> None:
+        self._function = function
+        self._loop = loop
+        self._context = contextvars.copy_context()
+        self._supervisors: set[asyncio.Task[asyncio.Task[object]]] = set()  # the loop has only weak references
+
+    def start(self, jobs: Starting) -> None:
+        try:
+            self._loop.call_soon_threadsafe(self._create_tasks, jobs, context=self._context)
+        except RuntimeError:  # the loop is closed
+            for report in jobs.values():
+                report(Release())
+
+    def _create_tasks(self, jobs: Starting) -> None:
+        for job, report in jobs.items():
+            supervisor = self._loop.create_task(_supervise(self._call(job), job))
+            self._supervisors.add(supervisor)
+            supervisor.add_done_callback(functools.partial(self._on_ended, job, report))
+
+    async def _call(self, job: Job) -> object:
+        """Within the task, a function with the wrong parameters fails like any other."""
+        return await self._function(job)
+
+    def _on_ended(self, job: Job, report: Callable[[Outcome], None],
+                  supervisor: asyncio.Task[asyncio.Task[object]]) -> None:
+        self._supervisors.discard(supervisor)
+        report(Release() if supervisor.cancelled() else _run_handler(lambda _: supervisor.result().result(), job))
 
 
 def blocking_handler(handler: Handler) -> Handler:
@@ -35,9 +70,11 @@ def blocking_handler(handler: Handler) -> Handler:
     return handler
 
 
-def event_loop_handler(handler: Handler, loop: asyncio.AbstractEventLoop) -> Handler:
-    """Returns a blocking handler that calls `handler`, and awaits its result in `loop` if that is awaitable."""
+def event_loop_handler(handler: Handler, loop: asyncio.AbstractEventLoop) -> Handler | LoopHandler:
+    """A plain function may block, so it runs on a thread. If its result is awaitable, that is awaited in `loop`."""
     _check_function(handler)
+    if inspect.iscoroutinefunction(handler):
+        return LoopHandler(handler, loop)
     context = contextvars.copy_context()
 
     def call(job: Job) -> object:
@@ -47,7 +84,16 @@ def event_loop_handler(handler: Handler, loop: asyncio.AbstractEventLoop) -> Han
     return lambda job: context.copy().run(call, job)
 
 
-def run_handler(handler: Handler, job: Job) -> Outcome:
+def start_handlers(handler: Handler | LoopHandler, jobs: Starting, pool: ThreadPool) -> None:
+    """The outcomes arrive through the pool's callbacks."""
+    if isinstance(handler, LoopHandler):
+        handler.start({job: functools.partial(pool.post, report) for job, report in jobs.items()})
+    else:
+        for job, report in jobs.items():
+            pool.submit(functools.partial(_run_handler, handler, job), report)
+
+
+def _run_handler(handler: Handler, job: Job) -> Outcome:
     try:
         result = handler(job)
         if inspect.isgenerator(result) or inspect.isasyncgen(result):
@@ -94,16 +140,22 @@ def _await_in_loop(awaitable: Awaitable[object], job: Job, loop: asyncio.Abstrac
 async def _supervise(awaitable: Awaitable[object], job: Job) -> asyncio.Task[object]:
     """Returns the handler's task when it has ended. Only a closing loop cancels this task as well as that one."""
     task = create_handler_task(awaitable)
+    ended = task.get_loop().create_future()  # much cheaper than asyncio.wait()
 
     def cancel_task() -> None:
         with contextlib.suppress(RuntimeError):  # the loop is closed
             task.get_loop().call_soon_threadsafe(task.cancel)
 
+    def wake(_: object) -> None:
+        if not ended.cancelled():
+            ended.set_result(None)
+
+    task.add_done_callback(wake)
     job._on_cancel = cancel_task
     if job.cancelled.is_set():
         task.cancel()
     try:
-        await asyncio.wait([task])
+        await ended
     except asyncio.CancelledError:
         await asyncio.wait([task])
         if task.cancelled() or isinstance(task.exception(), KeyboardInterrupt):

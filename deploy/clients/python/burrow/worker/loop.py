@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import functools
+import logging
 import math
 import time
 from collections.abc import Callable, Mapping
@@ -10,7 +11,7 @@ from ..errors import BurrowError, Outcome
 from ..transport import Transport
 from .claims import RELEASE, Claim
 from .consumer import Consumer
-from .handlers import Handler, run_handler
+from .handlers import Handler, LoopHandler, start_handlers
 from .isolation import Isolation
 from .options import Options
 from .signals import SignalWatch
@@ -20,9 +21,11 @@ TICK = 0.05  # the precision of all timers
 MAX_POLL_TIME = 20
 SLOT_WAIT_TIME = 1  # a job that gets no slot in this time is released for other workers
 
+log = logging.getLogger('burrow')
+
 
 class Worker:
-    def __init__(self, handlers: Mapping[Transport, Handler], options: Options) -> None:
+    def __init__(self, handlers: Mapping[Transport, Handler | LoopHandler], options: Options) -> None:
         self._options = options
         self._grace = options.grace
         self._pool = ThreadPool()
@@ -46,6 +49,7 @@ class Worker:
                 if all(consumer.has_stopped(now) for consumer in self._consumers):
                     break
                 self._pool.run_callbacks(TICK)
+                self._report_stall(time.monotonic() - now)
         finally:
             for consumer in self._consumers:
                 consumer.close()
@@ -60,6 +64,13 @@ class Worker:
     def end_grace_period(self) -> None:
         """Makes a stopping worker cancel its jobs now. Any thread can call it."""
         self._grace = 0
+
+    def _report_stall(self, seconds: float) -> None:
+        """A claim can be lost after a stall of two thirds of `hide`, so the warning comes a little earlier."""
+        if seconds >= self._options.hide / 2:
+            log.warning('the interpreter lock was held for %.1f s, or the process was suspended. No claim was '
+                        'extended, so jobs may run again. Move such code to a ProcessPoolExecutor, use `burrow work`, '
+                        'or raise `hide` from %d to %d', seconds, self._options.hide, math.ceil(3 * seconds))
 
     def _advance(self, now: float) -> None:
         for consumer in self._consumers:
@@ -81,14 +92,16 @@ class Worker:
     def _start_jobs(self, now: float) -> None:
         free = self._options.concurrency - sum(len(consumer.claims.running) for consumer in self._consumers)
         for consumer in self._consumers:
+            starting = {}
             for claim in consumer.claims.startable(now):
                 if free <= 0:
                     self._wait_for_slot(consumer, claim, now)
                 elif self._isolation.may_start(claim, now):
                     free -= 1
                     consumer.claims.start(claim, now)
-                    self._pool.submit(functools.partial(run_handler, self._handlers[consumer], claim.job),
-                                      functools.partial(self._on_handler_returned, consumer, claim))
+                    starting[claim.job] = functools.partial(self._on_handler_returned, consumer, claim)
+            if starting:
+                start_handlers(self._handlers[consumer], starting, self._pool)
 
     def _on_handler_returned(self, consumer: Consumer, claim: Claim, outcome: Outcome) -> None:
         consumer.claims.on_handler_returned(claim, outcome)

@@ -30,6 +30,10 @@ class ThreadPool:
         self.grow_to(self._pending)
         self._tasks.put((function, callback))
 
+    def post(self, callback: Callable[[Result], None], result: Result) -> None:
+        """Hands over the result of work that ran elsewhere. Any thread can call it."""
+        self._callbacks.put(functools.partial(callback, result))
+
     def run_callbacks(self, timeout: float) -> None:
         """Runs the callbacks of all finished tasks. If there is none, it waits up to `timeout` seconds for one."""
         try:
@@ -38,7 +42,6 @@ class ThreadPool:
             return
         while not self._callbacks.empty():
             callbacks.append(self._callbacks.get())
-        self._pending -= len(callbacks)
         for callback in callbacks:
             callback()
 
@@ -46,10 +49,14 @@ class ThreadPool:
         for _ in range(self._size):
             self._tasks.put(None)
 
+    def _finish(self, callback: Callable[[Result], None], result: Result) -> None:
+        self._pending -= 1
+        callback(result)
+
     def _serve(self) -> None:
         for function, callback in iter(self._tasks.get, None):
             try:
-                self._callbacks.put(functools.partial(callback, function()))
+                self._callbacks.put(functools.partial(self._finish, callback, function()))
             except BaseException as error:
                 self._callbacks.put(functools.partial(_raise, error))
 
