@@ -1,0 +1,58 @@
+// One measurement of jobs.py, with our JavaScript client or with BullMQ.
+// usage: jobs_load.cjs burrow|bullmq PACKAGE PORT send|bulk|work CONCURRENCY COUNT
+'use strict';
+
+const [library, packagePath, port, workload, ...numbers] = process.argv.slice(2);
+const [concurrency, count] = numbers.map(Number);
+const BODY = { to: 'ann@example.org', text: 'x'.repeat(166) }; // 200 bytes
+const BULK = 1000;
+
+const libraries = {
+  burrow({ Queue }) {
+    const queue = new Queue(`http://127.0.0.1:${port}/v1.0/bench/jobs`);
+    return {
+      send: () => queue.send(BODY),
+      bulk: () => queue.sendMany(Array(BULK).fill(BODY)),
+      work: (handler) => queue.work(async (job) => handler(job.json), { concurrency }),
+    };
+  },
+
+  bullmq({ Queue, Worker }) {
+    const connection = { host: '127.0.0.1', port: Number(port) };
+    const queue = new Queue('jobs', { connection, defaultJobOptions: { removeOnComplete: true } });
+    return {
+      send: () => queue.add('job', BODY),
+      bulk: () => queue.addBulk(Array(BULK).fill({ name: 'job', data: BODY })),
+      work: (handler) => new Worker('jobs', async (job) => handler(job.data), { connection, concurrency }),
+    };
+  },
+};
+
+let done = 0;
+
+/** Prints a reading after the warm-up, and one at the end. */
+function record(messages) {
+  done += messages;
+  if (done !== count / 4 && done !== count) return;
+  const { user, system } = process.cpuUsage();
+  console.log(done, performance.now() / 1e3, (user + system) / 1e6);
+}
+
+async function repeat(call, messages) {
+  for (let sent = 0; sent < count / concurrency; sent += messages) {
+    await call();
+    record(messages);
+  }
+}
+
+async function main() {
+  const client = libraries[library](require(packagePath));
+  if (workload === 'work') {
+    for (let sent = 0; sent < count; sent += BULK) await client.bulk();
+    await client.work(() => record(1));
+  } else {
+    await Promise.all(Array.from({ length: concurrency }, () => repeat(client[workload], workload === 'bulk' ? BULK : 1)));
+  }
+}
+
+main();
