@@ -156,6 +156,9 @@ node_former cluster_services::former(unready_reporter report) {
 result<void> cluster_services::know(data_directory& data) {
   identity_ = data.identity;
   store_ = data.store;
+  table_ = std::make_shared<leaders>(identity_.node, identity_.shards);
+  // A table begins with everything led here; in a cluster nothing is until its replica says so.
+  for (std::uint16_t i = 0; i <= identity_.shards; ++i) table_->replica_says({i}, {});
   if (!data.set_aside.empty())
     news_ = with_.node + " lost synced writes and restarted with an empty store; its old store is in " + data.set_aside;
   if (auto gone = forget_promise(with_.data); !gone) return gone;
@@ -220,9 +223,6 @@ void cluster_services::host_as_founder() {
 }
 
 void cluster_services::fill(node_supervisor_options& options) {
-  table_ = std::make_shared<leaders>(identity_.node, identity_.shards);
-  // A table begins with everything led here; in a cluster nothing is until its replica says so.
-  for (std::uint16_t i = 0; i <= identity_.shards; ++i) table_->replica_says({i}, {});
   options.led_by = table_;
   traffic_ = {std::make_shared<traffic_table>(identity_.shards), options.weight, with_.leaders_follow};
   version_ = options.version;
@@ -396,8 +396,14 @@ forwarding cluster_services::forward() const {
   return out;
 }
 
-std::function<std::set<node_id>()> cluster_services::linked() const {
-  return [targets = targets_] { return targets->linked(); };
+cluster_handles cluster_services::handles() const {
+  return {.placement = placement_,
+          .router = router_,
+          .identity_spreader = identities_,
+          .status_server = looks_,
+          .source = source_,
+          .linked = [targets = targets_] { return targets->linked(); },
+          .join_findings = [watch = watched_join()] { return watch->findings(); }};
 }
 
 std::vector<std::string> cluster_services::missing_voters() const {
@@ -409,10 +415,6 @@ std::vector<std::string> cluster_services::missing_voters() const {
       names.push_back(name_of(map_->nodes, voter.node));
   std::ranges::sort(names);
   return names;
-}
-
-std::function<std::vector<finding>()> cluster_services::join_findings() const {
-  return [watch = watched_join()] { return watch->findings(); };
 }
 
 std::function<bool()> cluster_services::leads_metadata() const {

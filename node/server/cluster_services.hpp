@@ -11,6 +11,7 @@
 #include "actors/membership/status_server.hpp"
 #include "actors/supervision/node_supervisor.hpp"
 #include "actors/transport/control/caf_config.hpp"
+#include "node/admin/common/cluster_handles.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/server/join_or_bootstrap.hpp"
 
@@ -19,7 +20,6 @@
 
 namespace burrow {
 
-struct finding;
 class listener_table;
 class loop_unit;
 class transport_targets;
@@ -46,27 +46,18 @@ class cluster_services {
                                    std::shared_ptr<actor_metrics> metrics,
                                    std::function<void(const node_status&)> status,
                                    std::shared_ptr<identity_store> identities, std::shared_ptr<rate_keeper> rates);
-  /// Whether shard 0 leads here. Any thread; after fill().
+  /// Whether shard 0 leads here. Any thread; after know().
   [[nodiscard]] std::function<bool()> leads_metadata() const;
-  /// Tells the others of changes of tenants and keys.
-  [[nodiscard]] const caf::actor& identity_spreader() const { return identities_; }
+  /// After start().
+  [[nodiscard]] cluster_handles handles() const;
   /// What CAF must be told of it before there is a system.
   [[nodiscard]] std::optional<caf_network> network() const;
   [[nodiscard]] forwarding forward() const;
   /// It was let in by others; else, in a new directory, it made its own cluster.
   [[nodiscard]] bool joined() const { return map_ && map_->map.epoch > placement::founding_epoch; }
-  [[nodiscard]] const caf::actor& router() const { return router_; }
-  [[nodiscard]] const caf::actor& placement() const { return placement_; }
-  /// Asks other nodes how they are; this one is asked through `source`.
-  [[nodiscard]] const caf::actor& status_server() const { return looks_; }
-  [[nodiscard]] const std::shared_ptr<status_source>& source() const { return source_; }
   [[nodiscard]] const std::shared_ptr<listener_table>& listeners() const { return listeners_; }
   [[nodiscard]] const std::shared_ptr<join_watch>& watched_join() const { return joins_->watched_join(); }
-  /// For the doctor. Any thread.
-  [[nodiscard]] std::function<std::vector<finding>()> join_findings() const;
-  /// Nodes that the peer transport has a connection with. Any thread.
-  [[nodiscard]] std::function<std::set<node_id>()> linked() const;
-  /// The names of the other voters of shard 0 without such a connection, by the map that the node started with.
+  /// The names of the other voters of shard 0 that are not connected, by the map that the node started with.
   [[nodiscard]] std::vector<std::string> missing_voters() const;
 
   /// This node's replica of the shard is to see to it that there is a leader.

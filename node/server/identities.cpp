@@ -105,7 +105,7 @@ result<void> write_operator_key(const std::string& directory, const std::vector<
 }
 
 tenant_weight weights_in(const std::shared_ptr<identity_store>& table) {
-  return [&table](const std::string& tenant) {
+  return [table](const std::string& tenant) {
     const auto owner = table->read([&](const auto& all) { return all.named(tenant); });
     return owner ? owner->weight : 1U;
   };

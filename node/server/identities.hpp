@@ -26,7 +26,7 @@ struct local_operator {
 /// Writes operator.key, for the first of the admin listeners (URLs).
 [[nodiscard]] result<void> write_operator_key(const std::string& directory, const std::vector<std::string>& admin,
                                               const local_operator& who);
-/// What tenants weigh. The table may come later, but before any queue is open, and stays where it is.
+/// What tenants weigh.
 [[nodiscard]] tenant_weight weights_in(const std::shared_ptr<identity_store>& table);
 /// Null: with auth = none accounts have no rates, unless a setting says so.
 [[nodiscard]] std::shared_ptr<rate_keeper> rates_of_accounts(const loaded_settings& with);

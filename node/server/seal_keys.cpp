@@ -1,6 +1,5 @@
 #include "node/server/seal_keys.hpp"
 
-#include "actors/identity/identity_changes.hpp"
 #include "node/base/files/data_directory.hpp"
 
 #include <fmt/format.h>
@@ -16,8 +15,8 @@ constexpr std::chrono::seconds seal_keys_awaited{10};
 
 } // namespace
 
-result<std::vector<seal_key>> seal_keys(caf::actor_system& system, const shard_reach& shards) {
-  const metadata_reach metadata{shards.shards.front(), shards.router, seal_keys_awaited};
+result<std::vector<seal_key>> seal_keys(caf::actor_system& system, metadata_reach metadata) {
+  metadata.patience = seal_keys_awaited;
   const auto found = read_or_found(system, metadata, std::string(seal_prefix), fmt::format("{}{:010}", seal_prefix, 1),
                                    random_bytes(32));
   if (!found && found.error() == errc::unavailable)

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/gateway/server/gateway_actor.hpp"
-#include "node/admin/common/shard_reach.hpp"
+#include "actors/identity/identity_changes.hpp"
 
 namespace burrow {
 
@@ -12,6 +12,6 @@ inline constexpr const char* damaged_metadata_remedy =
     "REASON --data DIR`. In a cluster whose other nodes are intact, replace this node instead";
 
 /// Errors: unavailable (shard 0 is out of service), and what its replica answered: not_leader, busy, timed_out.
-[[nodiscard]] result<std::vector<seal_key>> seal_keys(caf::actor_system& system, const shard_reach& shards);
+[[nodiscard]] result<std::vector<seal_key>> seal_keys(caf::actor_system& system, metadata_reach metadata);
 
 } // namespace burrow

@@ -71,6 +71,9 @@ WITHOUT_LAYER_LIMITS = ('cluster/base/', COMMANDS, 'cluster/queue/types/query.hp
 ROCKS = re.compile(r'(cluster/storage/rocks|test/(cluster/storage|support/storage|bench))/')
 PROTO = re.compile(r'(cluster/codec|actors|test)/')
 CAF = re.compile(r'(actors|node|test)/')
+# The views reach the shards only through node/admin/common/shard_client.hpp, so that tests can run them without actors.
+VIEWS = re.compile(r'node/admin/(survey|health|messages|queues|metrics)/')
+USES_CAF = re.compile(r'\bcaf::|<caf/')
 # The dialect contract is pure: text to operation, result to text.
 DIALECT_CONTRACT = re.compile(r'actors/gateway/api/(dialect\w*|http)\.[ch]pp$')
 THREADS = re.compile(r'<(thread|mutex|shared_mutex|condition_variable|future|stop_token|semaphore|barrier|latch)>')
@@ -221,6 +224,8 @@ def main():
             found.append(f'{path}:1: not in a subfolder that test/lint/layers.py lists for {parent}')
         with open(os.path.join(root, path), errors='replace') as f:
             for number, line in enumerate(f, 1):
+                if VIEWS.match(path) and USES_CAF.search(line):
+                    found.append(f'{path}:{number}: a view may not use CAF; use shard_client')
                 m = INCLUDE.match(line)
                 if not m:
                     continue

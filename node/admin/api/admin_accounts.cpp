@@ -55,8 +55,8 @@ http_response serve_usage(admin_context& admin, const admin_request& request) {
   const auto account = query_value(request.query, "account");
   const auto after = query_value(request.query, "after");
   const bool include_empty = query_value(request.query, "include_empty") == "true";
-  const auto page = account.empty() ? ask_usage(admin.system, admin.reach(), after, accounts_page_max, include_empty)
-                                    : ask_usage_of(admin.system, admin.reach(), account);
+  const auto page = account.empty() ? ask_usage(admin.shards, after, accounts_page_max, include_empty)
+                                    : ask_usage_of(admin.shards, account);
   json list = json::array();
   for (const auto& [name, u] : page.accounts)
     list.push_back({{"account", name}, {"queues", u.queues}, {"messages", u.messages}, {"bytes", u.bytes}});
@@ -73,8 +73,8 @@ http_response serve_accounts(admin_context& admin, const admin_request& request)
   const auto after = query_value(request.query, "after");
   const bool has_patterns = request.viewer && !request.viewer->queues.empty();
   const auto page = has_patterns      ? admin.queues->usage_seen_by(*request.viewer)
-                    : account.empty() ? ask_usage(admin.system, admin.reach(), after, accounts_page_max)
-                                      : ask_usage_of(admin.system, admin.reach(), account);
+                    : account.empty() ? ask_usage(admin.shards, after, accounts_page_max)
+                                      : ask_usage_of(admin.shards, account);
   auto tenants = admin.facts.identities->read([](const auto& all) { return all.tenants(); });
   if (!account.empty()) std::erase_if(tenants, [&](const auto& one) { return one->name != account; });
   std::vector<std::string> told;
@@ -97,7 +97,7 @@ http_response serve_traffic(admin_context& admin, const admin_request& request) 
   if (request.viewer && !request.viewer->queues.empty())
     return admin_error(request, problem_type::forbidden, "Only a key for all queues can see the account's traffic.");
   std::vector<std::string> replies{traffic_reply(*admin.traffic, account)};
-  std::size_t nodes = admin.facts.placement ? SIZE_MAX : 1;
+  std::size_t nodes = admin.facts.cluster ? SIZE_MAX : 1;
   if (const auto cluster = admin.others->groups()) {
     nodes = 0;
     for (const auto& member : cluster->view.nodes) nodes += member.state == placement::node_state::gone ? 0 : 1;

@@ -55,11 +55,10 @@ struct query_handler {
 
 } // namespace
 
-admin_api::admin_api(caf::actor_system& system, caf::actor supervisor, std::vector<caf::actor> shards,
-                     admin_facts facts)
-    : context_(system, std::move(supervisor), std::move(shards), std::move(facts)) {
-  if (!context_.facts.source) return;
-  context_.facts.source->hand_to([this](codec::admin_query query, status_source::answer reply) {
+admin_api::admin_api(caf::actor_system& system, caf::actor supervisor, const shard_client& shards, admin_facts facts)
+    : context_(system, std::move(supervisor), shards, std::move(facts)) {
+  if (!context_.facts.cluster) return;
+  context_.facts.cluster->source->hand_to([this](codec::admin_query query, status_source::answer reply) {
     auto& thread = std::holds_alternative<codec::checkpoint_query>(query) ? for_backups_ : for_others_;
     auto work = [this, query = std::move(query), reply] { reply(std::visit(query_handler{context_}, query)); };
     if (!thread.add(std::move(work))) reply({});
@@ -69,7 +68,7 @@ admin_api::admin_api(caf::actor_system& system, caf::actor supervisor, std::vect
 admin_api::~admin_api() { stop(); }
 
 void admin_api::stop() {
-  if (context_.facts.source) context_.facts.source->hand_to(nullptr);
+  if (context_.facts.cluster) context_.facts.cluster->source->hand_to(nullptr);
   own_.stop();
   for_issuers_.stop();
   for_accounts_.stop();

@@ -38,7 +38,7 @@ class account_turns {
 
 class admin_api {
  public:
-  admin_api(caf::actor_system& system, caf::actor supervisor, std::vector<caf::actor> shards, admin_facts facts);
+  admin_api(caf::actor_system& system, caf::actor supervisor, const shard_client& shards, admin_facts facts);
   ~admin_api();
   admin_api(const admin_api&) = delete;
   admin_api& operator=(const admin_api&) = delete;

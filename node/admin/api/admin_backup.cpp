@@ -59,7 +59,7 @@ bool is_single_node_backup(const admin_context& admin, const std::string& direct
   if (!admin.facts.with.values.backup_key_file.empty()) return false; // that format is never encrypted
   if (looks_like_url(directory) || admin.backups->is_configured_target(directory) || is_directory_target(directory))
     return false;
-  if (!admin.facts.placement) return true;
+  if (!admin.facts.cluster) return true;
   const auto seen = admin.cluster();
   return seen && seen->view.nodes.size() <= 1; // none until it has founded its cluster
 }

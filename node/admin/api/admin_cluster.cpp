@@ -76,7 +76,7 @@ std::vector<shard_id> shards_of_queue(const admin_context& admin, const placemen
   const placement::routing routing{admin.facts.identity.shards, admin.facts.identity.shards_per_tenant};
   const auto home = placement::shard_of(name, routing);
   const bool is_led = std::ranges::count(view.shards, home, &placement::shard_seen::shard) > 0;
-  auto partitions = is_led ? ask_shards_of(admin.system, admin.reach(), routing, name) : std::nullopt;
+  auto partitions = is_led ? ask_shards_of(admin.shards, name) : std::nullopt;
   return partitions ? std::move(*partitions) : std::vector<shard_id>{home};
 }
 
@@ -142,7 +142,7 @@ http_response submit_change(const admin_context& admin, const admin_request& req
   caf::scoped_actor self(admin.system);
   std::optional<operator_answer> out;
   ask.from = caf::actor_cast<caf::actor>(self);
-  self->send(admin.facts.placement, ask);
+  if (const auto& cluster = admin.facts.cluster) self->send(cluster->placement, ask);
   receive_within(self, answer_time, [&](operator_answer& m) { out = std::move(m); });
   if (!out && (ask.dry_run || ask.what == operator_request::kind::rebalance)) return actors_timed_out(request);
   if (!out || out->problem == errc::unknown_outcome)
@@ -225,7 +225,7 @@ http_response serve_cluster_change(admin_context& admin, const admin_request& re
   const auto action = actions.find(text("action"));
   if (action == actions.end())
     return bad("\"action\" must be drain, undo, decommission, move, transfer, unpin or rebalance.");
-  if (!admin.facts.placement)
+  if (!admin.facts.cluster)
     return admin_error(request, problem_type::no_cluster,
                        "This node is not part of a cluster, so nothing can be moved.");
   const auto seen = admin.cluster();

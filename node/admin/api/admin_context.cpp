@@ -8,37 +8,39 @@
 
 namespace burrow {
 
-admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervisor, std::vector<caf::actor> node_shards,
+admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervisor, const shard_client& node_shards,
                              admin_facts node_facts)
     : system(actors)
     , supervisor(std::move(node_supervisor))
-    , shards(std::move(node_shards))
+    , shards(node_shards)
     , facts(std::move(node_facts))
     , last_asked(facts.started) {
   const auto& s = facts.with.values;
-  const placement::routing routing{facts.identity.shards, facts.identity.shards_per_tenant};
-  const metadata_reach metadata{shards.front(), facts.router};
-  const identity_changes identity_table{system, metadata, facts.identities, facts.identity_spreader};
+  const identity_changes identity_table{system, facts.metadata, facts.identities, facts.identity_spreader()};
   const auto ask_others = [this](const codec::admin_query& query) { return others->ask_all(query); };
   facts.identities->watch([to = key_events](const std::string& text) { to->note(text); });
-  others = std::make_unique<other_nodes>(system, facts.identity.node, facts.placement, facts.status_server);
+  others = std::make_unique<other_nodes>(system, facts.identity.node, facts.cluster);
   backup = std::make_unique<backup_task>(
       jobs, backup_options{s.data, facts.store, s.node, s.backup_rate, s.disk_low, facts.audit, facts.metrics});
-  backups = std::make_unique<cluster_backups>(jobs, system, *others, *backup,
-                                              cluster_backup_options{s, facts.identity, facts.store, reach(),
-                                                                     supervisor, facts.version, facts.audit,
-                                                                     facts.metrics, facts.registry, identity_table});
+  backups = std::make_unique<cluster_backups>(
+      jobs, system, *others, *backup,
+      cluster_backup_options{s, facts.identity, facts.store, shards, facts.metadata, supervisor, facts.version,
+                             facts.audit, facts.metrics, facts.registry, identity_table});
   removal = std::make_unique<tenant_removal>(
-      jobs, system, tenant_removal_options{reach(), routing, facts.identities, identity_table, facts.audit, s.node});
-  layouts = std::make_unique<layout_repair>(jobs, system,
-                                            layout_repair_options{reach(), routing, facts.identities, facts.metrics});
-  queues = std::make_unique<queue_api>(jobs, system,
-                                       queue_api_options{reach(), routing, supervisor, read_clocks, facts.audit,
-                                                         s.max_claimed, s.dashboard_bodies, facts.version,
-                                                         facts.has_deny_policy, s.scan_messages, s.scan_queues});
+      jobs, tenant_removal_options{shards, facts.identities, identity_table, facts.audit, s.node});
+  layouts = std::make_unique<layout_repair>(jobs, layout_repair_options{shards, facts.identities, facts.metrics});
+  queues = std::make_unique<queue_api>(jobs, queue_api_options{.shards = shards,
+                                                               .clock = read_clocks,
+                                                               .audit = facts.audit,
+                                                               .claimed_max = s.max_claimed,
+                                                               .operators_see_bodies = s.dashboard_bodies,
+                                                               .version = facts.version,
+                                                               .has_deny_policy = facts.has_deny_policy,
+                                                               .scan_limit = s.scan_messages,
+                                                               .examined_queues_max = s.scan_queues});
   redrives = std::make_unique<redrive_requests>(
-      system, reach(), routing, facts.version,
-      std::make_unique<partial_redrives>(jobs, system, reach(), routing, read_clocks, facts.identity.node, ask_others));
+      shards, facts.version,
+      std::make_unique<partial_redrives>(jobs, shards, read_clocks, facts.identity.node, ask_others));
   const auto sample_counters = [this] {
     // The history's timer serves the doctor too, so that an idle node needs no second one.
     if (const auto now = read_clocks().steady; trouble.is_sample_due(now))
@@ -46,24 +48,23 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
     return counters_of(facts);
   };
   history = std::make_unique<node_history>(jobs, sample_counters, read_clocks);
-  scrape = std::make_unique<metrics_scrape>(jobs, system,
-                                            scrape_options{.self = facts.identity.node,
-                                                           .data = s.data,
-                                                           .started = facts.started,
-                                                           .most = {s.metrics_queues, s.metrics_accounts},
-                                                           .shards = reach(),
-                                                           .status = [this] { return ask_status(system, supervisor); },
-                                                           .cluster = [this] { return cluster(); },
-                                                           .refusals = facts.refusals,
-                                                           .traffic = traffic,
-                                                           .clock = read_clocks});
+  scrape =
+      std::make_unique<metrics_scrape>(jobs, scrape_options{.self = facts.identity.node,
+                                                            .data = s.data,
+                                                            .started = facts.started,
+                                                            .most = {s.metrics_queues, s.metrics_accounts},
+                                                            .shards = shards,
+                                                            .status = [this] { return ask_status(system, supervisor); },
+                                                            .cluster = [this] { return cluster(); },
+                                                            .refusals = facts.refusals,
+                                                            .traffic = traffic,
+                                                            .clock = read_clocks});
   const auto finalize_after = s.upgrade_finalize == "auto" ? std::optional{s.upgrade_finalize_after} : std::nullopt;
-  upgrade =
-      std::make_unique<upgrade_task>(jobs, system, *others,
-                                     upgrade_options{facts.self, supervisor, facts.placement, reach(), facts.store,
-                                                     facts.version, facts.audit, facts.started, finalize_after});
+  upgrade = std::make_unique<upgrade_task>(jobs, system, *others,
+                                           upgrade_options{facts.self, supervisor, facts.cluster, shards, facts.store,
+                                                           facts.version, facts.audit, facts.started, finalize_after});
   sessions = std::make_unique<sign_outs>(facts.signed_out, s.data, ask_others);
-  if (facts.source && s.auth != "none") sessions->start_catching_up(jobs);
+  if (facts.cluster && s.auth != "none") sessions->start_catching_up(jobs);
 }
 
 admin_context::~admin_context() = default;
@@ -82,12 +83,11 @@ void admin_context::stop() {
   others.reset();
   backup.reset();
   supervisor = nullptr;
-  shards.clear();
-  facts.placement = facts.router = facts.status_server = facts.identity_spreader = nullptr;
+  facts.cluster.reset();
 }
 
 std::optional<cluster_groups> admin_context::cluster() const {
-  if (facts.placement) {
+  if (facts.cluster) {
     auto seen = others->groups();
     if (!seen) return seen;
     // The registry learns a restarted node's release only some seconds later.

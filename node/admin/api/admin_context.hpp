@@ -9,6 +9,7 @@
 #include "actors/membership/status_server.hpp"
 #include "cluster/queue/types/settings.hpp"
 #include "node/admin/backup/cluster_backups.hpp"
+#include "node/admin/common/actor_shards.hpp"
 #include "node/admin/doctor/doctor.hpp"
 #include "node/admin/doctor/recent_counters.hpp"
 #include "node/admin/metrics/scrape.hpp"
@@ -43,12 +44,9 @@ struct admin_facts {
   std::shared_ptr<node_metrics> metrics;
   placement::node_entry self;
   std::shared_ptr<const cluster_version> version; ///< current, unlike identity.format
-  // Of a member of a cluster; null: a lone node.
-  caf::actor placement{}, router{}, status_server{};
-  std::shared_ptr<status_source> source{};
-  std::function<std::set<node_id>()> linked{};
+  metadata_reach metadata;
+  std::optional<cluster_handles> cluster; ///< a single node has none
   std::shared_ptr<identity_store> identities{};
-  caf::actor identity_spreader{};
   std::shared_ptr<keyless_accounts> keyless{};
   std::shared_ptr<recent_takers> takers{};
   std::shared_ptr<recent_refusals> refusals{};
@@ -56,10 +54,11 @@ struct admin_facts {
   std::shared_ptr<rate_keeper> rates{};                      ///< null: accounts have none
   std::shared_ptr<const keystone::authenticator> keystone{}; ///< null: auth does not include keystone
   std::shared_ptr<burrow::oidc::authenticator> oidc{};       ///< null: auth does not include oidc
-  std::function<std::vector<finding>()> join_findings{};     ///< null: a lone node
   bool (*has_deny_policy)(const queue::settings&) = nullptr;
   nlohmann::ordered_json (*describe_queue_access)(const nlohmann::ordered_json& endpoints, const queue_ref&,
                                                   const std::optional<queue::settings>&) = nullptr;
+
+  [[nodiscard]] caf::actor identity_spreader() const { return cluster ? cluster->identity_spreader : caf::actor{}; }
 };
 
 /// Shared by all request threads. The services are thread-safe.
@@ -68,19 +67,18 @@ struct admin_context {
   static constexpr std::size_t jobs_max = 128;
 
   /// Creates the services and starts their jobs.
-  admin_context(caf::actor_system& actors, caf::actor node_supervisor, std::vector<caf::actor> node_shards,
+  admin_context(caf::actor_system& actors, caf::actor node_supervisor, const shard_client& node_shards,
                 admin_facts node_facts);
   ~admin_context();
-  /// Stops the jobs and releases all actors. No handler may run during or after this call.
+  /// Stops the jobs and destroys the services. No handler may run during or after this call.
   void stop();
 
-  [[nodiscard]] shard_reach reach() const { return {shards, facts.router}; }
   /// The cluster as this node sees it; a single node is a cluster of one. Nothing if the actors do not respond.
   [[nodiscard]] std::optional<cluster_groups> cluster() const;
 
   caf::actor_system& system;
   caf::actor supervisor;
-  std::vector<caf::actor> shards;
+  const shard_client& shards;
   admin_facts facts;
   std::shared_ptr<account_traffic> traffic = std::make_shared<account_traffic>(facts.with.values.metrics_accounts);
   struct url_table {

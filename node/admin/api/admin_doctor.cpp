@@ -60,7 +60,7 @@ void add_certificate_facts(const admin_context& admin, const std::vector<prometh
   if (const auto at = metric_value(metrics, "burrow_http_certificate_expiry_seconds"); at > 0.0)
     facts.https_until_unix = static_cast<std::int64_t>(*at);
   facts.https_reload_failing = metric_value(metrics, "burrow_http_certificate_reload_failing") > 0.0;
-  if (!admin.facts.placement || facts.with.cluster_certificate.empty()) return;
+  if (!admin.facts.cluster || facts.with.cluster_certificate.empty()) return;
   if (const auto at = metric_value(metrics, "burrow_certificate_expiry_seconds"))
     facts.certificate_until_unix = static_cast<std::int64_t>(*at);
   facts.certificate_reloads_failed = metric_value(metrics, "burrow_certificate_reload_failing") > 0.0;
@@ -74,9 +74,8 @@ std::vector<finding> tenants_missing(const admin_context& admin) {
   std::set<std::string> accounts;
   std::string after;
   do {
-    const auto page = admin.facts.identities->is_unused()
-                          ? usage_page{}
-                          : ask_usage(admin.system, admin.reach(), after, page_max, include_empty);
+    const auto page =
+        admin.facts.identities->is_unused() ? usage_page{} : ask_usage(admin.shards, after, page_max, include_empty);
     for (const auto& [name, usage] : page.accounts) accounts.insert(name);
     after = page.next;
   } while (!after.empty() && accounts.size() < accounts_max);
@@ -100,7 +99,7 @@ void add_partition_findings(const admin_context& admin, std::vector<finding>& fi
   std::ranges::move(diagnose_queues(seen.get()), std::back_inserter(findings));
   if (!seen) return;
   add_policy_finding(*seen->queues, findings);
-  std::ranges::move(diagnose_pauses(admin.system, admin.reach(), *seen->parts), std::back_inserter(findings));
+  std::ranges::move(diagnose_pauses(admin.shards, *seen->parts), std::back_inserter(findings));
   std::vector<partitioned_queue> queues;
   for (const auto& one : *seen->queues)
     if (one.partitions > 1) queues.push_back({one.ref(), one.partitions, one.keyed});
@@ -143,7 +142,7 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
   add_certificate_facts(admin, metrics, facts);
   const auto last = admin.backup->last();
   if (last.is_object()) facts.backup_unix = last.value("unix", std::int64_t{0});
-  facts.member = admin.facts.placement != nullptr;
+  facts.member = admin.facts.cluster.has_value();
   auto out = diagnose(facts);
   if (lacks_time_zone)
     out.push_back({severity::bad, "schedules", "time zones",
@@ -155,11 +154,10 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
   const auto uptime = std::chrono::steady_clock::now() - admin.facts.started;
   out.push_back(diagnose_upgrade(admin.facts.version->in_force(), uptime / std::chrono::seconds(1)));
   std::ranges::move(secrets_locked(*admin.facts.identities), std::back_inserter(out));
-  if (admin.facts.join_findings) std::ranges::move(admin.facts.join_findings(), std::back_inserter(out));
+  if (const auto& cluster = admin.facts.cluster) std::ranges::move(cluster->join_findings(), std::back_inserter(out));
   std::ranges::move(diagnose_unrepaired(admin.layouts->unrepaired()), std::back_inserter(out));
   const auto sent = bytes_to_other_zones(metrics, admin.facts.with.values.zone);
-  std::ranges::move(diagnose_zones(ask_queue_zones(admin.system, admin.facts.placement), sent),
-                    std::back_inserter(out));
+  std::ranges::move(diagnose_zones(ask_queue_zones(admin.system, admin.facts.cluster), sent), std::back_inserter(out));
   const auto now = read_clocks().wall;
   const auto& auth = admin.facts.with.values.auth;
   std::vector<keyless_accounts::account> keyless;
@@ -178,7 +176,7 @@ http_response serve_doctor(admin_context& admin, const admin_request& request) {
   const auto nobody = [&] {
     return admin_error(request, problem_type::node_not_found, fmt::format("No node is named {}.", wanted));
   };
-  if (!admin.facts.placement && !wanted.empty() && !is_own) return nobody();
+  if (!admin.facts.cluster && !wanted.empty() && !is_own) return nobody();
   auto own = own_findings(admin);
   if (!own) return actors_timed_out(request);
   auto ending = keys_ending(*admin.facts.identities, read_clocks().wall);
@@ -186,11 +184,11 @@ http_response serve_doctor(admin_context& admin, const admin_request& request) {
   for (auto& one : tenants_missing(admin)) ending.push_back(std::move(one));
   std::ranges::move(admin.facts.identities->read(diagnose_identity_space), std::back_inserter(ending));
   if (admin.facts.oidc) std::ranges::move(diagnose_conditions(*admin.facts.oidc), std::back_inserter(ending));
-  if (!admin.facts.placement) {
+  if (!admin.facts.cluster) {
     own->insert(own->end(), ending.begin(), ending.end());
     add_partition_findings(admin, *own);
   }
-  if (!admin.facts.placement || is_own) return json_response(200, to_json(*own));
+  if (!admin.facts.cluster || is_own) return json_response(200, to_json(*own));
   const auto seen = admin.cluster();
   if (!seen) return actors_timed_out(request);
   cluster_facts facts{seen->whole, seen->view, admin.facts.identity.node, {}, {}};
@@ -217,8 +215,8 @@ http_response serve_doctor(admin_context& admin, const admin_request& request) {
     report.answered = said.has_value();
     if (said) report.findings = std::move(*said);
   }
-  if (admin.facts.linked)
-    for (const auto node : admin.facts.linked()) facts.linked.insert(node);
+  if (const auto& cluster = admin.facts.cluster)
+    for (const auto node : cluster->linked()) facts.linked.insert(node);
   if (wanted.empty()) {
     auto all = diagnose_cluster(facts);
     std::ranges::move(diagnose_cluster_size(facts.view), std::back_inserter(all));

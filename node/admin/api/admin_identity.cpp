@@ -17,7 +17,8 @@ using json = nlohmann::ordered_json;
 
 identity_api identity_api_of(const admin_context& admin) {
   const auto& facts = admin.facts;
-  return {admin.system, admin.reach(), facts.identities, facts.identity_spreader, facts.audit, facts.version};
+  return {admin.system, admin.shards, facts.metadata, facts.identities, facts.identity_spreader(),
+          facts.audit,  facts.version};
 }
 
 /// Why an owner may not revoke the URLs of `tenant` now.

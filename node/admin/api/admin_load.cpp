@@ -126,7 +126,7 @@ http_response serve_load(admin_context& admin, const admin_request& request) {
     return a["node"].get_ref<const std::string&>() < b["node"].get_ref<const std::string&>();
   });
   const auto loss = placement::can_lose(seen->view);
-  const bool lone = !admin.facts.placement;
+  const bool lone = !admin.facts.cluster;
   return json_response(200, {{"at", at_text(read_clocks().wall)},
                              {"complete", seen->whole},
                              {"can_lose", !seen->whole ? "unknown"

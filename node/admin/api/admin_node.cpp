@@ -68,7 +68,7 @@ http_response serve_audit(admin_context& admin, const admin_request& request) {
 /// on disk before the process ends, so that the directory does not come back as a node that nobody knows.
 http_response serve_leave(admin_context& admin, const admin_request& request) {
   const auto& name = admin.facts.with.values.node;
-  if (!admin.facts.placement)
+  if (!admin.facts.cluster)
     return admin_error(request, problem_type::no_cluster,
                        "This node is not part of a cluster. Stop the process instead.");
   const auto known = ask_status(admin.system, admin.supervisor);

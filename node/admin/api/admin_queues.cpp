@@ -57,7 +57,7 @@ queue_api::answer history_of_node(const admin_context& admin, const admin_reques
     return problem{problem_type::malformed, "span must be between 60 and 86400 seconds.", {}};
   const std::chrono::seconds back(*span);
   if (node == admin.facts.with.values.node) return admin.history->page(back);
-  const auto seen = admin.facts.placement ? admin.cluster() : std::nullopt;
+  const auto seen = admin.facts.cluster ? admin.cluster() : std::nullopt;
   const auto* const found = seen ? named(seen->view.nodes, std::string(node)) : nullptr;
   if (found == nullptr) return problem{problem_type::node_not_found, {}, {}};
   if (found->node == admin.facts.identity.node) return admin.history->page(back);
@@ -132,8 +132,7 @@ http_response serve_purge_change(admin_context& admin, const admin_request& requ
 }
 
 http_response serve_match(admin_context& admin, const admin_request& request) {
-  const placement::routing routing{admin.facts.identity.shards, admin.facts.identity.shards_per_tenant};
-  return admin_response(request, preview_matches(admin.system, admin.reach(), routing, request.body, request.viewer));
+  return admin_response(request, preview_matches(admin.shards, request.body, request.viewer));
 }
 
 http_response serve_cron(admin_context& /*admin*/, const admin_request& request) {

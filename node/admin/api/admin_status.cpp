@@ -82,11 +82,11 @@ void add_problem(json& out, const char* state, std::string text) {
 /// What may be lost, and who is there. Of a lone node: nothing, and nobody.
 void describe_cluster(const admin_context& admin, json& out) {
   const auto seen = admin.cluster();
-  if (admin.facts.placement && !seen) {
+  if (admin.facts.cluster && !seen) {
     out["can_lose"] = out["can_lose_text"] = "unknown: this node has no view of the cluster";
     return;
   }
-  if (!admin.facts.placement) {
+  if (!admin.facts.cluster) {
     out["can_lose"] = "nothing";
     out["can_lose_text"] = "no node may fail: this is the only node";
     return;
@@ -166,7 +166,7 @@ http_response serve_status(admin_context& admin, const admin_request& request) {
   out["actors"] = {{"tenants", known->tenants}, {"queues", known->queue_actors}, {"restarts", known->restarts}};
   out["traffic"] = {{"commands", shards.commands}, {"entries", shards.entries},
                     {"commands_per_s", span > 0 ? grown / span : 0}, {"over_s", span}};
-  out["backlog"] = backlog(ask_usage(admin.system, admin.reach(), "", accounts_counted_max));
+  out["backlog"] = backlog(ask_usage(admin.shards, "", accounts_counted_max));
   out["disk"] = {{"free", space.free}, {"total", space.total}, {"low", known->disk_low}, {"stop", known->disk_stop},
                  {"tables", inner.table_bytes}, {"wal", inner.wal_bytes}};
   out["disk"]["hung"] = known->disk_hung;

@@ -8,6 +8,7 @@
 #include "node/admin/backup/cluster_backups.hpp"
 #include "node/admin/backup/leased_job.hpp"
 #include "node/admin/backup/store_copy.hpp"
+#include "node/admin/common/shard_usage.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
@@ -229,8 +230,7 @@ void cluster_backups::record_success(leased_job& work, const json& last, bool is
 result<std::uint64_t> cluster_backups::tenant_in_service(const tenant_id& account) const {
   // This node's copy of the table may be behind the node that removes tenants.
   const auto index = identity::page_of(account);
-  const auto stored =
-      burrow::read_registry(system_, {o_.shards.shards.front(), o_.shards.router}, {identity::page_key(index)});
+  const auto stored = burrow::read_registry(system_, o_.metadata, {identity::page_key(index)});
   if (!stored) return error{errc::unavailable, "the metadata shard did not respond; retry later"};
   if (stored->empty()) return std::uint64_t{0};
   auto page = codec::decode_identity_page(index, stored->front().second);
@@ -246,7 +246,7 @@ result<std::uint64_t> cluster_backups::tenant_in_service(const tenant_id& accoun
 }
 
 result<void> cluster_backups::check_account_is_empty(const tenant_id& account) const {
-  const auto usage = ask_usage_of(system_, o_.shards, account);
+  const auto usage = ask_usage_of(o_.shards, account);
   if (!usage.exact) return error{errc::unavailable, "a shard did not respond; retry later"};
   const auto found = usage.accounts.find(account);
   if (found == usage.accounts.end() || found->second.messages == 0) return {};

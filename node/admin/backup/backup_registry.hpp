@@ -2,18 +2,18 @@
 #pragma once
 
 #include "cluster/backup/registry.hpp"
-#include "node/admin/common/shard_reach.hpp"
 
 namespace burrow {
+
+class shard_client;
 
 class backup_registry {
  public:
   /// A key that is absent has the empty value.
   using values = std::map<std::string, std::string>;
 
-  backup_registry(caf::actor_system& system, shard_reach shards)
-      : system_(system)
-      , shards_(std::move(shards)) {}
+  explicit backup_registry(const shard_client& shards)
+      : shards_(shards) {}
 
   /// Error: unavailable.
   [[nodiscard]] result<values> read() const;
@@ -23,8 +23,7 @@ class backup_registry {
                                    std::optional<std::string_view> expected = {}) const;
 
  private:
-  caf::actor_system& system_;
-  const shard_reach shards_;
+  const shard_client& shards_;
 };
 
 } // namespace burrow

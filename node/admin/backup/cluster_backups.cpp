@@ -3,6 +3,7 @@
 #include "actors/text/json_document.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "node/admin/backup/leased_job.hpp"
+#include "node/admin/common/actor_shards.hpp"
 #include "node/base/files/durable_file.hpp"
 #include "node/base/node_metrics.hpp"
 #include "node/base/node_process.hpp"
@@ -57,14 +58,14 @@ cluster_backups::cluster_backups(job_runner& jobs, caf::actor_system& system, co
     , others_(others)
     , history_(history)
     , o_(std::move(options))
-    , registry_(system, o_.shards)
+    , registry_(o_.shards)
     , checkpoints_(o_.values.data, o_.store, [this] { return shards_led(ask_status(system_, o_.supervisor)); })
     , failing_(backup_failing_gauge(*o_.registry)) {
   remove_staging();
   // This records the path, in case the directory is renamed before its next backup.
   if (history_.last().is_object()) static_cast<void>(describe_directory(o_.values.data));
   // A single node without backup.to has nothing to watch.
-  if (o_.shards.router || !o_.values.backup_to.empty())
+  if (o_.metadata.router || !o_.values.backup_to.empty())
     watcher_ = jobs_.start_permanent([this](job& thread) { watch(thread); });
 }
 
@@ -176,7 +177,7 @@ result<void> cluster_backups::start(audit_event event, json status, job_body bod
   const std::string location = status["directory"];
   status.update({{"node", o_.values.node}, {"created", time_text(read_clocks().wall.ms / 1000)}});
   const auto work = std::make_shared<leased_job>(
-      leased_job_parts{system_, o_.shards, registry_, others_, checkpoints_, o_.identity.node, o_.values.backup_rate},
+      leased_job_parts{o_.shards, registry_, others_, checkpoints_, o_.identity.node, o_.values.backup_rate},
       std::move(status));
   if (auto acquired = work->acquire(); !acquired) return acquired;
   {

@@ -24,7 +24,8 @@ struct cluster_backup_options {
   settings values;
   codec::node_record identity;
   std::shared_ptr<rocks_store> store;
-  shard_reach shards;
+  const shard_client& shards;
+  metadata_reach metadata;
   caf::actor supervisor;
   std::shared_ptr<const cluster_version> version;
   std::shared_ptr<audit_log> audit;

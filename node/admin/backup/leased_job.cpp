@@ -2,7 +2,7 @@
 
 #include "actors/common/messages.hpp"
 #include "node/admin/common/cluster_names.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_client.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/node_process.hpp"
 
@@ -137,13 +137,12 @@ std::vector<result<queue::reply>> leased_job::propose(std::vector<backup::shard_
   std::vector<shard_proposal> proposals;
   proposals.reserve(commands.size());
   for (auto& one : commands) proposals.push_back({one.shard, std::move(one.command), std::move(one.bodies)});
-  return propose_all(parts_.system, parts_.shards, std::move(proposals), proposal_patience);
+  return parts_.shards.propose(std::move(proposals), proposal_patience);
 }
 
 result<queue::answer> leased_job::read(shard_id shard, const queue::query& query) {
   result<queue::answer> found = errc::timed_out;
-  ask_all(parts_.system, parts_.shards, {{shard, query}},
-          [&](std::size_t, answer_effect& one) { found = std::move(one.outcome); });
+  parts_.shards.read({{shard, query}}, [&](std::size_t, answer_effect& one) { found = std::move(one.outcome); });
   return found;
 }
 

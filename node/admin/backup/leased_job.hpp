@@ -15,8 +15,7 @@
 namespace burrow {
 
 struct leased_job_parts {
-  caf::actor_system& system;
-  shard_reach shards;
+  const shard_client& shards;
   const backup_registry& registry;
   const other_nodes& others;
   checkpoint_server& checkpoints;

@@ -1,7 +1,7 @@
 // Pages through the lists of tenants and queues on any number of shards. It blocks its caller.
 #pragma once
 
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_client.hpp"
 
 #include <set>
 
@@ -15,9 +15,8 @@ class list_cursor {
     std::function<void(shard_id, const tenant_id&, const queue::queues_answer&)> queues{};
   };
 
-  list_cursor(caf::actor_system& system, const shard_reach& shards)
-      : system_(system)
-      , shards_(shards) {}
+  explicit list_cursor(const shard_client& shards)
+      : shards_(shards) {}
 
   void add(shard_id shard, const queue::list_tenants& list) { pending_.push_back({shard, {{}, list}}); }
   void add(shard_id shard, const queue::list_queues& list) { pending_.push_back({shard, {{list.tenant, {}}, list}}); }
@@ -32,9 +31,8 @@ class list_cursor {
   template <class List, class Page>
   void continue_after(shard_id shard, List list, const Page& page);
 
-  caf::actor_system& system_;
-  const shard_reach& shards_;
-  std::vector<shard_question> pending_;
+  const shard_client& shards_;
+  std::vector<shard_read> pending_;
   std::set<shard_id> failed_;
 };
 

@@ -14,10 +14,10 @@ constexpr auto groups_time = std::chrono::seconds(5);
 } // namespace
 
 std::optional<cluster_groups> other_nodes::groups() const {
-  if (!placement_) return std::nullopt;
+  if (!cluster_) return std::nullopt;
   caf::scoped_actor self(system_);
   std::optional<cluster_groups> out;
-  self->send(placement_, get_cluster{caf::actor_cast<caf::actor>(self)});
+  self->send(cluster_->placement, get_cluster{caf::actor_cast<caf::actor>(self)});
   receive_within(self, groups_time, [&](cluster_groups& m) { out = std::move(m); });
   return out;
 }
@@ -35,9 +35,9 @@ std::vector<node_id> other_nodes::answering(const cluster_groups& seen) {
 std::map<node_id, node_shown> other_nodes::ask(const std::vector<node_id>& nodes, const codec::admin_query& query,
                                                duration patience) const {
   std::map<node_id, node_shown> out;
-  if (nodes.empty()) return out;
+  if (!cluster_ || nodes.empty()) return out;
   caf::scoped_actor self(system_);
-  self->send(status_server_, look_at_nodes{nodes, query, caf::actor_cast<caf::actor>(self)});
+  self->send(cluster_->status_server, look_at_nodes{nodes, query, caf::actor_cast<caf::actor>(self)});
   const auto until = std::chrono::steady_clock::now() + patience;
   bool late = false;
   while (out.size() < nodes.size() && !late) {

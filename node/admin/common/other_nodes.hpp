@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/membership/placement_actor.hpp"
-#include "actors/membership/status_server.hpp"
+#include "node/admin/common/cluster_handles.hpp"
 
 #include <map>
 #include <optional>
@@ -13,12 +13,10 @@ namespace burrow {
 
 class other_nodes {
  public:
-  /// Without actors there are none.
-  other_nodes(caf::actor_system& system, node_id self, caf::actor placement, caf::actor status_server)
+  other_nodes(caf::actor_system& system, node_id self, std::optional<cluster_handles> cluster)
       : system_(system)
       , self_(self)
-      , placement_(std::move(placement))
-      , status_server_(std::move(status_server)) {}
+      , cluster_(std::move(cluster)) {}
 
   /// The cluster as this node sees it; nothing if it runs alone, or the actors do not answer.
   [[nodiscard]] std::optional<cluster_groups> groups() const;
@@ -33,7 +31,7 @@ class other_nodes {
  private:
   caf::actor_system& system_;
   const node_id self_;
-  const caf::actor placement_, status_server_;
+  const std::optional<cluster_handles> cluster_;
 };
 
 } // namespace burrow

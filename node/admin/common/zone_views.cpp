@@ -35,11 +35,11 @@ void add_leader_zone(nlohmann::ordered_json& out, const placement::cluster_view&
   for (const auto& one : report->votes) out["votes"][one.zone] = one.votes;
 }
 
-std::vector<queue_zone> ask_queue_zones(caf::actor_system& system, const caf::actor& placement_actor) {
+std::vector<queue_zone> ask_queue_zones(caf::actor_system& system, const std::optional<cluster_handles>& cluster) {
   std::vector<queue_zone> out;
-  if (!placement_actor) return out;
+  if (!cluster) return out;
   caf::scoped_actor self(system);
-  self->send(placement_actor, get_queue_zones{caf::actor_cast<caf::actor>(self)});
+  self->send(cluster->placement, get_queue_zones{caf::actor_cast<caf::actor>(self)});
   receive_within(self, std::chrono::seconds(1), [&](queue_zones& reply) { out = std::move(reply.queues); });
   return out;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/membership/placement_actor.hpp"
+#include "node/admin/common/cluster_handles.hpp"
 
 #include <nlohmann/json.hpp>
 #include <prometheus/metric_family.h>
@@ -19,6 +20,7 @@ using zone_bytes = std::map<zone_id, std::uint64_t>;
 void add_leader_zone(nlohmann::ordered_json& out, const placement::cluster_view& view, shard_id shard);
 
 /// Asks this node's placement actor only. Empty on a lone node, or if the actor does not reply in time.
-[[nodiscard]] std::vector<queue_zone> ask_queue_zones(caf::actor_system& system, const caf::actor& placement_actor);
+[[nodiscard]] std::vector<queue_zone> ask_queue_zones(caf::actor_system& system,
+                                                      const std::optional<cluster_handles>& cluster);
 
 } // namespace burrow

@@ -5,6 +5,7 @@
 #include "cluster/identity/token.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "node/admin/common/cluster_names.hpp"
+#include "node/admin/common/shard_usage.hpp"
 #include "node/admin/identity/identity_audit.hpp"
 #include "node/admin/identity/key_secrets.hpp"
 #include "node/admin/identity/sns_keys.hpp"
@@ -24,12 +25,12 @@ using json = nlohmann::ordered_json;
 constexpr std::size_t keys_page_max = codec::identity_uses_max;
 
 /// Waits out a change of leader, as requests to a queue do. Leaders move whenever a node has just joined.
-usage_page await_usage_of(caf::actor_system& system, const shard_reach& shards, const std::string& account) {
+usage_page await_usage_of(const shard_client& shards, const std::string& account) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{5};
-  auto usage = ask_usage_of(system, shards, account);
+  auto usage = ask_usage_of(shards, account);
   while (!usage.exact && std::chrono::steady_clock::now() < deadline) {
     std::this_thread::sleep_for(std::chrono::milliseconds{100});
-    usage = ask_usage_of(system, shards, account);
+    usage = ask_usage_of(shards, account);
   }
   return usage;
 }
@@ -152,9 +153,9 @@ identity_api::answer identity_api::order_all_keys(order_reader& reader, const or
   if (!seals || done->next || version_->in_force() < queue::version_subscriptions) return out;
   const bool has_controls = version_->in_force() >= queue::version_webhook_controls;
   const webhooks::policy keys({.keys = known_->keys(), .has_controls = [has_controls] { return has_controls; }});
-  const auto resealed = reseal_webhooks(system_, shards_, keys);
+  const auto resealed = reseal_webhooks(shards_, keys);
   if (!resealed) return problem_from(resealed.error());
-  const auto signing_keys = reseal_sns_keys(system_, metadata(), *known_->keys());
+  const auto signing_keys = reseal_sns_keys(system_, metadata_, *known_->keys());
   if (!signing_keys) return problem_from(signing_keys.error());
   out["changed"] = done->changed + resealed->changed + *signing_keys;
   out["locked"] = count_locked_secrets(*known_) + resealed->locked;
@@ -214,7 +215,7 @@ identity_api::answer identity_api::change_tenant(tenant_order wanted, const orde
     return problem_from(queue::upgrade_required(identity::version_aliases));
   wanted.records_origin = records_origin();
   if (wanted.action == "create") {
-    const auto held = await_usage_of(system_, shards_, wanted.tenant);
+    const auto held = await_usage_of(shards_, wanted.tenant);
     if (!held.exact)
       return problem{problem_type::no_leader, "Some shards did not report the account's usage. Retry later.", {}};
     wanted.begins_anew = held.accounts.empty();
@@ -237,11 +238,11 @@ identity_api::answer identity_api::order_auth(const order& what) const {
   if (auto noted = audit_->write({"auth-off", what.who, "begins", what.request_id, {{"reason", reason}}}); !noted)
     return unwritten(noted.error());
   const std::string key(identity_note_key);
-  const auto note = read_registry(system_, metadata(), {key});
+  const auto note = read_registry(system_, metadata_, {key});
   if (!note) return problem_of_order(note.error());
   if (note->empty()) return json{{"was", nullptr}};
   const auto& was = note->front().second;
-  if (auto gone = replace_in_registry(system_, metadata(), key, was, {}); !gone) return problem_of_order(gone.error());
+  if (auto gone = replace_in_registry(system_, metadata_, key, was, {}); !gone) return problem_of_order(gone.error());
   return json{{"was", was}};
 }
 

@@ -3,7 +3,6 @@
 
 #include "actors/common/cluster_version.hpp"
 #include "actors/identity/identity_changes.hpp"
-#include "node/admin/common/shard_reach.hpp"
 #include "node/admin/doctor/doctor.hpp"
 #include "node/admin/identity/identity_orders.hpp"
 #include "node/base/files/audit.hpp"
@@ -12,12 +11,16 @@
 
 namespace burrow {
 
+class shard_client;
+
 class identity_api {
  public:
-  identity_api(caf::actor_system& system, shard_reach shards, std::shared_ptr<identity_store> known,
-               caf::actor spreader, std::shared_ptr<audit_log> audit, std::shared_ptr<const cluster_version> version)
+  identity_api(caf::actor_system& system, const shard_client& shards, metadata_reach metadata,
+               std::shared_ptr<identity_store> known, caf::actor spreader, std::shared_ptr<audit_log> audit,
+               std::shared_ptr<const cluster_version> version)
       : system_(system)
-      , shards_(std::move(shards))
+      , shards_(shards)
+      , metadata_(std::move(metadata))
       , known_(std::move(known))
       , spreader_(std::move(spreader))
       , audit_(std::move(audit))
@@ -50,11 +53,11 @@ class identity_api {
   [[nodiscard]] answer change_tenant(tenant_order wanted, const order& what) const;
   [[nodiscard]] bool records_origin() const { return version_->in_force() >= identity::version_tenant_origins; }
   [[nodiscard]] answer order_all_keys(order_reader& reader, const order& what) const;
-  [[nodiscard]] metadata_reach metadata() const { return {shards_.shards.front(), shards_.router}; }
-  [[nodiscard]] identity_changes table() const { return {system_, metadata(), known_, spreader_}; }
+  [[nodiscard]] identity_changes table() const { return {system_, metadata_, known_, spreader_}; }
 
   caf::actor_system& system_;
-  shard_reach shards_;
+  const shard_client& shards_;
+  metadata_reach metadata_;
   std::shared_ptr<identity_store> known_;
   caf::actor spreader_;
   std::shared_ptr<audit_log> audit_;

@@ -2,9 +2,10 @@
 #pragma once
 
 #include "actors/webhooks/rules/policy.hpp"
-#include "node/admin/common/shard_reach.hpp"
 
 namespace burrow {
+
+class shard_client;
 
 struct resealed_webhooks {
   std::size_t changed = 0, locked = 0;
@@ -12,7 +13,6 @@ struct resealed_webhooks {
 };
 
 /// It can be repeated. Errors: not_leader, or whatever a shard refuses the change with.
-[[nodiscard]] result<resealed_webhooks> reseal_webhooks(caf::actor_system& system, const shard_reach& shards,
-                                                        const webhooks::policy& keys);
+[[nodiscard]] result<resealed_webhooks> reseal_webhooks(const shard_client& shards, const webhooks::policy& keys);
 
 } // namespace burrow

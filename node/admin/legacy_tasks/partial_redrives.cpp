@@ -113,19 +113,16 @@ struct partial_redrives::task {
   [[nodiscard]] shard_id shard() const { return partitions.shards[partition]; }
 };
 
-partial_redrives::partial_redrives(job_runner& jobs, caf::actor_system& system, shard_reach shards,
-                                   placement::routing routing, clock_source clock, node_id self, questioner others)
+partial_redrives::partial_redrives(job_runner& jobs, const shard_client& shards, clock_source clock, node_id self,
+                                   questioner others)
     : jobs_(jobs)
-    , system_(system)
-    , shards_(std::move(shards))
-    , routing_(routing)
+    , shards_(shards)
     , clock_(std::move(clock))
     , self_(self)
     , others_(std::move(others)) {}
 
 std::optional<queue::task_id> partial_redrives::running_task(const queue_ref& queue) {
-  auto own = ask_one<queue::tasks_answer>(system_, shards_,
-                                          {placement::shard_of(queue, routing_), {queue, queue::list_tasks{}}});
+  auto own = shards_.read_one<queue::tasks_answer>({shards_.home_of(queue), {queue, queue::list_tasks{}}});
   const auto all = all_tasks(std::move(own).value_or(queue::tasks_answer{}).items, ask_all_nodes(redrives_of(queue)));
   const auto found = std::ranges::find(all.items, queue::task_state::running, &queue::task_view::state);
   return found == all.items.end() ? std::nullopt : std::optional{found->id};
@@ -234,12 +231,12 @@ std::vector<queue::task_view> partial_redrives::merge(const queue_ref& queue, st
 }
 
 result<queue::task_view> partial_redrives::find_by_steps(const queue_ref& queue, queue::task_id id, bool cancels) {
-  const shard_id home = placement::shard_of(queue, routing_);
-  auto stored = ask_one<queue::tasks_answer>(system_, shards_, {home, {queue, queue::list_tasks{}}});
+  const shard_id home = shards_.home_of(queue);
+  auto stored = shards_.read_one<queue::tasks_answer>({home, {queue, queue::list_tasks{}}});
   if (!stored) return errc::not_leader;
   for (auto& step : stored->items) {
     if (!cancels || step.state != queue::task_state::running || redrive_of_step(step) != id) continue;
-    const auto outcome = order_one(system_, shards_, home, {queue, {}, queue::cancel_task{step.id}});
+    const auto outcome = shards_.propose_one(home, {queue, {}, queue::cancel_task{step.id}});
     const auto* const reply = outcome ? std::get_if<queue::task_reply>(&*outcome) : nullptr;
     if (reply == nullptr) return errc::unknown_outcome;
     step = reply->task;
@@ -340,8 +337,8 @@ void partial_redrives::advance(task& one) {
 bool partial_redrives::follow_step(task& one) {
   const auto shard = one.shard();
   const auto id = one.step->id;
-  if (one.cancelled) static_cast<void>(order_one(system_, shards_, shard, {one.queue, {}, queue::cancel_task{id}}));
-  const auto found = ask_one<queue::task_answer>(system_, shards_, {shard, {one.queue, queue::get_task{id}}});
+  if (one.cancelled) static_cast<void>(shards_.propose_one(shard, {one.queue, {}, queue::cancel_task{id}}));
+  const auto found = shards_.read_one<queue::task_answer>({shard, {one.queue, queue::get_task{id}}});
   if (!found) {
     put_off(one);
     return false;
@@ -370,8 +367,7 @@ bool partial_redrives::follow_step(task& one) {
 void partial_redrives::pick(task& one) {
   for (int pages = 0; pages < pages_at_once && !one.walked && one.selected.size() < limits::redrive_ids_max; ++pages) {
     auto next = one.at;
-    const auto page =
-        read_page(system_, shards_, one.partitions.page_query(one.partition, next, limits::list_items_max), next);
+    const auto page = shards_.read_page(one.partitions.page_query(one.partition, next, limits::list_items_max), next);
     if (!page) return put_off(one);
     for (const auto& m : page->items) {
       if (one.selected.size() == limits::redrive_ids_max) return;
@@ -392,12 +388,12 @@ void partial_redrives::begin_step(task& one) {
   auto order = one.order;
   order.ids = one.batch.ids;
   order.to = one.batch.to;
-  if (order.to) order.to_shard = placement::shard_of({one.queue.tenant, *order.to}, routing_);
+  if (order.to) order.to_shard = shards_.home_of({one.queue.tenant, *order.to});
   order.idempotency_key.clear();
   order.bounds = {};
   const bool is_last = one.walked && one.selected.empty() && one.partition + 1 == one.partitions.size();
   order.limit = step_mark(one.shown.id, is_last); // the batch is within the redrive's limit
-  const auto done = order_one(system_, shards_, one.shard(), one.partitions.command(std::move(order)));
+  const auto done = shards_.propose_one(one.shard(), one.partitions.command(std::move(order)));
   const auto* const reply = done ? std::get_if<queue::task_reply>(&*done) : nullptr;
   if (reply == nullptr) return put_off(one);
   if (reply->problem == errc::task_running) return; // it has its turn when that has ended

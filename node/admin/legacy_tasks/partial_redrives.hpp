@@ -24,8 +24,7 @@ class partial_redrives {
   /// What the other nodes answer to a question.
   using questioner = std::function<std::vector<std::string>(const codec::admin_query& query)>;
 
-  partial_redrives(job_runner& jobs, caf::actor_system& system, shard_reach shards, placement::routing routing,
-                   clock_source clock, node_id self, questioner others);
+  partial_redrives(job_runner& jobs, const shard_client& shards, clock_source clock, node_id self, questioner others);
   partial_redrives(const partial_redrives&) = delete;
   partial_redrives& operator=(const partial_redrives&) = delete;
 
@@ -65,9 +64,7 @@ class partial_redrives {
   void put_off(task& one);
 
   job_runner& jobs_;
-  caf::actor_system& system_;
-  shard_reach shards_;
-  placement::routing routing_;
+  const shard_client& shards_;
   clock_source clock_;
   const node_id self_;
   const questioner others_;

@@ -79,7 +79,7 @@ std::string purge_tasks::purge_partition(job& self, task& one, std::size_t parti
   for (int tries = 0;;) {
     if (self.is_cancelled()) return "cancelled";
     auto next = cursor; // a page whose removal fails is read again
-    const auto page = read_page(system_, shards_, one.partitions.page_query(partition, cursor, removed_at_once), next);
+    const auto page = shards_.read_page(one.partitions.page_query(partition, cursor, removed_at_once), next);
     std::vector<queue::message> old;
     if (page)
       for (const auto& m : page->items)
@@ -115,7 +115,7 @@ purge_tasks::removal purge_tasks::remove(const queue_partitions& from, std::size
     target.id = m.shown_id();
     target.guard.if_match = {m.version()};
   }
-  const auto done = order_one(system_, shards_, from.shards[partition], from.command(std::move(order)));
+  const auto done = shards_.propose_one(from.shards[partition], from.command(std::move(order)));
   const auto* const reply = done ? std::get_if<queue::targets_reply>(&*done) : nullptr;
   out.failed = reply == nullptr;
   if (out.failed) return out;
@@ -145,7 +145,7 @@ purge_tasks::removal purge_tasks::remove_without_receipt(const queue_partitions&
   order.limit = static_cast<std::uint32_t>(count);
   order.match_hidden = true;
   order.only = std::move(which);
-  const auto done = order_one(system_, shards_, from.shards[partition], from.command(std::move(order)));
+  const auto done = shards_.propose_one(from.shards[partition], from.command(std::move(order)));
   const auto* const reply = done ? std::get_if<queue::take_reply>(&*done) : nullptr;
   if (reply == nullptr) return {0, 0, true};
   return {reply->count, count - std::min<std::uint64_t>(count, reply->count), false};

@@ -3,7 +3,7 @@
 
 #include "actors/common/shell.hpp"
 #include "node/admin/common/job_runner.hpp"
-#include "node/admin/common/queue_partitions.hpp"
+#include "node/admin/common/shard_client.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -16,10 +16,9 @@ class purge_tasks {
  public:
   static constexpr std::size_t running_max = 20, kept_max = 50;
 
-  purge_tasks(job_runner& jobs, caf::actor_system& system, shard_reach shards, clock_source clock)
+  purge_tasks(job_runner& jobs, const shard_client& shards, clock_source clock)
       : jobs_(jobs)
-      , system_(system)
-      , shards_(std::move(shards))
+      , shards_(shards)
       , clock_(std::move(clock)) {}
   purge_tasks(const purge_tasks&) = delete;
   purge_tasks& operator=(const purge_tasks&) = delete;
@@ -55,8 +54,7 @@ class purge_tasks {
   [[nodiscard]] static nlohmann::ordered_json json_of(const task& one);
 
   job_runner& jobs_;
-  caf::actor_system& system_;
-  shard_reach shards_;
+  const shard_client& shards_;
   clock_source clock_;
   std::mutex mutex_; ///< guards the tasks
   std::deque<std::shared_ptr<task>> all_;

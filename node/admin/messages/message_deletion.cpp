@@ -17,12 +17,12 @@ std::optional<std::vector<queue::remove>> plan_removals(const message_scanner& s
                                                         const queue_partitions& partitions,
                                                         std::span<const std::string> ids,
                                                         std::optional<instant> newest) {
-  std::vector<shard_question> queries;
+  std::vector<shard_read> queries;
   for (const auto& id : ids)
     for (std::size_t i = 0; i < partitions.size(); ++i) queries.push_back(partitions.query(i, queue::get_message{id}));
   std::vector<queue::remove> removals(partitions.size());
   std::multiset<std::string> found_ids;
-  const bool responded = ask_all(scanner.system, scanner.shards, queries, [&](std::size_t i, answer_effect& reply) {
+  const bool responded = scanner.shards.read(queries, [&](std::size_t i, answer_effect& reply) {
     const auto* const found = std::get_if<queue::message_answer>(&*reply.outcome);
     if (found == nullptr || !found->item || (newest && found->item->created > *newest)) return;
     auto& target = removals[i % partitions.size()].targets.emplace_back();
@@ -38,7 +38,7 @@ std::optional<std::vector<queue::remove>> plan_removals(const message_scanner& s
 
 result<std::size_t> submit_removal(const message_scanner& scanner, shard_id shard, queue::command command) {
   const error unfinished{errc::not_leader, "The queue's shard did not delete all messages. Repeat the request."};
-  const auto reply = order_one(scanner.system, scanner.shards, shard, std::move(command));
+  const auto reply = scanner.shards.propose_one(shard, std::move(command));
   const auto* const outcomes = reply ? std::get_if<queue::targets_reply>(&*reply) : nullptr;
   if (outcomes == nullptr) return unfinished;
   std::size_t removed = 0;

@@ -54,13 +54,12 @@ class message_lookup {
   }
 
   bool follow_rules(const queue_partitions& source) {
-    const auto stored =
-        ask_one<queue::settings_answer>(scanner_.system, scanner_.shards, source.query(0, queue::get_settings{}));
+    const auto stored = scanner_.shards.read_one<queue::settings_answer>(source.query(0, queue::get_settings{}));
     if (!stored) return false;
     if (const auto& rule = stored->value.rules.dead_letter) follow(rule->queue);
     // Before version 5 a shard does not know this query.
-    const auto subscriptions = ask_one<queue::subscriptions_answer>(scanner_.system, scanner_.shards,
-                                                                    source.query(0, queue::list_subscriptions{}));
+    const auto subscriptions =
+        scanner_.shards.read_one<queue::subscriptions_answer>(source.query(0, queue::list_subscriptions{}));
     omits_queues_ = omits_queues_ || !subscriptions || subscriptions->more;
     if (!subscriptions) return true;
     // Only the id of a publish leads to a copy in a target queue.
@@ -87,11 +86,11 @@ class message_lookup {
   bool read_by_id(const queue_partitions& holder) {
     std::vector<std::string> ids{request_.id.text};
     if (const auto& generated = request_.id.generated) ids.push_back(generated->text26());
-    std::vector<shard_question> queries;
+    std::vector<shard_read> queries;
     for (const auto& id : ids)
       for (std::size_t i = 0; i < holder.size(); ++i) queries.push_back(holder.query(i, queue::get_message{id}));
     std::vector<queue::message_answer> replies(queries.size());
-    const bool responded = ask_all(scanner_.system, scanner_.shards, queries, [&](std::size_t i, answer_effect& reply) {
+    const bool responded = scanner_.shards.read(queries, [&](std::size_t i, answer_effect& reply) {
       if (auto* const one = std::get_if<queue::message_answer>(&*reply.outcome)) replies[i] = std::move(*one);
     });
     for (std::size_t i = 0; i < replies.size(); ++i) {

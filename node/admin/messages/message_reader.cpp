@@ -34,10 +34,9 @@ std::optional<read_position> parse_position(std::string_view text) {
   return std::nullopt;
 }
 
-message_reader::message_reader(caf::actor_system& system, const shard_reach& shards, const queue_partitions& partitions,
+message_reader::message_reader(const shard_client& shards, const queue_partitions& partitions,
                                const read_options& options)
-    : system_(system)
-    , shards_(shards)
+    : shards_(shards)
     , partitions_(partitions)
     , position_(options.after)
     , pages_(partitions.size())
@@ -50,17 +49,17 @@ message_reader::message_reader(caf::actor_system& system, const shard_reach& sha
 }
 
 bool message_reader::read_pages() {
-  std::vector<shard_question> queries;
+  std::vector<shard_read> queries;
   std::vector<std::size_t> asked;
   for (std::size_t partition = 0; partition < pages_.size(); ++partition) {
     if (!pages_[partition].needs_read()) continue;
     queries.push_back(partitions_.page_query(partition, pages_[partition].cursor, page_messages_, newest_first_));
     queries.back().want_bodies = page_bytes_ > 0;
-    std::get<queue::list_messages>(queries.back().what.what).bytes_max = page_bytes_;
+    std::get<queue::list_messages>(queries.back().query.what).bytes_max = page_bytes_;
     asked.push_back(partition);
   }
   std::size_t received = 0;
-  ask_all(system_, shards_, queries, [&](std::size_t i, answer_effect& reply) {
+  shards_.read(queries, [&](std::size_t i, answer_effect& reply) {
     auto* const found = std::get_if<queue::messages_answer>(&*reply.outcome);
     if (found == nullptr || (page_bytes_ > 0 && reply.bodies.size() != found->items.size())) return;
     auto& own = pages_[asked[i]];

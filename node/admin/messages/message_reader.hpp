@@ -1,7 +1,7 @@
 // Reads the messages of a queue in pages. Several partitions are merged by the time of insert.
 #pragma once
 
-#include "node/admin/common/queue_partitions.hpp"
+#include "node/admin/common/shard_client.hpp"
 
 #include <string>
 #include <string_view>
@@ -24,8 +24,7 @@ struct read_options {
 class message_reader {
  public:
   /// `partitions` must outlive the reader.
-  message_reader(caf::actor_system& system, const shard_reach& shards, const queue_partitions& partitions,
-                 const read_options& options);
+  message_reader(const shard_client& shards, const queue_partitions& partitions, const read_options& options);
 
   struct item {
     queue::message* message; ///< valid until the next peek()
@@ -54,8 +53,7 @@ class message_reader {
   };
   [[nodiscard]] bool read_pages();
 
-  caf::actor_system& system_;
-  const shard_reach& shards_;
+  const shard_client& shards_;
   const queue_partitions& partitions_;
   read_position position_;
   std::vector<page> pages_;

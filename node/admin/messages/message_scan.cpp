@@ -27,15 +27,15 @@ void message_access::redact(queue::message& message) const {
 }
 
 std::optional<queue_partitions> message_scanner::partitions_of(const queue_ref& name) const {
-  return ask_partitions(system, shards, routing, name);
+  return shards.partitions_of(name);
 }
 
 std::optional<std::uint64_t> message_scanner::count(const queue_partitions& partitions) const {
-  std::vector<shard_question> queries;
+  std::vector<shard_read> queries;
   queries.reserve(partitions.size());
   for (std::size_t i = 0; i < partitions.size(); ++i) queries.push_back(partitions.query(i, queue::queue_stats{}));
   std::uint64_t total = 0;
-  const bool responded = ask_all(system, shards, queries, [&](std::size_t, answer_effect& reply) {
+  const bool responded = shards.read(queries, [&](std::size_t, answer_effect& reply) {
     if (const auto* const stats = std::get_if<queue::stats_answer>(&*reply.outcome))
       total += stats->summary.visible + stats->summary.delayed + stats->summary.claimed;
   });
@@ -44,7 +44,7 @@ std::optional<std::uint64_t> message_scanner::count(const queue_partitions& part
 
 std::optional<scan_result> message_scanner::scan(const queue_partitions& partitions, const read_options& options,
                                                  const message_access& access, const visitor& visit) const {
-  message_reader reader(system, shards, partitions, options);
+  message_reader reader(shards, partitions, options);
   std::size_t examined = 0;
   std::uint64_t bytes = 0;
   while (examined < options.messages_max && (options.bytes_max == 0 || bytes < options.bytes_max)) {

@@ -31,9 +31,7 @@ struct scan_result {
 
 /// Its functions block their caller, and return nothing if a shard did not respond.
 struct message_scanner {
-  caf::actor_system& system;
-  const shard_reach& shards;
-  placement::routing routing;
+  const shard_client& shards;
   std::size_t limit; ///< limits.scan_messages
 
   /// Returns false to stop before this message.

@@ -67,7 +67,7 @@ void put_preview(json& into, std::string_view body) {
 
 void add_previews(const message_scanner& scanner, const std::vector<previewed_message>& list,
                   const message_access& access) {
-  std::vector<shard_question> ask;
+  std::vector<shard_read> ask;
   std::vector<json*> into;
   std::map<queue_ref, std::size_t> bytes_left;
   for (const auto& one : list) bytes_left[one.queue] = 0;
@@ -81,7 +81,7 @@ void add_previews(const message_scanner& scanner, const std::vector<previewed_me
     into.push_back(one);
   }
   // One that went meanwhile stays without.
-  ask_all(scanner.system, scanner.shards, ask, [&](std::size_t i, answer_effect& a) {
+  scanner.shards.read(ask, [&](std::size_t i, answer_effect& a) {
     const auto* const found = std::get_if<queue::message_answer>(&*a.outcome);
     if (found != nullptr && found->item && !a.bodies.empty())
       put_preview(*into[i], found->item->client_body(a.bodies.front().view()));
@@ -186,16 +186,15 @@ std::optional<message_views::line_before> message_views::look_before(const queue
 }
 
 result<std::vector<std::string>> message_views::subscription_discards(const queue_partitions& source) const {
-  std::vector<shard_question> queries;
+  std::vector<shard_read> queries;
   // Without an answer there are no notes: before version 5 a shard does not know this query.
-  const auto all = ask_one<queue::subscriptions_answer>(scanner_.system, scanner_.shards,
-                                                        source.query(0, queue::list_subscriptions{}));
+  const auto all = scanner_.shards.read_one<queue::subscriptions_answer>(source.query(0, queue::list_subscriptions{}));
   for (const auto& one : all.value_or(queue::subscriptions_answer{}).items) {
     const queue_ref delivery{source.name.tenant, queue::delivery_queue_name(source.name.queue, one.record.id)};
     queries.push_back({source.shards.front(), {delivery, queue::queue_stats{}}});
   }
   std::vector<std::string> notes(queries.size());
-  const bool answered = ask_all(scanner_.system, scanner_.shards, queries, [&](std::size_t i, answer_effect& reply) {
+  const bool answered = scanner_.shards.read(queries, [&](std::size_t i, answer_effect& reply) {
     const auto* const stats = std::get_if<queue::stats_answer>(&*reply.outcome);
     if (stats != nullptr && !stats->summary.discards.empty())
       notes[i] = subscription_discard_note(all.value().items[i].record.id, stats->summary.discards);
@@ -206,12 +205,12 @@ result<std::vector<std::string>> message_views::subscription_discards(const queu
 }
 
 result<message_views::queue_status> message_views::status_of(const queue_partitions& partitions) const {
-  std::vector<shard_question> queries;
+  std::vector<shard_read> queries;
   queries.reserve(partitions.size());
   for (std::size_t i = 0; i < partitions.size(); ++i) queries.push_back(partitions.query(i, queue::queue_stats{}));
   queue_status status;
   status.rate_allows_at.resize(partitions.size());
-  const bool responded = ask_all(scanner_.system, scanner_.shards, queries, [&](std::size_t i, answer_effect& reply) {
+  const bool responded = scanner_.shards.read(queries, [&](std::size_t i, answer_effect& reply) {
     const auto* const stats = std::get_if<queue::stats_answer>(&*reply.outcome);
     if (stats == nullptr) return;
     status.claimed += stats->summary.claimed;
@@ -266,8 +265,7 @@ result<json> message_views::explain_wait(const found_message& found, std::uint64
   const auto& partitions = found.holder;
   const auto status = status_of(partitions);
   if (!status) return status.error();
-  const auto set =
-      ask_one<queue::settings_answer>(scanner_.system, scanner_.shards, partitions.query(0, queue::get_settings{}));
+  const auto set = scanner_.shards.read_one<queue::settings_answer>(partitions.query(0, queue::get_settings{}));
   if (!set) return errc::not_leader;
   const auto& m = found.message;
   const auto& rules = set->value.rules;

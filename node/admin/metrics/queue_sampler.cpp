@@ -1,7 +1,7 @@
 #include "node/admin/metrics/queue_sampler.hpp"
 
 #include "node/admin/common/list_cursor.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_client.hpp"
 #include "node/admin/survey/queue_details.hpp"
 
 #include <algorithm>
@@ -78,7 +78,7 @@ bool queue_sampler::is_current(const shard_status& shard, duration now) const {
 }
 
 void queue_sampler::list(queue_sample& into, const job& self) const {
-  list_cursor cursor(system_, shards_);
+  list_cursor cursor(shards_);
   // An account whose queues are all empty may still have topics.
   const queue::list_tenants accounts{
       .after = {}, .prefix = {}, .limit = sampled_page_items, .include_empty = true, .include_discards = true};
@@ -105,7 +105,7 @@ void queue_sampler::read_details(const std::vector<queue_figures*>& queues) cons
     one->details = unread_queue(one->name, one->shard);
     unread.push_back(&one->details);
   }
-  read_queue_details(system_, shards_, unread);
+  read_queue_details(shards_, unread);
   for (auto* const one : queues) {
     if (one->details.is_silent) continue;
     one->counts = stored_counts::of(one->details);

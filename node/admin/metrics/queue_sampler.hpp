@@ -2,19 +2,20 @@
 // cluster and keeps only a bounded number of queues, and it does not read a shard again that has not changed.
 #pragma once
 
+#include "actors/common/node_messages.hpp"
 #include "actors/common/shell.hpp"
 #include "node/admin/common/job_runner.hpp"
-#include "node/admin/common/shard_reach.hpp"
 #include "node/admin/metrics/queue_figures.hpp"
 
 namespace burrow {
 
+class shard_client;
+
 /// Not thread-safe.
 class queue_sampler {
  public:
-  queue_sampler(caf::actor_system& system, shard_reach shards, series_limits most, clock_source clock)
-      : system_(system)
-      , shards_(std::move(shards))
+  queue_sampler(const shard_client& shards, series_limits most, clock_source clock)
+      : shards_(shards)
       , most_(most)
       , clock_(std::move(clock)) {}
 
@@ -33,8 +34,7 @@ class queue_sampler {
   void list(queue_sample& into, const job& self) const;
   void read_details(const std::vector<queue_figures*>& queues) const;
 
-  caf::actor_system& system_;
-  const shard_reach shards_;
+  const shard_client& shards_;
   const series_limits most_;
   const clock_source clock_;
   std::map<shard_id, cached_shard> cache_;

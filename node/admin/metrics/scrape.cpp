@@ -50,10 +50,10 @@ void add_traffic_metrics(metric_page& page, const account_traffic& traffic) {
 
 } // namespace
 
-metrics_scrape::metrics_scrape(job_runner& jobs, caf::actor_system& system, scrape_options options)
+metrics_scrape::metrics_scrape(job_runner& jobs, scrape_options options)
     : options_(std::move(options))
     , start_time_(unix_seconds_of(options_.clock().wall) - seconds_elapsed(options_.started))
-    , sampler_(system, options_.shards, options_.most, options_.clock)
+    , sampler_(options_.shards, options_.most, options_.clock)
     , status_(jobs, 0, [this](const job&) { return shared_or_null(options_.status()); })
     , cluster_(jobs, 0, [this](const job&) { return shared_or_null(options_.cluster()); })
     , queues_(jobs, queue_listing_pause_factor, [this](const job& self) {

@@ -16,7 +16,7 @@ struct scrape_options {
   std::string data; ///< the data directory
   std::chrono::steady_clock::time_point started;
   series_limits most;
-  shard_reach shards;
+  const shard_client& shards;
   /// These two may block, and are called only from jobs.
   std::function<std::optional<node_status>()> status;
   std::function<std::optional<cluster_groups>()> cluster;
@@ -28,7 +28,7 @@ struct scrape_options {
 /// Thread-safe.
 class metrics_scrape {
  public:
-  metrics_scrape(job_runner& jobs, caf::actor_system& system, scrape_options options);
+  metrics_scrape(job_runner& jobs, scrape_options options);
 
   /// Prometheus text. Without `with_names` it has no series that names an account or a queue.
   [[nodiscard]] std::string text(bool with_names);

@@ -5,7 +5,7 @@
 #include "actors/gateway/server/account_traffic.hpp"
 #include "actors/identity/identity_store.hpp"
 #include "actors/identity/rate_keeper.hpp"
-#include "node/admin/common/shard_reach.hpp"
+#include "node/admin/common/shard_usage.hpp"
 #include "node/base/settings/settings.hpp"
 
 #include <nlohmann/json.hpp>

@@ -1,6 +1,6 @@
 #include "node/admin/queues/pause_findings.hpp"
 
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_client.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -36,7 +36,7 @@ class paused_items {
 
 } // namespace
 
-std::vector<finding> diagnose_pauses(caf::actor_system& system, const shard_reach& shards, const queue_list& queues) {
+std::vector<finding> diagnose_pauses(const shard_client& shards, const queue_list& queues) {
   constexpr std::size_t scheduled_queues_max = 2000;
   paused_items paused_subscriptions, paused_schedules;
   std::vector<const surveyed_queue*> scheduled;
@@ -45,10 +45,10 @@ std::vector<finding> diagnose_pauses(caf::actor_system& system, const shard_reac
     if (one.schedules > 0) scheduled.push_back(&one);
   }
   interleave_accounts(scheduled);
-  std::vector<shard_question> queries;
+  std::vector<shard_read> queries;
   for (const auto* const one : scheduled)
     if (queries.size() < scheduled_queues_max) queries.push_back({one->shard, {one->ref(), queue::list_schedules{}}});
-  const bool all_replied = ask_all(system, shards, queries, [&](std::size_t, answer_effect& reply) {
+  const bool all_replied = shards.read(queries, [&](std::size_t, answer_effect& reply) {
     const auto* const page = std::get_if<queue::schedules_answer>(&*reply.outcome);
     if (page == nullptr) return;
     for (const auto& item : page->items)

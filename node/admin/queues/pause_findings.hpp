@@ -8,7 +8,6 @@ namespace burrow {
 
 /// One finding for each kind. A pause may be intended, so it does not change the exit code. Blocks while it reads the
 /// schedules from their shards.
-[[nodiscard]] std::vector<finding> diagnose_pauses(caf::actor_system& system, const shard_reach& shards,
-                                                   const queue_list& queues);
+[[nodiscard]] std::vector<finding> diagnose_pauses(const shard_client& shards, const queue_list& queues);
 
 } // namespace burrow

@@ -5,7 +5,7 @@
 #include "actors/gateway/api/names.hpp"
 #include "cluster/schedule/cron.hpp"
 #include "node/admin/common/cluster_names.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_client.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>
@@ -59,9 +59,7 @@ std::optional<operation> sample_insert(const json& sample) {
 
 } // namespace
 
-queue_api::answer preview_matches(caf::actor_system& system, const shard_reach& shards,
-                                  const placement::routing& routing, const json& sample,
-                                  const queue_api::viewer& viewer) {
+queue_api::answer preview_matches(const shard_client& shards, const json& sample, const queue_api::viewer& viewer) {
   const auto text = [&](const char* field) {
     return sample.contains(field) && sample[field].is_string() ? sample[field].get<std::string>() : std::string{};
   };
@@ -74,8 +72,8 @@ queue_api::answer preview_matches(caf::actor_system& system, const shard_reach& 
   if (!insert)
     return invalid_preview("body must be a string. Add either meta, an object of strings, or attributes, an object of "
                            "strings, numbers and arrays.");
-  const auto subscriptions = ask_one<queue::subscriptions_answer>(
-      system, shards, {placement::shard_of(topic, routing), {topic, queue::list_subscriptions{}, queue::any_revision}});
+  const auto subscriptions = shards.read_one<queue::subscriptions_answer>(
+      {shards.home_of(topic), {topic, queue::list_subscriptions{}, queue::any_revision}});
   if (!subscriptions) return problem{problem_type::no_leader, "The topic's shard did not respond. Retry later.", {}};
   const auto compiled = filters::compile_filters(subscriptions->items, sample_metadata);
   if (!compiled) return invalid_preview(compiled.error().context);

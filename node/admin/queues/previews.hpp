@@ -6,8 +6,7 @@
 namespace burrow {
 
 /// `sample` is the body of POST /admin/v1/match. Blocks its caller.
-[[nodiscard]] queue_api::answer preview_matches(caf::actor_system& system, const shard_reach& shards,
-                                                const placement::routing& routing, const nlohmann::ordered_json& sample,
+[[nodiscard]] queue_api::answer preview_matches(const shard_client& shards, const nlohmann::ordered_json& sample,
                                                 const queue_api::viewer& viewer);
 
 /// An empty `zone_name` means that of the expression, or else UTC.

@@ -37,22 +37,19 @@ error purges_unavailable() { return {errc::not_leader, "A shard did not respond.
 
 } // namespace
 
-purge_requests::purge_requests(job_runner& jobs, caf::actor_system& system, const shard_reach& shards,
-                               placement::routing routing, const clock_source& clock,
+purge_requests::purge_requests(job_runner& jobs, const shard_client& shards, const clock_source& clock,
                                std::shared_ptr<const cluster_version> version)
-    : system_(system)
-    , shards_(shards)
-    , routing_(routing)
+    : shards_(shards)
     , version_(std::move(version))
-    , legacy_(jobs, system, shards, clock) {}
+    , legacy_(jobs, shards, clock) {}
 
 bool purge_requests::is_finalized() const { return version_->in_force() >= queue::version_task_parts; }
 
 std::optional<purge_requests::forecast> purge_requests::survey(const queue_ref& name, duration older_than) const {
-  auto partitions = ask_partitions(system_, shards_, routing_, name);
+  auto partitions = shards_.partitions_of(name);
   if (!partitions) return std::nullopt;
   forecast purge{std::move(*partitions), older_than};
-  auto found = task_source{system_, shards_, purge.partitions}.survey({}, [&](const queue::messages_answer& page) {
+  auto found = task_source{shards_, purge.partitions}.survey({}, [&](const queue::messages_answer& page) {
     std::uint64_t selected = 0;
     for (const auto& message : page.items) {
       if (message.created + older_than > page.now) continue;
@@ -99,7 +96,7 @@ result<json> purge_requests::cancel(const std::string& task, const queue_ref& of
   for (const auto& one : legacy_.shown())
     if (one.at("task") == task && visible({one.at("account"), one.at("queue")})) return legacy_.cancel(task);
   const auto number = home_in_name(task);
-  if (!number || *number >= shards_.shards.size() || !is_finalized()) return errc::task_not_found;
+  if (!number || *number > shards_.routing().shards || !is_finalized()) return errc::task_not_found;
   const shard_id home{static_cast<std::uint16_t>(*number)};
   const auto stored = read({home}, of);
   if (!stored.complete) return purges_unavailable();
@@ -109,20 +106,20 @@ result<json> purge_requests::cancel(const std::string& task, const queue_ref& of
 }
 
 std::vector<shard_id> purge_requests::shards_of(const queue_ref& of) const {
-  if (!of.queue.empty()) return {placement::shard_of(of, routing_)};
+  if (!of.queue.empty()) return {shards_.home_of(of)};
   std::vector<shard_id> all;
-  for (std::size_t n = 0; n < shards_.shards.size(); ++n) all.push_back({static_cast<std::uint16_t>(n)});
+  for (std::uint16_t n = 0; n <= shards_.routing().shards; ++n) all.push_back({n});
   return all;
 }
 
 purge_requests::stored_purges purge_requests::read(const std::vector<shard_id>& shards, const queue_ref& of) const {
   stored_purges purges;
-  std::vector<shard_question> questions;
+  std::vector<shard_read> questions;
   questions.reserve(shards.size());
   for (const shard_id shard : shards) questions.push_back({shard, {{}, queue::list_purges{of, {}}}});
   for (int page = 0; page < purge_pages_max && !questions.empty(); ++page) {
-    std::vector<shard_question> next;
-    const bool complete = ask_all(system_, shards_, questions, [&](std::size_t i, answer_effect& response) {
+    std::vector<shard_read> next;
+    const bool complete = shards_.read(questions, [&](std::size_t i, answer_effect& response) {
       auto* const found = std::get_if<queue::purges_answer>(&*response.outcome);
       if (found == nullptr) return;
       std::ranges::move(found->items, std::back_inserter(purges.items));
@@ -136,8 +133,7 @@ purge_requests::stored_purges purge_requests::read(const std::vector<shard_id>& 
 }
 
 result<json> purge_requests::submit(const queue_ref& name, queue::action command) const {
-  const auto outcome = order_one(system_, shards_, placement::shard_of(name, routing_),
-                                 {name, {}, std::move(command), queue::any_revision});
+  const auto outcome = shards_.propose_one(shards_.home_of(name), {name, {}, std::move(command), queue::any_revision});
   if (!outcome) return outcome.error() == errc::timed_out ? error{errc::unknown_outcome} : outcome.error();
   const auto* const reply = std::get_if<queue::task_reply>(&*outcome);
   if (reply == nullptr) return error{errc::busy, "The queue is being deleted. Retry in a moment."};
@@ -146,7 +142,7 @@ result<json> purge_requests::submit(const queue_ref& name, queue::action command
 }
 
 json purge_requests::json_of(const queue_ref& name, const queue::task_view& task) const {
-  return {{"task", purge_name(task.id, placement::shard_of(name, routing_))},
+  return {{"task", purge_name(task.id, shards_.home_of(name))},
           {"account", name.tenant},
           {"queue", name.queue},
           {"older_than_s", task.older_than.value_or(duration{0}).count() / 1000},

@@ -12,8 +12,8 @@ class purge_requests {
   /// The number of ended purges in a list. It has all running ones besides.
   static constexpr std::size_t ended_listed_max = 50;
 
-  purge_requests(job_runner& jobs, caf::actor_system& system, const shard_reach& shards, placement::routing routing,
-                 const clock_source& clock, std::shared_ptr<const cluster_version> version);
+  purge_requests(job_runner& jobs, const shard_client& shards, const clock_source& clock,
+                 std::shared_ptr<const cluster_version> version);
 
   struct forecast {
     queue_partitions partitions;
@@ -45,9 +45,7 @@ class purge_requests {
   [[nodiscard]] result<nlohmann::ordered_json> submit(const queue_ref& name, queue::action command) const;
   [[nodiscard]] nlohmann::ordered_json json_of(const queue_ref& name, const queue::task_view& task) const;
 
-  caf::actor_system& system_;
-  const shard_reach shards_;
-  const placement::routing routing_;
+  const shard_client& shards_;
   const std::shared_ptr<const cluster_version> version_;
   purge_tasks legacy_;
 };

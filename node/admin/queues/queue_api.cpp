@@ -149,15 +149,11 @@ queue_api::answer metered_page(result<message_page> page, search_meter& meter) {
 
 problem not_theirs() { return problem_of(identity::verdict{identity::refusal::forbidden, nullptr}); }
 
-queue_api::queue_api(job_runner& jobs, caf::actor_system& system, const queue_api_options& options)
-    : system_(system)
-    , o_(options)
-    , survey_(jobs, system,
-              {options.shards, options.routing, options.supervisor, options.clock, options.has_deny_policy,
-               options.examined_queues_max})
-    , views_(std::make_unique<message_views>(message_scanner{system, o_.shards, options.routing, options.scan_limit}))
-    , purges_(std::make_unique<purge_requests>(jobs, system, options.shards, options.routing, options.clock,
-                                               options.version)) {}
+queue_api::queue_api(job_runner& jobs, const queue_api_options& options)
+    : o_(options)
+    , survey_(jobs, {options.shards, options.clock, options.has_deny_policy, options.examined_queues_max})
+    , views_(std::make_unique<message_views>(message_scanner{o_.shards, options.scan_limit}))
+    , purges_(std::make_unique<purge_requests>(jobs, options.shards, options.clock, options.version)) {}
 
 queue_api::~queue_api() = default;
 
@@ -221,8 +217,7 @@ queue_api::answer queue_api::one_queue(std::string_view query, const viewer& of,
   if (const auto& mistake = read.mistake()) return *mistake;
   const auto last = survey_.cached();
   const auto* const listed = last ? last->find(name) : nullptr;
-  const auto found =
-      survey_one_queue(system_, o_.shards, o_.routing, name, listed != nullptr && listed->keeps_dead_letters);
+  const auto found = survey_one_queue(o_.shards, name, listed != nullptr && listed->keeps_dead_letters);
   if (!found)
     return problem{problem_type::no_leader, "The queue or its dead-letter queue did not respond. Retry later.", {}};
   const survey seen = of ? part_of(found->related, *of) : found->related;

@@ -1,6 +1,7 @@
 // What /admin/v1/queues, history, messages, why, dead and purge do, apart from HTTP.
 #pragma once
 
+#include "node/admin/common/shard_usage.hpp"
 #include "node/admin/queues/queue_lists.hpp"
 #include "node/admin/queues/queue_survey.hpp"
 #include "node/base/files/audit.hpp"
@@ -18,9 +19,7 @@ class message_views;
 class purge_requests;
 
 struct queue_api_options {
-  shard_reach shards;
-  placement::routing routing;
-  caf::actor supervisor;
+  const shard_client& shards;
   clock_source clock;
   std::shared_ptr<audit_log> audit;
   std::uint64_t claimed_max = 0; ///< of queues that do not say; 0 = no bound
@@ -42,7 +41,7 @@ struct search_meter {
 
 class queue_api {
  public:
-  queue_api(job_runner& jobs, caf::actor_system& system, const queue_api_options& options);
+  queue_api(job_runner& jobs, const queue_api_options& options);
   ~queue_api();
 
   using answer = std::variant<nlohmann::ordered_json, problem>;
@@ -87,7 +86,6 @@ class queue_api {
     nlohmann::ordered_json page;
   };
 
-  caf::actor_system& system_;
   queue_api_options o_;
   std::mutex mutex_;
   shown_page last_; ///< that an operator was given

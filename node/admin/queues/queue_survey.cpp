@@ -2,7 +2,7 @@
 
 #include "cluster/replica/time/clock_steps.hpp"
 #include "node/admin/common/list_cursor.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_client.hpp"
 #include "node/admin/survey/queue_details.hpp"
 #include "node/admin/health/queue_health.hpp"
 
@@ -150,9 +150,8 @@ std::vector<const surveyed_queue*> survey::deliveries_of(const surveyed_queue& s
   return found;
 }
 
-queue_survey::queue_survey(job_runner& jobs, caf::actor_system& system, survey_options options)
-    : system_(system)
-    , o_(std::move(options))
+queue_survey::queue_survey(job_runner& jobs, survey_options options)
+    : o_(std::move(options))
     , ended_(o_.clock().steady)
     , job_(jobs.start_permanent([this](job& self) { run(self); })) {}
 
@@ -236,13 +235,12 @@ void queue_survey::run(job& self) {
 std::set<shard_id> queue_survey::changed_shards(duration now) {
   std::set<shard_id> out;
   std::map<shard_id, std::uint64_t> applied;
-  if (const auto known = ask_status(system_, o_.supervisor))
-    for (const auto& s : known->shards) {
-      const auto seen = seen_.find(s.shard);
-      const bool followed = !s.replica.leads && seen != seen_.end() && seen->second.at + followed_for < now;
-      if (s.running && !followed) applied[s.shard] = s.replica.commands_applied;
-    }
-  for (std::uint16_t n = 1; n <= o_.routing.shards; ++n) {
+  for (const auto& [shard, replica] : o_.shards.local_replicas().value_or(shard_client::replica_map{})) {
+    const auto seen = seen_.find(shard);
+    const bool followed = !replica.leads && seen != seen_.end() && seen->second.at + followed_for < now;
+    if (!followed) applied[shard] = replica.commands_applied;
+  }
+  for (std::uint16_t n = 1; n <= o_.shards.routing().shards; ++n) {
     const auto here = applied.find({n});
     const auto seen = seen_.find({n});
     if (here != applied.end() && seen != seen_.end() && seen->second.applied == here->second) continue;
@@ -277,7 +275,7 @@ std::optional<bool> queue_survey::list_queues(const std::set<shard_id>& of, cons
                                               std::size_t most) {
   if (of.empty()) return true;
   listing all;
-  list_cursor cursor(system_, o_.shards);
+  list_cursor cursor(o_.shards);
   for (const auto shard : of) {
     queue::list_tenants tenants;
     tenants.limit = tenants_a_question;
@@ -291,7 +289,7 @@ std::optional<bool> queue_survey::list_queues(const std::set<shard_id>& of, cons
   for (const auto& [tenant, shard] : all.asked) known.insert(known.end(), tenant);
   for (const auto& q : before) known.insert(q.account);
   for (const auto& tenant : known)
-    for (const auto shard : placement::shards_of(tenant, o_.routing))
+    for (const auto shard : placement::shards_of(tenant, o_.shards.routing()))
       if (of.contains(shard) && all.asked.emplace(tenant, shard).second) cursor.add(shard, queues_of(tenant));
   follow(cursor, all, most);
   // A partition can be on any shard, and has rates even while it is empty.
@@ -318,7 +316,7 @@ bool queue_survey::look_into(queue_list& queues, const std::set<shard_id>& liste
     if (!one.is_silent && (needs_reading(one) || may_differ)) chosen.push_back(&one);
   }
   choose_for_reading(chosen, o_.examined_max);
-  return read_queue_details(system_, o_.shards, chosen, o_.has_deny_policy);
+  return read_queue_details(o_.shards, chosen, o_.has_deny_policy);
 }
 
 instant queue_survey::date_at(const clock_reading& own) const {

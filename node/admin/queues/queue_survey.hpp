@@ -9,7 +9,7 @@
 #include "cluster/queue/types/settings.hpp"
 #include "cluster/queue/types/subscription.hpp"
 #include "node/admin/common/job_runner.hpp"
-#include "node/admin/common/shard_reach.hpp"
+#include "node/admin/common/shard_usage.hpp"
 #include "node/admin/health/delivery_views.hpp"
 #include "node/admin/queues/queue_history.hpp"
 #include "node/admin/survey/survey.hpp"
@@ -30,9 +30,7 @@ namespace burrow {
 class list_cursor;
 
 struct survey_options {
-  shard_reach shards;
-  placement::routing routing;
-  caf::actor supervisor;
+  const shard_client& shards;
   clock_source clock;
   bool (*has_deny_policy)(const queue::settings&) = nullptr;
   std::size_t examined_max = 0; ///< limits.scan_queues
@@ -43,7 +41,7 @@ class queue_survey {
   /// With more queues than this nothing is kept for a node that nobody watches.
   static constexpr std::size_t unwatched_queues_max = 10'000;
 
-  queue_survey(job_runner& jobs, caf::actor_system& system, survey_options options);
+  queue_survey(job_runner& jobs, survey_options options);
   queue_survey(const queue_survey&) = delete;
   queue_survey& operator=(const queue_survey&) = delete;
 
@@ -80,7 +78,6 @@ class queue_survey {
   [[nodiscard]] instant date_at(const clock_reading& own) const;
   [[nodiscard]] bool look_into(queue_list& queues, const std::set<shard_id>& listed, instant now);
 
-  caf::actor_system& system_;
   const survey_options o_;
   queue_history history_;
   delivery_events events_;

@@ -34,12 +34,9 @@ std::optional<task_survey> add_plan(const task_source& source, queue::redrive& r
 
 } // namespace
 
-redrive_requests::redrive_requests(caf::actor_system& system, shard_reach shards, placement::routing routing,
-                                   std::shared_ptr<const cluster_version> version,
+redrive_requests::redrive_requests(const shard_client& shards, std::shared_ptr<const cluster_version> version,
                                    std::unique_ptr<partial_redrives> legacy)
-    : system_(system)
-    , shards_(std::move(shards))
-    , routing_(routing)
+    : shards_(shards)
     , version_(std::move(version))
     , legacy_(std::move(legacy))
     , started_finalized_(is_finalized()) {}
@@ -61,14 +58,14 @@ queue::task_reply redrive_requests::prepare(const operation& request, partial_re
   auto redrive = std::get<queue::redrive>(request.what);
   if (redrive.to) {
     const queue_ref target{request.queue.tenant, *redrive.to};
-    redrive.to_shard = placement::shard_of(target, routing_);
+    redrive.to_shard = shards_.home_of(target);
     const bool is_delivery_queue = queue::may_be_delivery_queue(target.queue);
-    const auto exists = is_delivery_queue ? has_settings(system_, shards_, target, redrive.to_shard) : true;
+    const auto exists = is_delivery_queue ? has_settings(shards_, target, redrive.to_shard) : true;
     if (exists != true) return {exists ? errc::subscription_not_found : errc::not_leader, {}};
   }
-  const auto partitions = ask_partitions(system_, shards_, routing_, request.queue);
+  const auto partitions = shards_.partitions_of(request.queue);
   if (!partitions) return {errc::not_leader, {}};
-  const task_source source{system_, shards_, *partitions};
+  const task_source source{shards_, *partitions};
   if (part.dry_run) return {dry_run(source, redrive, part), {}};
   const bool hides_origins = !redrive.to && !part.filter.origins.empty();
   if (partitions->size() > 1 || part.filter.is_selective() || hides_origins) {
@@ -88,7 +85,7 @@ errc redrive_requests::dry_run(const task_source& source, const queue::redrive& 
   if (!forecast) return errc::not_leader;
   part.forecast = std::move(*forecast);
   if (part.filter.is_selective()) return errc::ok;
-  auto stored = ask_one<queue::tasks_answer>(system_, shards_, source.partitions.query(0, queue::list_tasks{}));
+  auto stored = shards_.read_one<queue::tasks_answer>(source.partitions.query(0, queue::list_tasks{}));
   if (!stored) return errc::not_leader;
   const auto tasks = with_legacy_tasks(source.partitions.name, std::move(stored->items));
   const auto running = std::ranges::find(tasks, queue::task_state::running, &queue::task_view::state);

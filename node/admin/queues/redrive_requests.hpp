@@ -9,8 +9,8 @@ namespace burrow {
 
 class redrive_requests {
  public:
-  redrive_requests(caf::actor_system& system, shard_reach shards, placement::routing routing,
-                   std::shared_ptr<const cluster_version> version, std::unique_ptr<partial_redrives> legacy);
+  redrive_requests(const shard_client& shards, std::shared_ptr<const cluster_version> version,
+                   std::unique_ptr<partial_redrives> legacy);
 
   /// Blocks; any thread.
   [[nodiscard]] operation_result carry_out(const operation& request, partial_redrive& part);
@@ -24,9 +24,7 @@ class redrive_requests {
   [[nodiscard]] std::vector<queue::task_view> with_legacy_tasks(const queue_ref& name,
                                                                 std::vector<queue::task_view> stored);
 
-  caf::actor_system& system_;
-  const shard_reach shards_;
-  const placement::routing routing_;
+  const shard_client& shards_;
   const std::shared_ptr<const cluster_version> version_;
   const std::unique_ptr<partial_redrives> legacy_;
   const bool started_finalized_;

@@ -1,8 +1,7 @@
 #include "node/admin/survey/queue_details.hpp"
 
 #include "cluster/queue/types/compat/implied_rules.hpp"
-#include "node/admin/common/queue_partitions.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_client.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -48,7 +47,7 @@ void take_stats(surveyed_queue& to, const queue::stats_answer& stats) {
   to.read_at = stats.now;
 }
 
-void add_detail_queries(const surveyed_queue& one, std::vector<shard_question>& queries) {
+void add_detail_queries(const surveyed_queue& one, std::vector<shard_read>& queries) {
   queue::list_messages oldest;
   oldest.limit = 1;
   oldest.match_hidden = true;
@@ -106,16 +105,16 @@ void choose_for_reading(std::vector<surveyed_queue*>& queues, std::size_t most) 
   queues.resize(most);
 }
 
-bool read_queue_details(caf::actor_system& system, const shard_reach& shards,
-                        const std::vector<surveyed_queue*>& queues, bool (*has_deny_policy)(const queue::settings&)) {
-  std::vector<shard_question> queries;
+bool read_queue_details(const shard_client& shards, const std::vector<surveyed_queue*>& queues,
+                        bool (*has_deny_policy)(const queue::settings&)) {
+  std::vector<shard_read> queries;
   std::vector<surveyed_queue*> unanswered; // by query
   for (auto* const one : queues) {
     add_detail_queries(*one, queries);
     unanswered.resize(queries.size(), one);
     one->is_silent = false;
   }
-  const bool is_complete = ask_all(system, shards, queries, [&](std::size_t i, answer_effect& reply) {
+  const bool is_complete = shards.read(queries, [&](std::size_t i, answer_effect& reply) {
     auto& one = *std::exchange(unanswered[i], nullptr);
     if (const auto* const stats = std::get_if<queue::stats_answer>(&*reply.outcome)) {
       take_stats(one, *stats);
@@ -140,18 +139,17 @@ bool read_queue_details(caf::actor_system& system, const shard_reach& shards,
   return is_complete;
 }
 
-std::optional<single_survey> survey_one_queue(caf::actor_system& system, const shard_reach& shards,
-                                              const placement::routing& routing, const queue_ref& name,
+std::optional<single_survey> survey_one_queue(const shard_client& shards, const queue_ref& name,
                                               bool keeps_dead_letters) {
-  const auto layout = ask_partitions(system, shards, routing, name);
+  const auto layout = shards.partitions_of(name);
   if (!layout) return std::nullopt;
-  const auto stored = ask_one<queue::settings_answer>(system, shards, layout->query(0, queue::get_settings{}));
+  const auto stored = shards.read_one<queue::settings_answer>(layout->query(0, queue::get_settings{}));
   if (!stored) return std::nullopt;
-  const auto stats = ask_one<queue::stats_answer>(system, shards, layout->query(0, queue::queue_stats{}));
+  const auto stats = shards.read_one<queue::stats_answer>(layout->query(0, queue::queue_stats{}));
   if (!stats) return std::nullopt;
   std::optional<queue::subscriptions_answer> subscribed = queue::subscriptions_answer{};
   if (stats->summary.subscriptions > 0) // the first machine versions refuse the query
-    subscribed = ask_one<queue::subscriptions_answer>(system, shards, layout->query(0, queue::list_subscriptions{}));
+    subscribed = shards.read_one<queue::subscriptions_answer>(layout->query(0, queue::list_subscriptions{}));
   if (!subscribed) return std::nullopt;
 
   queue_list parts;
@@ -162,14 +160,14 @@ std::optional<single_survey> survey_one_queue(caf::actor_system& system, const s
       parts.push_back(
           unread_queue({name.tenant, queue::delivery_queue_name(name.queue, one.record.id)}, layout->shards.front()));
   if (const auto& rule = stored->value.rules.dead_letter) {
-    const auto holder = ask_partitions(system, shards, routing, {name.tenant, rule->queue});
+    const auto holder = shards.partitions_of({name.tenant, rule->queue});
     if (!holder) return std::nullopt;
     for (const shard_id shard : holder->shards) parts.push_back(unread_queue(holder->name, shard));
   }
   std::vector<surveyed_queue*> all;
   all.reserve(parts.size());
   for (auto& part : parts) all.push_back(&part);
-  if (!read_queue_details(system, shards, all)) return std::nullopt;
+  if (!read_queue_details(shards, all)) return std::nullopt;
 
   single_survey found;
   found.related.at = parts.front().read_at;

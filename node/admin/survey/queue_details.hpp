@@ -23,8 +23,7 @@ void take_counts(surveyed_queue& to, const queue::queue_summary& from);
 void choose_for_reading(std::vector<surveyed_queue*>& queues, std::size_t most);
 
 /// Sets `is_silent` on the queues that did not respond, and returns whether all did. Blocks its caller.
-bool read_queue_details(caf::actor_system& system, const shard_reach& shards,
-                        const std::vector<surveyed_queue*>& queues,
+bool read_queue_details(const shard_client& shards, const std::vector<surveyed_queue*>& queues,
                         bool (*has_deny_policy)(const queue::settings&) = nullptr);
 
 struct single_survey {
@@ -32,8 +31,7 @@ struct single_survey {
   std::optional<queue::settings> stored; ///< its settings, if it has any
 };
 /// Returns nothing if a shard did not respond. Blocks its caller.
-[[nodiscard]] std::optional<single_survey> survey_one_queue(caf::actor_system& system, const shard_reach& shards,
-                                                            const placement::routing& routing, const queue_ref& name,
+[[nodiscard]] std::optional<single_survey> survey_one_queue(const shard_client& shards, const queue_ref& name,
                                                             bool keeps_dead_letters);
 
 } // namespace burrow

@@ -1,12 +1,9 @@
 // The queues of the cluster at one time. Pure.
 #pragma once
 
-#include "actors/common/shell.hpp"
-#include "cluster/placement/route.hpp"
 #include "cluster/queue/types/effect.hpp"
 #include "cluster/queue/types/settings.hpp"
 #include "cluster/queue/types/subscription.hpp"
-#include "node/admin/common/shard_reach.hpp"
 
 #include <algorithm>
 #include <map>
@@ -19,6 +16,8 @@
 #include <vector>
 
 namespace burrow {
+
+class shard_client;
 
 /// Where a subscription delivers. A name that the viewer may not see is empty.
 struct delivery_target {

@@ -3,7 +3,7 @@
 #include "cluster/queue/types/copy_command.hpp"
 #include "cluster/routing/settings/repair_plan.hpp"
 #include "node/admin/common/list_cursor.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_client.hpp"
 
 #include <spdlog/spdlog.h>
 
@@ -43,11 +43,10 @@ bool is_consistent(const listed_partitions& parts, shard_id home) {
 /// One check of all queues. It holds the partitioned queues of one account at a time.
 class layout_check {
  public:
-  layout_check(caf::actor_system& system, const layout_repair_options& options, const job& self)
-      : system_(system)
-      , options_(options)
+  layout_check(const layout_repair_options& options, const job& self)
+      : options_(options)
       , job_(self) {
-    for (std::uint16_t n = 1; n <= options.routing.shards; ++n) responding_.insert({n});
+    for (std::uint16_t n = 1; n <= options.shards.routing().shards; ++n) responding_.insert({n});
   }
 
   void run() {
@@ -55,12 +54,12 @@ class layout_check {
       found_partitions = true;
       for (const auto& [name, parts] : list_partitions(account)) {
         const queue_ref ref{account, name};
-        const auto home = placement::shard_of(ref, options_.routing);
+        const auto home = options_.shards.home_of(ref);
         if (job_.is_cancelled() || is_being_removed(account)) break;
         if (responding_.contains(home) && !is_consistent(parts, home)) repair(ref, home, parts);
       }
     }
-    if (responding_.size() < options_.routing.shards) needs_retry = true;
+    if (responding_.size() < options_.shards.routing().shards) needs_retry = true;
   }
 
   bool found_partitions = false, needs_retry = false;
@@ -69,11 +68,11 @@ class layout_check {
  private:
   /// Calls `take` with each question and its result. A shard that fails is left out of the rest of the check.
   template <class Answer, class Take>
-  void read(std::vector<shard_question> questions, Take take) {
-    std::erase_if(questions, [&](const shard_question& one) { return !responding_.contains(one.shard); });
+  void read(std::vector<shard_read> questions, Take take) {
+    std::erase_if(questions, [&](const shard_read& one) { return !responding_.contains(one.shard); });
     if (job_.is_cancelled()) return;
     std::vector<bool> answered(questions.size());
-    ask_all(system_, options_.shards, questions, [&](std::size_t i, answer_effect& result) {
+    options_.shards.read(questions, [&](std::size_t i, answer_effect& result) {
       auto* const answer = std::get_if<Answer>(&*result.outcome);
       answered[i] = answer != nullptr;
       if (answer != nullptr) take(questions[i], *answer);
@@ -85,7 +84,7 @@ class layout_check {
   /// Reads the whole list from each shard.
   template <class List>
   void read_lists(const List& list, const list_cursor::visitor& visit) {
-    list_cursor cursor(system_, options_.shards);
+    list_cursor cursor(options_.shards);
     for (const shard_id shard : responding_) cursor.add(shard, list);
     while (!cursor.is_done() && !job_.is_cancelled()) cursor.advance(visit);
     for (const shard_id shard : cursor.failed()) responding_.erase(shard);
@@ -93,14 +92,14 @@ class layout_check {
 
   /// The accounts that have had a partition on a shard on which they have a message or a queue.
   std::set<tenant_id> find_wide_accounts() {
-    std::vector<shard_question> totals;
+    std::vector<shard_read> totals;
     const auto on_account = [&](shard_id shard, const queue::tenant_summary& account) {
       totals.push_back({shard, {{account.name, {}}, queue::tenant_total{account.name}}});
     };
     read_lists(queue::list_tenants{{}, {}, layout_page_items, true}, {.tenant = on_account});
     std::set<tenant_id> wide;
-    read<queue::tenants_answer>(std::move(totals), [&](const shard_question& question, const auto& total) {
-      if (total.wide) wide.insert(question.what.queue.tenant);
+    read<queue::tenants_answer>(std::move(totals), [&](const shard_read& question, const auto& total) {
+      if (total.wide) wide.insert(question.query.queue.tenant);
     });
     return wide;
   }
@@ -126,11 +125,11 @@ class layout_check {
   }
 
   partitioning::shard_settings read_settings(const queue_ref& name, const std::set<shard_id>& shards) {
-    std::vector<shard_question> questions;
+    std::vector<shard_read> questions;
     questions.reserve(shards.size());
     for (const shard_id shard : shards) questions.push_back({shard, {name, queue::get_settings{}}});
     partitioning::shard_settings out;
-    read<queue::settings_answer>(std::move(questions), [&](const shard_question& question, auto& settings) {
+    read<queue::settings_answer>(std::move(questions), [&](const shard_read& question, auto& settings) {
       out.emplace(question.shard, std::move(settings));
     });
     return out;
@@ -141,8 +140,7 @@ class layout_check {
     for (const auto& step : plan.steps)
       for (const shard_id shard : step.shards) {
         if (job_.is_cancelled() || !responding_.contains(shard)) return errc::not_leader;
-        const auto reply =
-            order_one(system_, options_.shards, shard, {name, {}, queue::copy_of(step.value, step.layout)});
+        const auto reply = options_.shards.propose_one(shard, {name, {}, queue::copy_of(step.value, step.layout)});
         const auto* const stored = reply ? std::get_if<queue::settings_reply>(&*reply) : nullptr;
         if (stored == nullptr) return errc::not_leader;
         if (stored->problem != errc::ok) return stored->problem;
@@ -180,7 +178,6 @@ class layout_check {
     needs_retry = true;
   }
 
-  caf::actor_system& system_;
   const layout_repair_options& options_;
   const job& job_;
   std::set<shard_id> responding_;
@@ -188,9 +185,8 @@ class layout_check {
 
 } // namespace
 
-layout_repair::layout_repair(job_runner& jobs, caf::actor_system& system, layout_repair_options options)
-    : system_(system)
-    , options_(std::move(options)) {
+layout_repair::layout_repair(job_runner& jobs, layout_repair_options options)
+    : options_(std::move(options)) {
   jobs.start_permanent([this](job& self) { run(self); });
 }
 
@@ -204,7 +200,7 @@ void layout_repair::run(job& self) {
   for (bool is_pending = true; self.sleep_for(pause);) {
     if (!is_pending && !options_.identities->leads()) continue;
     const auto began = job::clock::now();
-    layout_check check(system_, options_, self);
+    layout_check check(options_, self);
     check.run();
     is_pending = check.needs_retry || !check.unrepaired.empty();
     if (is_pending) {

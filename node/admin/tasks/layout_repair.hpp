@@ -8,7 +8,6 @@
 #include "actors/identity/identity_store.hpp"
 #include "cluster/placement/route.hpp"
 #include "node/admin/common/job_runner.hpp"
-#include "node/admin/common/shard_reach.hpp"
 #include "node/admin/doctor/partition_doctor.hpp"
 #include "node/base/node_metrics.hpp"
 
@@ -16,16 +15,17 @@
 
 namespace burrow {
 
+class shard_client;
+
 struct layout_repair_options {
-  shard_reach shards;
-  placement::routing routing;
+  const shard_client& shards;
   std::shared_ptr<identity_store> identities;
   std::shared_ptr<node_metrics> metrics;
 };
 
 class layout_repair {
  public:
-  layout_repair(job_runner& jobs, caf::actor_system& system, layout_repair_options options);
+  layout_repair(job_runner& jobs, layout_repair_options options);
 
   /// The queues that the latest check could not repair, although their shards responded. Any thread.
   [[nodiscard]] std::vector<unrepaired_queue> unrepaired() const;
@@ -33,7 +33,6 @@ class layout_repair {
  private:
   void run(job& self);
 
-  caf::actor_system& system_;
   const layout_repair_options options_;
   mutable std::mutex mutex_;
   std::vector<unrepaired_queue> unrepaired_;

@@ -80,8 +80,8 @@ class forecaster {
   }
 
   bool read_obstacle(const destination& to) {
-    const auto settings = ask_one<queue::settings_answer>(source_.system, source_.shards,
-                                                          {to.second, {ref_of(to), queue::get_settings{}}});
+    const auto settings =
+        source_.shards.read_one<queue::settings_answer>({to.second, {ref_of(to), queue::get_settings{}}});
     if (!settings) return false;
     const auto is_delivery_queue = request_.to ? queue::may_be_delivery_queue : queue::looks_like_delivery_queue;
     std::string& obstacle = obstacles_[to.first];
@@ -94,14 +94,14 @@ class forecaster {
   /// Reads as many of the names as fit into one query. A partitioned destination is searched as a whole.
   bool read_names(const destination& to, std::span<const std::string> names) {
     names = names.first(std::min(names.size(), limits::move_batch_messages_max));
-    const auto settings = ask_one<queue::settings_answer>(source_.system, source_.shards,
-                                                          {to.second, {ref_of(to), queue::get_settings{}}});
+    const auto settings =
+        source_.shards.read_one<queue::settings_answer>({to.second, {ref_of(to), queue::get_settings{}}});
     if (!settings) return false;
     const queue::query query{ref_of(to), queue::names_taken{{names.begin(), names.end()}}};
-    std::vector<shard_question> questions;
+    std::vector<shard_read> questions;
     for (const shard_id shard : settings->layout.shards.empty() ? std::vector{to.second} : settings->layout.shards)
       questions.push_back({shard, query});
-    return ask_all(source_.system, source_.shards, questions, [&](std::size_t, answer_effect& response) {
+    return source_.shards.read(questions, [&](std::size_t, answer_effect& response) {
       const auto* const found = std::get_if<queue::names_answer>(&*response.outcome);
       for (std::size_t i = 0; found != nullptr && i < std::min(names.size(), found->taken.size()); ++i)
         if (found->taken[i]) taken_names_.emplace(to.first, names[i]);
@@ -141,16 +141,15 @@ class forecaster {
 
 } // namespace
 
-std::optional<bool> has_settings(caf::actor_system& system, const shard_reach& shards, const queue_ref& name,
-                                 shard_id home) {
-  const auto settings = ask_one<queue::settings_answer>(system, shards, {home, {name, queue::get_settings{}}});
+std::optional<bool> has_settings(const shard_client& shards, const queue_ref& name, shard_id home) {
+  const auto settings = shards.read_one<queue::settings_answer>({home, {name, queue::get_settings{}}});
   return settings ? std::optional(settings->revision != 0) : std::nullopt;
 }
 
 std::optional<redrive_forecast> forecast_redrive(const task_source& source, const queue::redrive& request,
                                                  const queue::task_filter& filter) {
   const auto settings =
-      ask_one<queue::settings_answer>(source.system, source.shards, source.partitions.query(0, queue::get_settings{}));
+      source.shards.read_one<queue::settings_answer>(source.partitions.query(0, queue::get_settings{}));
   if (!settings) return std::nullopt;
   forecaster counter(source, request, filter, settings->value.rules.grouping() == queue::group_mode::fifo);
   if (!counter.read_group_order()) return std::nullopt;

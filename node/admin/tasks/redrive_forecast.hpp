@@ -9,8 +9,7 @@ namespace burrow {
 
 /// Whether the queue has settings, as a delivery queue has while its subscription exists. Returns nothing if the shard
 /// did not respond.
-[[nodiscard]] std::optional<bool> has_settings(caf::actor_system& system, const shard_reach& shards,
-                                               const queue_ref& name, shard_id home);
+[[nodiscard]] std::optional<bool> has_settings(const shard_client& shards, const queue_ref& name, shard_id home);
 
 /// Returns nothing if a shard did not respond.
 [[nodiscard]] std::optional<redrive_forecast> forecast_redrive(const task_source& source, const queue::redrive& request,

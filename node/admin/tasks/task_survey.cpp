@@ -14,12 +14,12 @@ constexpr std::uint64_t surveyed_messages_max = 100'000;
 /// in `ids`.
 std::optional<queue::messages_answer> page_of_ids(const task_source& source, std::size_t partition,
                                                   std::vector<std::string>& ids) {
-  std::vector<shard_question> questions;
+  std::vector<shard_read> questions;
   questions.reserve(ids.size());
   for (const auto& id : ids) questions.push_back(source.partitions.query(partition, queue::get_message{id}));
   std::vector<std::optional<queue::message>> found(ids.size());
   queue::messages_answer page;
-  const bool answered = ask_all(source.system, source.shards, questions, [&](std::size_t i, answer_effect& reply) {
+  const bool answered = source.shards.read(questions, [&](std::size_t i, answer_effect& reply) {
     auto* const one = std::get_if<queue::message_answer>(&*reply.outcome);
     if (one == nullptr) return;
     found[i] = std::move(one->item);
@@ -40,8 +40,7 @@ std::optional<queue::messages_answer> page_of_ids(const task_source& source, std
 /// Place 0 if the partition is empty, and nothing if its shard did not respond.
 std::optional<place> last_place_in(const task_source& source, std::size_t partition) {
   for (queue::message_cursor cursor; !cursor.at_end();) {
-    const auto newest =
-        read_page(source.system, source.shards, source.partitions.page_query(partition, cursor, 1, true), cursor);
+    const auto newest = source.shards.read_page(source.partitions.page_query(partition, cursor, 1, true), cursor);
     if (!newest) return std::nullopt;
     if (!newest->items.empty()) return newest->items.front().place;
   }
@@ -80,16 +79,16 @@ struct surveyor {
     const std::uint64_t read_before = read;
     queue::message_cursor cursor;
     do {
-      const auto page = read_page(source.system, source.shards,
-                                  source.partitions.page_query(partition, cursor, limits::list_items_max), cursor);
+      const auto page =
+          source.shards.read_page(source.partitions.page_query(partition, cursor, limits::list_items_max), cursor);
       if (!page || !add_page(*page)) return false;
     } while (!cursor.at_end() && read < surveyed_messages_max);
     return cursor.at_end() || estimate_rest(partition, read - read_before);
   }
 
   bool estimate_rest(std::size_t partition, std::uint64_t read_here) {
-    const auto stats = ask_one<queue::stats_answer>(source.system, source.shards,
-                                                    source.partitions.query(partition, queue::queue_stats{}));
+    const auto stats =
+        source.shards.read_one<queue::stats_answer>(source.partitions.query(partition, queue::queue_stats{}));
     if (!stats) return false;
     const std::uint64_t stored = stats->summary.visible + stats->summary.delayed + stats->summary.claimed;
     result.unread += stored - std::min(stored, read_here);

@@ -1,7 +1,7 @@
 // Reads a queue before a task starts, for the task's plan and for dry runs. Blocks its caller.
 #pragma once
 
-#include "node/admin/common/queue_partitions.hpp"
+#include "node/admin/common/shard_client.hpp"
 
 #include <functional>
 
@@ -27,8 +27,7 @@ struct task_survey {
 };
 
 struct task_source {
-  caf::actor_system& system;
-  const shard_reach& shards;
+  const shard_client& shards;
   const queue_partitions& partitions;
 
   /// Returns how many messages of the page the task selects, or nothing to make the survey fail.

@@ -2,6 +2,7 @@
 
 #include "cluster/queue/types/copy_command.hpp"
 #include "node/admin/common/list_cursor.hpp"
+#include "node/admin/common/shard_usage.hpp"
 
 #include <spdlog/spdlog.h>
 
@@ -26,9 +27,8 @@ void add_queue_deletion(std::vector<shard_proposal>& commands, shard_id shard, c
 
 } // namespace
 
-tenant_removal::tenant_removal(job_runner& jobs, caf::actor_system& system, tenant_removal_options options)
-    : system_(system)
-    , o_(std::move(options)) {
+tenant_removal::tenant_removal(job_runner& jobs, tenant_removal_options options)
+    : o_(std::move(options)) {
   jobs.start_permanent([this](job& self) { run(self); });
 }
 
@@ -58,10 +58,10 @@ bool tenant_removal::remove(const job& self, const identity::tenant& gone) {
       [](const identity::credential&) { return false; });
   if (!keys || keys->next) return false;
   // Partitions and their tombstones can be on any shard. The account's own shards come first in this list.
-  for (const auto shard : placement::shards_of(gone.name, {o_.routing.shards, o_.routing.shards}))
+  for (const auto shard : placement::shards_of(gone.name, {o_.shards.routing().shards, o_.shards.routing().shards}))
     if (!empty_shard(self, gone, shard)) return false;
   // What is remembered of requests ends by itself, and would answer those of the next tenant.
-  const auto held = ask_usage_of(system_, o_.shards, gone.name);
+  const auto held = ask_usage_of(o_.shards, gone.name);
   if (!held.exact || !held.accounts.empty() || !is_wanted(gone)) return false;
   const auto freed = o_.table.change(gone.name, [&](identity::page& page) -> result<void> {
     const auto count = std::erase_if(
@@ -75,7 +75,7 @@ bool tenant_removal::remove(const job& self, const identity::tenant& gone) {
 bool tenant_removal::empty_shard(const job& self, const identity::tenant& gone, shard_id shard) {
   queue::list_queues list{gone.name, {}, {}, queues_a_step, true};
   list.include_tombstones = list.include_discards = true;
-  list_cursor cursor(system_, o_.shards);
+  list_cursor cursor(o_.shards);
   cursor.add(shard, list);
   while (!cursor.is_done()) {
     if (self.is_cancelled() || !is_wanted(gone)) return false;
@@ -83,7 +83,7 @@ bool tenant_removal::empty_shard(const job& self, const identity::tenant& gone, 
     cursor.advance({.queues = [&](shard_id, const tenant_id& tenant, const queue::queues_answer& page) {
       for (const auto& listed : page.items) add_queue_deletion(commands, shard, tenant, listed);
     }});
-    const auto replies = propose_all(system_, o_.shards, std::move(commands), removal_patience);
+    const auto replies = o_.shards.propose(std::move(commands), removal_patience);
     if (!std::ranges::all_of(replies, [](const auto& reply) { return reply.ok(); })) return false;
   }
   return cursor.failed().empty();

@@ -6,14 +6,14 @@
 #include "actors/identity/identity_changes.hpp"
 #include "cluster/placement/route.hpp"
 #include "node/admin/common/job_runner.hpp"
-#include "node/admin/common/shard_reach.hpp"
 #include "node/base/files/audit.hpp"
 
 namespace burrow {
 
+class shard_client;
+
 struct tenant_removal_options {
-  shard_reach shards;
-  placement::routing routing;
+  const shard_client& shards;
   std::shared_ptr<identity_store> known;
   identity_changes table;
   std::shared_ptr<audit_log> audit;
@@ -22,7 +22,7 @@ struct tenant_removal_options {
 
 class tenant_removal {
  public:
-  tenant_removal(job_runner& jobs, caf::actor_system& system, tenant_removal_options options);
+  tenant_removal(job_runner& jobs, tenant_removal_options options);
   tenant_removal(const tenant_removal&) = delete;
   tenant_removal& operator=(const tenant_removal&) = delete;
 
@@ -34,7 +34,6 @@ class tenant_removal {
   /// Another node may have finished, and somebody else may have the name by now.
   [[nodiscard]] bool is_wanted(const identity::tenant& gone) const;
 
-  caf::actor_system& system_;
   tenant_removal_options o_;
 };
 

@@ -3,7 +3,7 @@
 #include "actors/replica/replica_actor.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/replica/log/stored_applied.hpp"
-#include "node/admin/common/shard_questions.hpp"
+#include "node/admin/common/shard_client.hpp"
 
 #include <caf/all.hpp>
 #include <spdlog/spdlog.h>
@@ -66,7 +66,7 @@ std::optional<upgrade_state> upgrade_task::state() const {
   if (!own) return std::nullopt;
   upgrade_state out{own->version, queue::version_supported, true, {}};
   out.nodes.push_back({o_.self.name, o_.self.version, true, queue::version_supported, std::move(own)});
-  if (!o_.placement_actor) return out;
+  if (!o_.cluster) return out;
   const auto seen = others_.groups();
   if (!seen) return std::nullopt;
   out.has_leader = seen->whole;
@@ -110,8 +110,8 @@ result<void> upgrade_task::finalize(const upgrade_state& before, const std::stri
 bool upgrade_task::raise_version() {
   for (int step = 0; step < raise_steps_max && o_.version->in_force() < queue::version_supported; ++step) {
     if (step % steps_per_request == 0) {
-      if (o_.placement_actor)
-        caf::anon_send(o_.placement_actor, finalize_upgrade{queue::version_supported});
+      if (o_.cluster)
+        caf::anon_send(o_.cluster->placement, finalize_upgrade{queue::version_supported});
       else
         caf::anon_send(o_.supervisor, know_version{queue::version_supported});
     }
@@ -128,7 +128,7 @@ void upgrade_task::switch_idle_shards(job& self) {
     if (now && now->is_complete()) return;
     for (const auto shard : now ? now->shards_behind() : std::vector<std::uint16_t>{}) {
       if (self.is_cancelled()) return;
-      static_cast<void>(order_one(system_, o_.shards, shard_id{shard}, {{}, {}, queue::clock{}}));
+      static_cast<void>(o_.shards.propose_one(shard_id{shard}, {{}, {}, queue::clock{}}));
     }
     if (!self.sleep_for(upgrade_round)) return;
   }

@@ -8,7 +8,7 @@
 #include "cluster/storage/store.hpp"
 #include "node/admin/common/job_runner.hpp"
 #include "node/admin/common/other_nodes.hpp"
-#include "node/admin/common/shard_reach.hpp"
+#include "node/admin/common/actor_shards.hpp"
 #include "node/admin/common/upgrade_state.hpp"
 #include "node/base/files/audit.hpp"
 
@@ -24,8 +24,8 @@ namespace burrow {
 struct upgrade_options {
   placement::node_entry self;
   caf::actor supervisor;
-  caf::actor placement_actor; ///< null on a single node
-  shard_reach shards;
+  std::optional<cluster_handles> cluster;
+  const shard_client& shards;
   std::shared_ptr<const store> data;
   std::shared_ptr<const cluster_version> version;
   std::shared_ptr<audit_log> audit;
