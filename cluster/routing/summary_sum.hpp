@@ -3,6 +3,8 @@
 
 #include "cluster/queue/types/query.hpp"
 
+#include <algorithm>
+
 namespace burrow::partitioning {
 
 /// Adds the counts of another partition, and keeps the greater ages.
@@ -23,6 +25,15 @@ inline void add_summary(queue::queue_summary& sum, const queue::queue_summary& m
   sum.discards += more.discards;
   sum.next_expiry.merge(more.next_expiry);
   sum.has_settings = sum.has_settings || more.has_settings;
+}
+
+inline void add_stats(queue::stats_answer& total, const queue::stats_answer& more) {
+  add_summary(total.summary, more.summary);
+  total.last_minute += more.last_minute;
+  total.retrying += more.retrying;
+  total.uncounted = std::max(total.uncounted, more.uncounted);
+  total.queue_exists = total.queue_exists || more.queue_exists;
+  total.now = std::max(total.now, more.now);
 }
 
 } // namespace burrow::partitioning

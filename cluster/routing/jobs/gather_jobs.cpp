@@ -57,15 +57,6 @@ class gather_job : public job {
   unsigned rounds_ = 0;
 };
 
-void add_stats(queue::stats_answer& total, const queue::stats_answer& more) {
-  add_summary(total.summary, more.summary);
-  total.last_minute += more.last_minute;
-  total.retrying += more.retrying;
-  total.uncounted = std::max(total.uncounted, more.uncounted);
-  total.queue_exists = total.queue_exists || more.queue_exists;
-  total.now = std::max(total.now, more.now);
-}
-
 class stats_job final : public gather_job {
   [[nodiscard]] result_ptr join(const queue::layout& layout) const override {
     if (!layout.is_partitioned()) return result_of(layout.shards.front());

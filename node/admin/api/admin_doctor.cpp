@@ -17,10 +17,7 @@
 #include "node/admin/doctor/partition_doctor.hpp"
 #include "node/admin/doctor/upgrade_doctor.hpp"
 #include "node/admin/doctor/zone_doctor.hpp"
-#include "node/admin/health/health_findings.hpp"
-#include "node/admin/queues/pause_findings.hpp"
-#include "node/admin/health/reference_findings.hpp"
-#include "node/admin/health/topic_findings.hpp"
+#include "node/admin/queues/queue_findings.hpp"
 #include "node/base/node_process.hpp"
 
 #include <caf/all.hpp>
@@ -82,30 +79,11 @@ std::vector<finding> tenants_missing(const admin_context& admin) {
   return admin.facts.identities->read([&](const auto& all) { return without_tenant(all, accounts); });
 }
 
-void add_policy_finding(const queue_list& queues, std::vector<finding>& findings) {
-  const auto has_deny = [](const surveyed_queue& one) { return one.has_settings && one.has_deny_policy; };
-  const auto first = std::ranges::find_if(queues, has_deny);
-  if (first == queues.end()) return;
-  std::string text = "its Policy has a Deny statement, which denies nothing because policies are not evaluated";
-  if (const auto others = std::ranges::count_if(queues, has_deny) - 1; others > 0)
-    text += "; the same applies to " + std::to_string(others) + " more";
-  findings.push_back({severity::warn, "policies", first->account + '/' + first->queue, std::move(text),
-                      "restrict the roles and queue patterns of the keys, then remove the statement"});
-}
-
 /// The survey waits at most five seconds, and keeps its last figures for a shard that does not respond.
 void add_partition_findings(const admin_context& admin, std::vector<finding>& findings) {
   const auto seen = admin.queues->latest_survey();
-  std::ranges::move(diagnose_queues(seen.get()), std::back_inserter(findings));
-  if (!seen) return;
-  add_policy_finding(*seen->queues, findings);
-  std::ranges::move(diagnose_pauses(admin.shards, *seen->parts), std::back_inserter(findings));
-  std::vector<partitioned_queue> queues;
-  for (const auto& one : *seen->queues)
-    if (one.partitions > 1) queues.push_back({one.ref(), one.partitions, one.keyed});
-  std::ranges::move(diagnose_partitions(queues), std::back_inserter(findings));
-  std::ranges::move(diagnose_full_topics(*seen->queues, admin.facts.version->in_force()), std::back_inserter(findings));
-  std::ranges::move(diagnose_references(*seen), std::back_inserter(findings));
+  std::ranges::move(diagnose_survey(admin.shards, seen.get(), admin.facts.version->in_force()),
+                    std::back_inserter(findings));
 }
 
 } // namespace

@@ -17,7 +17,7 @@ void list_cursor::advance(const visitor& visit) {
   shards_.read(round, [&](std::size_t i, answer_effect& page) {
     const shard_id shard = round[i].shard;
     if (const auto* const tenants = std::get_if<queue::tenants_answer>(&*page.outcome)) {
-      for (const auto& tenant : tenants->items) visit.tenant(shard, tenant);
+      visit.tenants(shard, *tenants);
       continue_after(shard, std::get<queue::list_tenants>(round[i].query.what), *tenants);
       was_read[i] = true;
     } else if (const auto* const queues = std::get_if<queue::queues_answer>(&*page.outcome)) {

@@ -11,7 +11,7 @@ class list_cursor {
  public:
   /// Either may be empty if no such list is added. They may add further lists.
   struct visitor {
-    std::function<void(shard_id, const queue::tenant_summary&)> tenant{};
+    std::function<void(shard_id, const queue::tenants_answer&)> tenants{};
     std::function<void(shard_id, const tenant_id&, const queue::queues_answer&)> queues{};
   };
 

@@ -19,17 +19,17 @@ std::string subscription_arguments(const queue_ref& delivery_queue) {
 }
 
 std::string stranded_note(const surveyed_queue& queue) {
-  if (!queue.is_topic || queue.messages() == 0) return {};
+  if (!queue.is_topic() || queue.messages() == 0) return {};
   return "This topic holds dead letters of other queues, and no subscription gets them. Change the rule that sends "
          "them, and redrive them to an ordinary queue.";
 }
 
 bool is_failing(const surveyed_queue& queue, instant now) {
-  return queue.is_delivery_queue && queue.delivery.needs_attention(queue.messages(), now);
+  return queue.summary().is_delivery_queue && queue.summary().delivery.needs_attention(queue.messages(), now);
 }
 
 std::string failure_text(const surveyed_queue& queue) {
-  const auto& health = queue.delivery;
+  const auto& health = queue.summary().delivery;
   if (health.is_gone)
     return fmt::format("was paused at {}, because its receiver responded with 410", at_text(health.last));
   return fmt::format(
@@ -48,9 +48,10 @@ void delivery_events::observe(const survey& latest) {
   std::map<queue_ref, bool> failing;
   for (const auto& queue : *latest.queues) {
     if (!is_failing(queue, latest.at)) continue;
-    failing.emplace(queue.ref(), queue.delivery.is_gone);
+    failing.emplace(queue.ref(), queue.summary().delivery.is_gone);
     const auto known = failing_.find(queue.ref());
-    if (known == failing_.end() || known->second != queue.delivery.is_gone) add(queue.ref(), failure_text(queue));
+    if (known == failing_.end() || known->second != queue.summary().delivery.is_gone)
+      add(queue.ref(), failure_text(queue));
   }
   for (const auto& known : failing_)
     if (!failing.contains(known.first) && latest.find(known.first) != nullptr) add(known.first, "is no longer failing");

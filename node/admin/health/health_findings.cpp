@@ -3,7 +3,7 @@
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/health/queue_health.hpp"
 #include "node/admin/health/delivery_views.hpp"
-#include "node/admin/survey/survey.hpp"
+#include "node/admin/survey/queue_selection.hpp"
 
 #include <fmt/format.h>
 
@@ -37,24 +37,24 @@ bool is_reported_elsewhere(health_state state, const queue_health& health, const
   case health_state::has_dead_letters:
   case health_state::unknown: return true;
   case health_state::stalled: return health.has(health_state::delivery_failing);
-  case health_state::paused: return queue.is_delivery_queue;
+  case health_state::paused: return queue.summary().is_delivery_queue;
   default: return false;
   }
 }
 
 /// The most urgent queue has the lowest value.
 std::int64_t finding_order(health_state state, const surveyed_queue& queue) {
-  if (state == health_state::discarded) return -queue.discards.unexpected.last.ms;
-  if (state == health_state::expiring) return queue.next_expiry.expires.ms;
+  if (state == health_state::discarded) return -queue.summary().discards.unexpected.last.ms;
+  if (state == health_state::expiring) return queue.summary().next_expiry.expires.ms;
   return -static_cast<std::int64_t>(queue.messages());
 }
 
 finding queue_finding(health_state state, const survey& all, const surveyed_queue& queue) {
   health_text text = explain_health(state, all, queue);
   const std::string check = check_for(state);
-  std::string object = queue.is_delivery_queue && check == "subscriptions"
+  std::string object = queue.summary().is_delivery_queue && check == "subscriptions"
                            ? subscription_arguments(queue.ref())
-                           : queue::describe_queue(queue.ref(), queue.is_delivery_queue);
+                           : queue::describe_queue(queue.ref(), queue.summary().is_delivery_queue);
   return {doctor_severity(state), check, std::move(object), std::move(text.cause), std::move(text.next_step)};
 }
 

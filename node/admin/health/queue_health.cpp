@@ -29,30 +29,30 @@ constexpr duration details_good_for = std::chrono::minutes(1);
 // ---- the rules
 
 bool has_current_details(const survey& all, const surveyed_queue& queue) {
-  return queue.looked_into && !queue.is_silent && !all.is_old &&
+  return queue.has_details && !queue.is_silent && !all.is_old &&
          (!queue.is_outdated || all.at < queue.read_at + details_good_for);
 }
 
 /// These need only a listing, and remain true while a shard is silent.
 void add_lasting_states(queue_health& health, const survey& all, const surveyed_queue& queue) {
-  const auto& unexpected = queue.discards.unexpected;
+  const auto& unexpected = queue.summary().discards.unexpected;
   health.add_if(is_failing(queue, all.at), health_state::delivery_failing);
-  health.add_if(queue.is_topic && queue.messages() > 0, health_state::stranded);
-  health.add_if(queue.next_expiry.warns(all.at), health_state::expiring);
+  health.add_if(queue.is_topic() && queue.messages() > 0, health_state::stranded);
+  health.add_if(queue.summary().next_expiry.warns(all.at), health_state::expiring);
   health.add_if(unexpected.count > 0 && all.at < unexpected.last + discard_warning_lasts, health_state::discarded);
-  health.add_if(queue.is_topic && queue.subscriptions == 0, health_state::no_subscriptions);
+  health.add_if(queue.is_topic() && queue.summary().subscriptions == 0, health_state::no_subscriptions);
 }
 
 /// After a restart or an election, a count of 0 does not mean that nothing happened.
 bool has_full_minute(const surveyed_queue& queue, instant now) { return queue.minute_full_at <= now; }
 
 void add_attempt_states(queue_health& health, const surveyed_queue& queue, instant now) {
-  const std::uint64_t finished = queue.minute.finished, failed = queue.minute.failed;
-  const std::uint64_t stuck = finished == 0 && !queue.take_paused ? queue.retrying : 0;
+  const std::uint64_t finished = queue.stats.last_minute.finished, failed = queue.stats.last_minute.failed;
+  const std::uint64_t stuck = finished == 0 && !queue.settings.take_paused ? queue.stats.retrying : 0;
   const bool most_fail = (failed >= failing_attempts_min && failed > finished) ||
                          (stuck >= failing_jobs_min && has_full_minute(queue, now));
   const bool some_fail = (failed > 0 && failed * attempts_per_failure >= failed + finished) || stuck > 0;
-  if (most_fail && !queue.is_delivery_queue)
+  if (most_fail && !queue.summary().is_delivery_queue)
     health.add_if(true, health_state::failing);
   else
     health.add_if(some_fail && !health.has(health_state::delivery_failing), health_state::retrying);
@@ -61,30 +61,38 @@ void add_attempt_states(queue_health& health, const surveyed_queue& queue, insta
 /// Why visible messages wait, in a queue that is meant to have workers.
 void add_backlog_states(queue_health& health, const surveyed_queue& queue, instant now) {
   const duration waited = queue.waited(now);
-  const bool is_overdue = queue.visible > queue.blocked && waited >= idle_queue_age && queue.rate_due <= now;
-  if (queue.is_delivery_queue) {
-    const delivery_flow flow{queue.visible,  queue.blocked, queue.claimed,    queue.oldest,
-                             queue.rate_due, queue.minute,  queue.take_paused};
+  const bool is_overdue =
+      queue.summary().visible > queue.summary().blocked && waited >= idle_queue_age && queue.summary().rate_due <= now;
+  if (queue.summary().is_delivery_queue) {
+    const delivery_flow flow{queue.summary().visible,   queue.summary().blocked,
+                             queue.summary().claimed,   queue.summary().oldest_visible_since,
+                             queue.summary().rate_due,  queue.stats.last_minute,
+                             queue.settings.take_paused};
     health.add_if(is_stalled(flow, now), health_state::stalled);
   } else {
     // A worker that is busy with a long job takes nothing, but holds a claim.
-    const bool has_workers = queue.claimed + queue.minute.claimed + queue.minute.finished > 0;
+    const bool has_workers =
+        queue.summary().claimed + queue.stats.last_minute.claimed + queue.stats.last_minute.finished > 0;
     health.add_if(is_overdue && !has_workers && has_full_minute(queue, now), health_state::no_workers);
   }
   if (health.has(health_state::stalled) || health.has(health_state::no_workers)) return;
-  health.add_if(is_overdue && queue.max_claimed > 0 && queue.claimed >= queue.max_claimed, health_state::claim_limit);
+  health.add_if(is_overdue && queue.settings.max_claimed > 0 && queue.summary().claimed >= queue.settings.max_claimed,
+                health_state::claim_limit);
   health.add_if(waited >= old_queue_age, health_state::behind);
   health.add_if(waited >= idle_queue_age && queue.rise() >= static_cast<double>(growth_in_60_s), health_state::growing);
 }
 
 void add_ordinary_states(queue_health& health, const surveyed_queue& queue, instant now) {
-  const bool is_in_use = queue.claimed + queue.minute.finished + (queue.is_topic ? queue.minute.inserted : 0) > 0;
-  health.add_if(queue.is_unattended, health_state::unattended);
-  health.add_if(queue.visible > 0 && queue.rate_due > now, health_state::rate_limited);
-  health.add_if(queue.visible > 0 && queue.blocked == queue.visible, health_state::blocked);
+  const bool is_in_use = queue.summary().claimed + queue.stats.last_minute.finished +
+                             (queue.is_topic() ? queue.stats.last_minute.inserted : 0) >
+                         0;
+  health.add_if(queue.settings.is_unattended, health_state::unattended);
+  health.add_if(queue.summary().visible > 0 && queue.summary().rate_due > now, health_state::rate_limited);
+  health.add_if(queue.summary().visible > 0 && queue.summary().blocked == queue.summary().visible,
+                health_state::blocked);
   health.add_if(is_in_use, health_state::working);
-  health.add_if(queue.visible + queue.moving > 0, health_state::waiting);
-  health.add_if(queue.delayed > 0, health_state::delayed);
+  health.add_if(queue.summary().visible + queue.summary().moving > 0, health_state::waiting);
+  health.add_if(queue.summary().delayed > 0, health_state::delayed);
 }
 
 queue_health own_health(const survey& all, const surveyed_queue& queue) {
@@ -93,16 +101,16 @@ queue_health own_health(const survey& all, const surveyed_queue& queue) {
   health.add_if(!has_current_details(all, queue), health_state::unknown);
   if (health.has(health_state::unknown)) return health;
 
-  const bool is_full = (queue.max_messages > 0 && queue.messages() >= queue.max_messages) ||
-                       (queue.max_bytes > 0 && queue.bytes >= queue.max_bytes);
+  const bool is_full = (queue.settings.max_messages > 0 && queue.messages() >= queue.settings.max_messages) ||
+                       (queue.settings.max_bytes > 0 && queue.summary().bytes >= queue.settings.max_bytes);
   health.add_if(is_full, health_state::full);
-  health.add_if(queue.insert_paused || queue.take_paused, health_state::paused);
+  health.add_if(queue.settings.insert_paused || queue.settings.take_paused, health_state::paused);
   add_attempt_states(health, queue, all.at);
   add_ordinary_states(health, queue, all.at);
-  if (queue.is_topic || queue.is_unattended) return health;
-  if (!queue.is_delivery_queue && (queue.keeps_dead_letters || queue.oldest_is_dead_letter))
+  if (queue.is_topic() || queue.settings.is_unattended) return health;
+  if (!queue.summary().is_delivery_queue && (queue.keeps_dead_letters || queue.oldest_is_dead_letter))
     health.add_if(queue.messages() > 0, health_state::dead_letters);
-  else if (!queue.take_paused)
+  else if (!queue.settings.take_paused)
     add_backlog_states(health, queue, all.at);
   return health;
 }
@@ -116,14 +124,18 @@ std::uint64_t failing_subscriptions(const survey& all, const surveyed_queue& sou
 // ---- the texts
 
 std::string attempts_sentence(const surveyed_queue& queue) {
-  auto text = fmt::format("In the last minute, {} failed and {} finished.", human_count(queue.minute.failed, "attempt"),
-                          human_count(queue.minute.finished));
-  if (queue.retrying > 0) text += fmt::format(" {} will be retried.", human_count(queue.retrying, "failed job"));
+  auto text = fmt::format("In the last minute, {} failed and {} finished.",
+                          human_count(queue.stats.last_minute.failed, "attempt"),
+                          human_count(queue.stats.last_minute.finished));
+  if (queue.stats.retrying > 0)
+    text += fmt::format(" {} will be retried.", human_count(queue.stats.retrying, "failed job"));
   return text;
 }
 
 std::string expiry_sentence(const surveyed_queue& queue) {
-  return queue.next_expiry.empty() ? "" : fmt::format(" The oldest expires at {}.", at_text(queue.next_expiry.expires));
+  return queue.summary().next_expiry.empty()
+             ? ""
+             : fmt::format(" The oldest expires at {}.", at_text(queue.summary().next_expiry.expires));
 }
 
 std::string wait_text(const surveyed_queue& queue, instant now) {
@@ -139,31 +151,34 @@ std::string command_for(std::string_view verb, const surveyed_queue& queue) {
 std::string subscription_command(std::string_view verb, const surveyed_queue& delivery) {
   const queue_ref source = queue::source_of(delivery.ref());
   return fmt::format("burrow subscription {} {} {}", verb, shell_name(source),
-                     delivery.queue.substr(source.queue.size() + 1));
+                     delivery.name().substr(source.queue.size() + 1));
 }
 
 std::string step_for_failures(const surveyed_queue& queue) {
-  if (queue.is_delivery_queue) return "Check the receiver: " + subscription_command("show", queue);
-  if (queue.retrying == 0 && queue.minute.rejected > 0 && !queue.dead_letters.empty())
-    return "Read the errors of the rejected jobs: burrow queue dead " + shell_name({queue.account, queue.dead_letters});
+  if (queue.summary().is_delivery_queue) return "Check the receiver: " + subscription_command("show", queue);
+  if (queue.stats.retrying == 0 && queue.stats.last_minute.rejected > 0 && !queue.settings.dead_letters.empty())
+    return "Read the errors of the rejected jobs: burrow queue dead " +
+           shell_name({queue.account, queue.settings.dead_letters});
   return "Check that jobs finish before their claims expire, and read their errors: " + command_for("errors", queue);
 }
 
 std::string step_for_discards(const surveyed_queue& queue) {
-  const auto& counts = queue.discards;
+  const auto& counts = queue.summary().discards;
   const instant last = counts.unexpected.last;
   if (counts.of(queue::discard_reason::given_up).last == last)
     return "Fix the receiver or create the target queue, and give the subscription a dead-letter queue.";
   if (counts.of(queue::discard_reason::subscription_expired).last == last)
     return "Renew subscriptions before they expire, or create them with a ttl of 0.";
-  if (queue.is_delivery_queue) return "Fix the receiver or resume the subscription, or raise this queue's default_ttl.";
+  if (queue.summary().is_delivery_queue)
+    return "Fix the receiver or resume the subscription, or raise this queue's default_ttl.";
   return "Add workers, raise default_ttl or the messages' own ttl, or set a dead-letter rule with expired = true.";
 }
 
 std::string step_for_backlog(const surveyed_queue& queue, instant now) {
-  if (queue.is_delivery_queue) return step_for_failures(queue);
-  if (queue.rate_due > now) return "Raise the queue's rate, which limits its workers.";
-  if (queue.blocked == queue.visible) return "Find the jobs that block their groups: " + command_for("messages", queue);
+  if (queue.summary().is_delivery_queue) return step_for_failures(queue);
+  if (queue.summary().rate_due > now) return "Raise the queue's rate, which limits its workers.";
+  if (queue.summary().blocked == queue.summary().visible)
+    return "Find the jobs that block their groups: " + command_for("messages", queue);
   return "Add workers, or find those that are stuck: " + command_for("takers", queue);
 }
 
@@ -171,8 +186,9 @@ health_text explain_bad(health_state state, const survey& all, const surveyed_qu
   switch (state) {
   case health_state::delivery_failing:
     return {"failing", fmt::format("The subscription {}; its backlog is {}.", failure_text(queue), queue.messages()),
-            queue.delivery.is_gone ? "Fix the receiver or the URL, then run " + subscription_command("resume", queue)
-                                   : step_for_failures(queue)};
+            queue.summary().delivery.is_gone
+                ? "Fix the receiver or the URL, then run " + subscription_command("resume", queue)
+                : step_for_failures(queue)};
   case health_state::failing:
     return {"jobs failing", "Jobs are failing. " + attempts_sentence(queue), step_for_failures(queue)};
   case health_state::stalled:
@@ -181,10 +197,10 @@ health_text explain_bad(health_state state, const survey& all, const surveyed_qu
                         queue.messages()),
             step_for_failures(queue)};
   case health_state::stranded:
-    if (!queue.oldest_is_dead_letter && queue.looked_into)
+    if (!queue.oldest_is_dead_letter && queue.has_details)
       return {"holds messages",
               fmt::format("This topic holds {} that no subscription gets.", human_count(queue.messages(), "message")),
-              "Once it has its subscriptions, publish them: " + republish_advice(queue.account, queue.queue)};
+              "Once it has its subscriptions, publish them: " + republish_advice(queue.account, queue.name())};
     return {"holds dead letters", "This topic holds dead letters of other queues, and no subscription gets them.",
             fmt::format("Change the rule that sends them, then run {} --to QUEUE", command_for("redrive", queue))};
   case health_state::no_workers:
@@ -203,11 +219,11 @@ health_text explain_bad(health_state state, const survey& all, const surveyed_qu
 }
 
 health_text explain_pause(const surveyed_queue& queue) {
-  if (queue.is_delivery_queue)
+  if (queue.summary().is_delivery_queue)
     return {"paused", "The subscription is paused.", "Resume it: " + subscription_command("resume", queue)};
   const std::string step = "Resume them: " + command_for("resume", queue);
-  if (!queue.take_paused) return {"inserts paused", "Inserts are paused.", step};
-  if (!queue.insert_paused) return {"takes paused", "Takes are paused.", step};
+  if (!queue.settings.take_paused) return {"inserts paused", "Inserts are paused.", step};
+  if (!queue.settings.insert_paused) return {"takes paused", "Takes are paused.", step};
   return {"paused", "Inserts and takes are paused.", step};
 }
 
@@ -220,10 +236,11 @@ health_text explain_dead_letters(std::string label, std::string_view subject, co
 health_text explain_warning(health_state state, const survey& all, const surveyed_queue& queue) {
   switch (state) {
   case health_state::expiring:
-    return {"expiring", expiry_note(queue.next_expiry, all.at),
-            queue.is_delivery_queue ? "Fix the receiver, or resume the subscription."
-                                    : "Add workers, or export the messages."};
-  case health_state::discarded: return {"lost messages", discard_note(queue.discards), step_for_discards(queue)};
+    return {"expiring", expiry_note(queue.summary().next_expiry, all.at),
+            queue.summary().is_delivery_queue ? "Fix the receiver, or resume the subscription."
+                                              : "Add workers, or export the messages."};
+  case health_state::discarded:
+    return {"lost messages", discard_note(queue.summary().discards), step_for_discards(queue)};
   case health_state::paused: return explain_pause(queue);
   case health_state::retrying: return {"some jobs fail", attempts_sentence(queue), step_for_failures(queue)};
   case health_state::dead_letters: return explain_dead_letters("holds dead letters", "This dead-letter queue", queue);
@@ -260,10 +277,10 @@ health_text explain_ok(health_state state, const surveyed_queue& queue) {
   case health_state::rate_limited: return {"rate limited", "The queue's rate limits its workers."};
   case health_state::blocked: return {"blocked", "All visible messages wait for earlier messages of their groups."};
   case health_state::working:
-    return {"working", queue.is_topic ? "Messages are being published." : "Messages are being processed."};
+    return {"working", queue.is_topic() ? "Messages are being published." : "Messages are being processed."};
   case health_state::waiting: return {"waiting", "Messages are waiting to be taken or moved."};
   case health_state::delayed: return {"delayed", "All waiting messages are delayed."};
-  default: return {"empty", queue.is_topic ? "Nothing was published in the last minute." : "The queue is empty."};
+  default: return {"empty", queue.is_topic() ? "Nothing was published in the last minute." : "The queue is empty."};
   }
 }
 
@@ -320,7 +337,8 @@ std::vector<health_state> queue_health::problems() const {
 queue_health judge_queue(const survey& all, const surveyed_queue& queue) {
   queue_health health = own_health(all, queue);
   const auto* const holder = all.dead_letter_queue_of(queue);
-  health.add_if(holder != nullptr && holder->messages() > 0 && !holder->is_unattended, health_state::has_dead_letters);
+  health.add_if(holder != nullptr && holder->messages() > 0 && !holder->settings.is_unattended,
+                health_state::has_dead_letters);
   health.add_if(queue.hides_dead_letters, health_state::unknown);
   health.add_if(failing_subscriptions(all, queue) > 0, health_state::subscription_failing);
   return health;

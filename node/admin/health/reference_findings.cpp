@@ -22,11 +22,12 @@ class reference_diagnosis {
     catalog_ = name_catalog(account_);
     for (auto& [level, count] : counts_) count.of_account = 0;
     for (const auto& one : queues) {
-      if (one.is_delivery_queue) catalog_.add(queue::source_of(one.ref()).queue, {.is_source = true});
-      if (!one.is_gone) catalog_.add(one.queue, {one.is_topic, one.has_settings, one.schedules > 0});
+      if (one.summary().is_delivery_queue) catalog_.add(queue::source_of(one.ref()).queue, {.is_source = true});
+      if (!one.is_gone())
+        catalog_.add(one.name(), {one.is_topic(), one.summary().has_settings, one.summary().schedules > 0});
     }
     for (const auto& one : queues)
-      if (!one.is_gone) check_queue(one);
+      if (!one.is_gone()) check_queue(one);
   }
 
   [[nodiscard]] std::vector<finding> finish() {
@@ -43,19 +44,20 @@ class reference_diagnosis {
   };
 
   void check_queue(const surveyed_queue& one) {
-    if (one.is_delivery_queue) {
-      if (!one.target) return;
+    if (one.summary().is_delivery_queue) {
+      if (!one.settings.target) return;
       const std::string source = queue::source_of(one.ref()).queue;
-      const std::string subscription = source + ' ' + one.queue.substr(source.size() + 1);
-      check_receiver(subscription, {reference_role::target, one.target->queue}, one.needs_receivers);
-      check_receiver(subscription, {reference_role::dead_letter, one.target->dead_letter}, one.needs_receivers);
+      const std::string subscription = source + ' ' + one.name().substr(source.size() + 1);
+      check_receiver(subscription, {reference_role::target, one.settings.target->queue}, one.settings.needs_receivers);
+      check_receiver(subscription, {reference_role::dead_letter, one.settings.target->dead_letter},
+                     one.settings.needs_receivers);
       return;
     }
-    check_receiver(one.queue, {reference_role::dead_letter, one.dead_letters}, one.needs_receivers);
-    if (!arn_prefix_of(one.queue).empty()) return; // reported for the definition that names it
-    const auto source = catalog_.resolve({reference_role::source, one.queue});
+    check_receiver(one.name(), {reference_role::dead_letter, one.settings.dead_letters}, one.settings.needs_receivers);
+    if (!arn_prefix_of(one.name()).empty()) return; // reported for the definition that names it
+    const auto source = catalog_.resolve({reference_role::source, one.name()});
     if (!source.warning.empty() && reserve(severity::warn))
-      add(severity::warn, one.queue, source.warning,
+      add(severity::warn, one.name(), source.warning,
           "move its subscriptions and schedules to the topic, or confirm the queue with burrow queue create");
   }
 

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "node/admin/doctor/doctor.hpp"
-#include "node/admin/health/delivery_views.hpp"
 #include "node/admin/survey/survey.hpp"
 
 #include <vector>

@@ -14,12 +14,12 @@ std::vector<finding> diagnose_full_topics(const queue_list& queues, std::uint16_
   const std::size_t limit = queue::subscriptions_limit(true, version);
   std::map<queue_ref, std::size_t> subscriptions;
   for (const auto& one : queues)
-    if (one.is_delivery_queue) ++subscriptions[queue::source_of(one.ref())];
+    if (one.summary().is_delivery_queue) ++subscriptions[queue::source_of(one.ref())];
   std::vector<finding> findings;
   for (const auto& one : queues) {
-    const std::size_t count = one.is_topic ? subscriptions[one.ref()] : 0;
+    const std::size_t count = one.is_topic() ? subscriptions[one.ref()] : 0;
     if (count * 100 < limit * warning_percent) continue;
-    const std::string name = one.account + '/' + one.queue;
+    const std::string name = one.account + '/' + one.name();
     findings.push_back({severity::warn, "topics", name,
                         fmt::format("the topic has {} of at most {} subscriptions", count, limit),
                         limit < queue::subscriptions_per_topic_max

@@ -115,10 +115,10 @@ std::optional<scan_result> add_dead_letters(const message_scanner& scanner, cons
   for (auto& [origin, groups] : by_source_and_reason) {
     for (auto& group : rank_failures(std::move(groups))) {
       json row{{"account", holder.account},
-               {"queue", holder.queue},
+               {"queue", holder.name()},
                {"from", or_null(origin.first)},
                {"reason", or_null(origin.second)}};
-      if (!holder.next_expiry.empty()) row["oldest_expires"] = at_text(holder.next_expiry.expires);
+      if (!holder.summary().next_expiry.empty()) row["oldest_expires"] = at_text(holder.summary().next_expiry.expires);
       if (options.newest_first) std::ranges::reverse(group.message_ids);
       group.message_ids.resize(std::min(group.message_ids.size(), limits::redrive_ids_max));
       if (choice.with_ids) row["ids"] = group.message_ids;
@@ -135,7 +135,7 @@ json dead_letter_view(const message_scanner& scanner, const survey& all, const d
   std::vector<std::uint64_t> sizes;
   for (const auto& one : *all.queues) {
     const bool is_chosen = (choice.account.empty() || one.account == choice.account) &&
-                           (choice.queue.empty() || one.queue == choice.queue);
+                           (choice.queue.empty() || one.name() == choice.queue);
     if (!is_chosen || !one.keeps_dead_letters || one.messages() == 0) continue;
     holders.push_back(&one);
     sizes.push_back(one.messages());
@@ -150,7 +150,7 @@ json dead_letter_view(const message_scanner& scanner, const survey& all, const d
     total_examined += scanned.examined;
     if (!scanned.more) continue;
     partial.push_back(
-        {{"account", holder.account}, {"queue", holder.queue}, {"looked_at", scanned.examined}, {"total", sizes[i]}});
+        {{"account", holder.account}, {"queue", holder.name()}, {"looked_at", scanned.examined}, {"total", sizes[i]}});
   }
   return {{"as_of", at_text(all.at)},
           {"complete", all.complete && partial.empty()},

@@ -3,6 +3,7 @@
 #include "actors/gateway/api/names.hpp"
 #include "node/admin/common/clock_report.hpp"
 #include "node/admin/metrics/cluster_health.hpp"
+#include "node/admin/metrics/queue_metrics.hpp"
 #include "node/base/resource_usage.hpp"
 #include "node/version.hpp"
 
@@ -53,13 +54,20 @@ void add_traffic_metrics(metric_page& page, const account_traffic& traffic) {
 metrics_scrape::metrics_scrape(job_runner& jobs, scrape_options options)
     : options_(std::move(options))
     , start_time_(unix_seconds_of(options_.clock().wall) - seconds_elapsed(options_.started))
-    , sampler_(options_.shards, options_.most, options_.clock)
+    , lister_(std::make_unique<queue_lister>(
+          options_.shards, lister_options{lister_scope::led_shards, options_.most.queues, options_.clock}))
     , status_(jobs, 0, [this](const job&) { return shared_or_null(options_.status()); })
     , cluster_(jobs, 0, [this](const job&) { return shared_or_null(options_.cluster()); })
-    , queues_(jobs, queue_listing_pause_factor, [this](const job& self) {
-      const auto own = options_.status();
-      return own ? std::make_shared<const queue_sample>(sampler_.take(*own, self)) : nullptr;
-    }) {}
+    , queues_(jobs, queue_listing_pause_factor, [this](const job& self) { return sample_queues(self); }) {}
+
+metrics_scrape::~metrics_scrape() = default;
+
+std::shared_ptr<const queue_sample> metrics_scrape::sample_queues(const job& self) {
+  const auto listed = lister_->list([&](std::size_t) { return self.is_cancelled(); });
+  if (!listed) return nullptr;
+  return std::make_shared<const queue_sample>(*listed, lister_->accounts(), options_.most.queues,
+                                              options_.most.accounts);
+}
 
 void metrics_scrape::add_process_metrics(metric_page& page) const {
   page.add("burrow_time_seconds", unix_seconds_of(options_.clock().wall));

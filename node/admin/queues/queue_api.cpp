@@ -11,6 +11,7 @@
 #include "node/admin/messages/message_deletion.hpp"
 #include "node/admin/messages/message_views.hpp"
 #include "node/admin/queues/purge_requests.hpp"
+#include "node/admin/queues/queue_survey.hpp"
 #include "node/admin/survey/queue_details.hpp"
 #include "node/admin/queues/queue_lists.hpp"
 #include "node/base/text.hpp"
@@ -151,14 +152,20 @@ problem not_theirs() { return problem_of(identity::verdict{identity::refusal::fo
 
 queue_api::queue_api(job_runner& jobs, const queue_api_options& options)
     : o_(options)
-    , survey_(jobs, {options.shards, options.clock, options.has_deny_policy, options.examined_queues_max})
+    , survey_(std::make_unique<queue_survey>(
+          jobs, options.shards,
+          lister_options{lister_scope::cluster, options.examined_queues_max, options.clock, options.has_deny_policy}))
     , views_(std::make_unique<message_views>(message_scanner{o_.shards, options.scan_limit}))
     , purges_(std::make_unique<purge_requests>(jobs, options.shards, options.clock, options.version)) {}
 
 queue_api::~queue_api() = default;
 
+std::shared_ptr<const survey> queue_api::latest_survey() { return survey_->latest_complete(); }
+
+std::vector<cluster_event> queue_api::subscription_events() const { return survey_->events().all(); }
+
 std::shared_ptr<const survey> queue_api::seen_by(const viewer& of) {
-  auto all = survey_.latest();
+  auto all = survey_->latest();
   return all && of ? std::make_shared<survey>(part_of(*all, *of)) : all;
 }
 
@@ -169,9 +176,9 @@ usage_page queue_api::usage_seen_by(const account_view& of) {
   if (!seen) return out;
   auto& sum = out.accounts[of.account];
   for (const auto& one : *seen->queues) {
-    sum.queues += one.is_gone ? 0 : 1;
+    sum.queues += one.is_gone() ? 0 : 1;
     sum.messages += one.messages();
-    sum.bytes += one.bytes;
+    sum.bytes += one.summary().bytes;
   }
   return out;
 }
@@ -215,7 +222,7 @@ queue_api::answer queue_api::one_queue(std::string_view query, const viewer& of,
   if (!name_problem(name.tenant).empty() || !name_problem(name.queue).empty())
     read.wrong("The name of the account or queue is not valid.");
   if (const auto& mistake = read.mistake()) return *mistake;
-  const auto last = survey_.cached();
+  const auto last = survey_->cached();
   const auto* const listed = last ? last->find(name) : nullptr;
   const auto found = survey_one_queue(o_.shards, name, listed != nullptr && listed->keeps_dead_letters);
   if (!found)
@@ -235,11 +242,11 @@ queue_api::answer queue_api::history(std::string_view query, const viewer& of) {
   else if (const auto named = read.text("of"); !named.empty() && named != "cluster")
     which = read.queue_in(named);
   if (read.mistake()) return *read.mistake();
-  const auto seen = survey_.latest(); // somebody watches: the next points are to come soon
-  json page = json_of(survey_.history().page(which, span, o_.clock().wall));
+  const auto seen = survey_->latest(); // somebody watches: the next points are to come soon
+  json page = json_of(survey_->history().page(which, span, o_.clock().wall));
   // The series may have started after the last discard.
   if (const auto* const q = seen && which ? seen->find(*which) : nullptr) {
-    page["notes"] = discard_notes(q->discards, q->next_expiry, seen->at);
+    page["notes"] = discard_notes(q->summary().discards, q->summary().next_expiry, seen->at);
     if (const auto note = stranded_note(*q); !note.empty()) page["notes"].push_back(note);
   }
   return page;

@@ -1,9 +1,11 @@
 // What /admin/v1/queues, history, messages, why, dead and purge do, apart from HTTP.
 #pragma once
 
+#include "actors/membership/placement_actor.hpp"
+#include "cluster/queue/types/settings.hpp"
+#include "node/admin/common/job_runner.hpp"
 #include "node/admin/common/shard_usage.hpp"
 #include "node/admin/queues/queue_lists.hpp"
-#include "node/admin/queues/queue_survey.hpp"
 #include "node/base/files/audit.hpp"
 
 #include "actors/gateway/api/problem.hpp"
@@ -17,6 +19,7 @@ namespace burrow {
 
 class message_views;
 class purge_requests;
+class queue_survey;
 
 struct queue_api_options {
   const shard_client& shards;
@@ -65,8 +68,8 @@ class queue_api {
   /// The sum over the queues that the viewer's patterns cover, from the latest survey.
   [[nodiscard]] usage_page usage_seen_by(const account_view& of);
   /// Null if the first survey takes longer than a moment.
-  [[nodiscard]] std::shared_ptr<const survey> latest_survey() { return survey_.latest_complete(); }
-  [[nodiscard]] std::vector<cluster_event> subscription_events() const { return survey_.events().all(); }
+  [[nodiscard]] std::shared_ptr<const survey> latest_survey();
+  [[nodiscard]] std::vector<cluster_event> subscription_events() const;
 
   struct order {
     const nlohmann::ordered_json& body;
@@ -81,7 +84,7 @@ class queue_api {
 
   struct shown_page {
     std::string query;
-    std::weak_ptr<const queue_list> queues;
+    std::weak_ptr<const std::vector<surveyed_queue>> queues;
     instant at;
     nlohmann::ordered_json page;
   };
@@ -89,7 +92,7 @@ class queue_api {
   queue_api_options o_;
   std::mutex mutex_;
   shown_page last_; ///< that an operator was given
-  queue_survey survey_;
+  const std::unique_ptr<queue_survey> survey_;
   const std::unique_ptr<message_views> views_;
   const std::unique_ptr<purge_requests> purges_;
 };

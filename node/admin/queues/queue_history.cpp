@@ -1,6 +1,6 @@
 #include "node/admin/queues/queue_history.hpp"
 
-#include "node/admin/queues/queue_survey.hpp"
+#include "node/admin/survey/survey.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -16,13 +16,18 @@ float mean_of(std::uint64_t in_60_s) { return static_cast<float>(in_60_s) / 60; 
 } // namespace
 
 history_point point_of(const surveyed_queue& q, instant now) {
-  const auto oldest = q.oldest == no_instant || q.oldest > now ? 0 : (now - q.oldest).count() / 1000;
-  const auto discarded = static_cast<float>(q.discards.total().count);
-  return {static_cast<float>(q.visible), static_cast<float>(q.delayed),
-          static_cast<float>(q.claimed), mean_of(q.minute.inserted),
-          mean_of(q.minute.claimed),     mean_of(q.minute.deleted),
-          mean_of(q.minute.dead),        discarded,
-          mean_of(q.minute.finished),    mean_of(q.minute.failed),
+  const auto oldest = q.waited(now).count() / 1000;
+  const auto discarded = static_cast<float>(q.summary().discards.total().count);
+  return {static_cast<float>(q.summary().visible),
+          static_cast<float>(q.summary().delayed),
+          static_cast<float>(q.summary().claimed),
+          mean_of(q.stats.last_minute.inserted),
+          mean_of(q.stats.last_minute.claimed),
+          mean_of(q.stats.last_minute.deleted),
+          mean_of(q.stats.last_minute.dead),
+          discarded,
+          mean_of(q.stats.last_minute.finished),
+          mean_of(q.stats.last_minute.failed),
           static_cast<float>(oldest)};
 }
 
@@ -41,8 +46,10 @@ void queue_history::choose(const survey& now) {
   std::vector<const surveyed_queue*> busy;
   if (!now.calm)
     for (const auto& q : *now.queues)
-      if (q.minute != queue::activity{}) busy.push_back(&q);
-  const auto did = [](const surveyed_queue* q) { return q->minute.inserted + q->minute.claimed + q->minute.deleted; };
+      if (q.is_active()) busy.push_back(&q);
+  const auto did = [](const surveyed_queue* q) {
+    return q->stats.last_minute.inserted + q->stats.last_minute.claimed + q->stats.last_minute.deleted;
+  };
   const auto count = std::min(busy.size(), queues_max);
   std::partial_sort(busy.begin(), busy.begin() + static_cast<std::ptrdiff_t>(count), busy.end(),
                     [&](const auto* a, const auto* b) { return did(a) > did(b); });

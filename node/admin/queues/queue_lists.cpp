@@ -1,8 +1,10 @@
 #include "node/admin/queues/queue_lists.hpp"
 
 #include "node/admin/common/cluster_names.hpp"
+#include "node/admin/health/delivery_views.hpp"
 #include "node/admin/health/discard_views.hpp"
 #include "node/admin/health/queue_health.hpp"
+#include "node/admin/survey/survey.hpp"
 
 #include <algorithm>
 #include <array>
@@ -36,14 +38,15 @@ std::uint64_t dead_letters_of(const survey& all, const surveyed_queue& q) {
 /// One bit for each of `conditions`, in their order. A list asks for all of them of a hundred thousand queues.
 unsigned conditions_of(const survey& all, const surveyed_queue& q) {
   const duration age = std::chrono::seconds(age_of(q, all.at));
-  const bool growing = q.visible > 0 && q.rise() >= static_cast<double>(growth_in_60_s);
+  const bool growing = q.summary().visible > 0 && q.rise() >= static_cast<double>(growth_in_60_s);
   const queue_health health = judge_queue(all, q);
   const bool idle = health.has(health_state::no_workers) || health.has(health_state::stalled);
   const bool failing = health.has(health_state::failing) || health.has(health_state::delivery_failing);
-  const bool paused = q.insert_paused || q.take_paused;
+  const bool paused = q.settings.insert_paused || q.settings.take_paused;
   return unsigned{growing} | unsigned{age >= old_queue_age} << 1 | unsigned{idle} << 2 |
-         unsigned{dead_letters_of(all, q) > 0} << 3 | unsigned{paused} << 4 | unsigned{!q.discards.empty()} << 5 |
-         unsigned{health.has(health_state::expiring)} << 6 | unsigned{failing} << 7 | unsigned{!health.is_ok()} << 8;
+         unsigned{dead_letters_of(all, q) > 0} << 3 | unsigned{paused} << 4 |
+         unsigned{!q.summary().discards.empty()} << 5 | unsigned{health.has(health_state::expiring)} << 6 |
+         unsigned{failing} << 7 | unsigned{!health.is_ok()} << 8;
 }
 /// 0: it is none, so that every queue is like that.
 unsigned bit_of(std::string_view condition) {
@@ -53,9 +56,9 @@ unsigned bit_of(std::string_view condition) {
 
 json subscription_row_json(const survey& all, const surveyed_queue& delivery) {
   const auto or_null = [](const std::string& name) { return name.empty() ? json() : json(name); };
-  const auto target = delivery.target ? *delivery.target : delivery_target{};
+  const auto target = delivery.settings.target ? *delivery.settings.target : delivery_target{};
   const auto source = queue::source_of(delivery.ref()).queue;
-  return {{"id", delivery.queue.substr(source.size() + 1)},
+  return {{"id", delivery.name().substr(source.size() + 1)},
           {"source", source},
           {"queue", or_null(target.queue)},
           {"webhook", target.is_url},
@@ -66,8 +69,8 @@ json subscription_row_json(const survey& all, const surveyed_queue& delivery) {
 }
 
 bool has_listed_source(const survey& all, const surveyed_queue& q) {
-  const auto* const source = q.is_delivery_queue ? all.find(queue::source_of(q.ref())) : nullptr;
-  return source != nullptr && source->subscriptions > 0;
+  const auto* const source = q.summary().is_delivery_queue ? all.find(queue::source_of(q.ref())) : nullptr;
+  return source != nullptr && source->summary().subscriptions > 0;
 }
 
 /// The view through the strongest key for one queue, so that no key's role applies to another's patterns.
@@ -88,25 +91,25 @@ std::shared_ptr<const delivery_target> target_seen_by(const account_view& viewer
 
 json queue_json(const survey& all, const surveyed_queue& q) {
   json row{{"account", q.account},
-           {"queue", q.queue},
-           {"visible", q.visible},
-           {"delayed", q.delayed},
-           {"claimed", q.claimed},
-           {"moving", q.moving},
-           {"bytes", q.bytes},
-           {"oldest_visible_age", q.visible == 0 ? json() : json(age_of(q, all.at))},
-           {"per_second", rates_json(q.minute)},
+           {"queue", q.name()},
+           {"visible", q.summary().visible},
+           {"delayed", q.summary().delayed},
+           {"claimed", q.summary().claimed},
+           {"moving", q.summary().moving},
+           {"bytes", q.summary().bytes},
+           {"oldest_visible_age", q.summary().visible == 0 ? json() : json(age_of(q, all.at))},
+           {"per_second", rates_json(q.stats.last_minute)},
            {"growth", std::round(growth_of(q) * 10) / 10},
-           {"paused", {{"insert", q.insert_paused}, {"take", q.take_paused}}},
-           {"partitions", q.partitions},
+           {"paused", {{"insert", q.settings.insert_paused}, {"take", q.settings.take_paused}}},
+           {"partitions", q.summary().partitions},
            {"health", health_json(judge_queue(all, q).verdict(), all, q)},
            {"idle", is_in("idle", all, q)},
-           {"dead_letter_queue", q.dead_letters.empty() ? json() : json(q.dead_letters)},
-           {"dead", q.dead_letters.empty() ? json() : json(dead_letters_of(all, q))}};
-  if (q.is_topic) row["topic"] = true;
-  if (q.schedules > 0) row["schedules"] = q.schedules;
-  if (q.is_delivery_queue) row["subscription"] = subscription_row_json(all, q);
-  put_discards(row, q.discards, q.next_expiry, all.at);
+           {"dead_letter_queue", q.settings.dead_letters.empty() ? json() : json(q.settings.dead_letters)},
+           {"dead", q.settings.dead_letters.empty() ? json() : json(dead_letters_of(all, q))}};
+  if (q.is_topic()) row["topic"] = true;
+  if (q.summary().schedules > 0) row["schedules"] = q.summary().schedules;
+  if (q.summary().is_delivery_queue) row["subscription"] = subscription_row_json(all, q);
+  put_discards(row, q.summary().discards, q.summary().next_expiry, all.at);
   if (is_failing(q, all.at)) row["notes"].push_back("The subscription " + failure_text(q) + '.');
   if (const auto note = stranded_note(q); !note.empty()) row["notes"].push_back(note);
   return row;
@@ -115,20 +118,20 @@ json queue_json(const survey& all, const surveyed_queue& q) {
 /// What to sort by, but for the name.
 double figure_of(std::string_view order, const survey& all, const surveyed_queue& q) {
   if (order == "health") return -static_cast<double>(judge_queue(all, q).verdict());
-  if (order == "visible") return static_cast<double>(q.visible);
+  if (order == "visible") return static_cast<double>(q.summary().visible);
   if (order == "oldest") return static_cast<double>(age_of(q, all.at));
-  if (order == "claimed") return static_cast<double>(q.claimed);
-  if (order == "in") return static_cast<double>(q.minute.inserted);
-  if (order == "taken") return static_cast<double>(q.minute.claimed);
+  if (order == "claimed") return static_cast<double>(q.summary().claimed);
+  if (order == "in") return static_cast<double>(q.stats.last_minute.inserted);
+  if (order == "taken") return static_cast<double>(q.stats.last_minute.claimed);
   if (order == "growth") return growth_of(q);
   if (order == "dead") return static_cast<double>(dead_letters_of(all, q));
-  if (order == "discarded") return static_cast<double>(q.discards.unexpected.last.ms);
-  return static_cast<double>(q.bytes);
+  if (order == "discarded") return static_cast<double>(q.summary().discards.unexpected.last.ms);
+  return static_cast<double>(q.summary().bytes);
 }
 
 bool has_text(const surveyed_queue& q, const std::string& text) {
-  if (text.empty() || q.queue.find(text) != q.queue.npos) return true;
-  return (q.account + '/' + q.queue).find(text) != std::string::npos;
+  if (text.empty() || q.name().find(text) != q.name().npos) return true;
+  return (q.account + '/' + q.name()).find(text) != std::string::npos;
 }
 
 struct queue_sum {
@@ -137,13 +140,13 @@ struct queue_sum {
   queue::activity minute;
 
   void add(const surveyed_queue& q, instant now) {
-    visible += q.visible;
-    delayed += q.delayed;
-    claimed += q.claimed;
-    moving += q.moving;
-    bytes += q.bytes;
+    visible += q.summary().visible;
+    delayed += q.summary().delayed;
+    claimed += q.summary().claimed;
+    moving += q.summary().moving;
+    bytes += q.summary().bytes;
     oldest = std::max(oldest, age_of(q, now));
-    minute += q.minute;
+    minute += q.stats.last_minute;
   }
   [[nodiscard]] json shown() const {
     return {{"visible", visible},
@@ -165,9 +168,11 @@ survey part_of(const survey& all, const account_view& of) {
   for (; at != all.queues->end() && at->account == of.account; ++at) {
     if (!of.covers(at->ref())) continue;
     mine.push_back(*at);
-    mine.back().hides_dead_letters = !at->dead_letters.empty() && !of.covers({at->account, at->dead_letters});
-    if (mine.back().hides_dead_letters) mine.back().dead_letters.clear();
-    if (at->target) mine.back().target = target_seen_by(view_of_queue(of, at->queue), *at->target);
+    mine.back().hides_dead_letters =
+        !at->settings.dead_letters.empty() && !of.covers({at->account, at->settings.dead_letters});
+    if (mine.back().hides_dead_letters) mine.back().settings.dead_letters.clear();
+    if (at->settings.target)
+      mine.back().settings.target = target_seen_by(view_of_queue(of, at->name()), *at->settings.target);
   }
   survey part = all;
   part.parts = part.queues = std::make_shared<queue_list>(std::move(mine));
@@ -193,12 +198,12 @@ json page_of(const survey& all, const queue_choice& what) {
     if ((!what.account.empty() && q.account != what.account) || !has_text(q, what.text)) continue;
     sum.add(q, all.at);
     if (what.nests_deliveries && has_listed_source(all, q)) continue;
-    count += q.is_gone ? 0 : 1;
+    count += q.is_gone() ? 0 : 1;
     auto is = conditions_of(all, q);
     if (what.nests_deliveries)
       for (const auto* const delivery : all.deliveries_of(q)) is |= conditions_of(all, *delivery);
     for (std::size_t i = 0; i < conditions.size(); ++i) counts[i] += is >> i & 1U;
-    if (q.is_gone && what.where != "discarded" && what.where != "problem") continue;
+    if (q.is_gone() && what.where != "discarded" && what.where != "problem") continue;
     if ((wanted & ~is) == 0) found.emplace_back(what.sort == "name" ? 0 : figure_of(what.sort, all, q), &q);
   }
   // They come by name, which settles what is equal.
@@ -231,11 +236,11 @@ json detail_of(const survey& all, const surveyed_queue& queue) {
   json problems = json::array();
   for (const health_state state : health.problems()) problems.push_back(health_json(state, all, queue));
   return {{"account", queue.account},
-          {"queue", queue.queue},
+          {"queue", queue.name()},
           {"as_of", at_text(all.at)},
           {"health", health_json(health.verdict(), all, queue)},
           {"problems", std::move(problems)},
-          {"attempts", {{"finished", queue.minute.finished}, {"failed", queue.minute.failed}}}};
+          {"attempts", {{"finished", queue.stats.last_minute.finished}, {"failed", queue.stats.last_minute.failed}}}};
 }
 
 json json_of(const history_page& page) {

@@ -2,11 +2,13 @@
 #pragma once
 
 #include "cluster/identity/credential.hpp"
-#include "node/admin/queues/queue_survey.hpp"
+#include "node/admin/queues/queue_history.hpp"
 
 #include <nlohmann/json.hpp>
 
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 

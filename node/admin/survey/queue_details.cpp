@@ -26,25 +26,22 @@ bool has_no_worker_mark(const queue::settings& stored) {
 void take_settings(surveyed_queue& to, const queue::settings& stored) {
   const auto& rules = stored.rules;
   const bool refuses = rules.overflow != queue::overflow_rule::drop_oldest;
-  to.insert_paused = rules.pause_insert.value_or(false);
-  to.take_paused = rules.pause_take.value_or(false);
-  to.dead_letters = rules.dead_letter ? rules.dead_letter->queue : std::string{};
-  to.is_unattended = has_no_worker_mark(stored);
-  to.max_messages = refuses ? rules.max_messages.value_or(0) : 0;
-  to.max_bytes = refuses ? rules.max_bytes.value_or(0) : 0;
-  to.max_claimed = rules.max_claimed.value_or(0);
-  if (!to.is_delivery_queue)
-    to.needs_receivers = queue::dead_letter_behavior_of(rules, queue::version_0_5).needs_target;
+  to.settings.insert_paused = rules.pause_insert.value_or(false);
+  to.settings.take_paused = rules.pause_take.value_or(false);
+  to.settings.dead_letters = rules.dead_letter ? rules.dead_letter->queue : std::string{};
+  to.settings.is_unattended = has_no_worker_mark(stored);
+  to.settings.max_messages = refuses ? rules.max_messages.value_or(0) : 0;
+  to.settings.max_bytes = refuses ? rules.max_bytes.value_or(0) : 0;
+  to.settings.max_claimed = rules.max_claimed.value_or(0);
+  if (!to.summary().is_delivery_queue)
+    to.settings.needs_receivers = queue::dead_letter_behavior_of(rules, queue::version_0_5).needs_target;
 }
 
-void take_stats(surveyed_queue& to, const queue::stats_answer& stats) {
-  take_counts(to, stats.summary);
-  to.oldest = stats.summary.oldest_visible_since;
-  to.minute = stats.last_minute;
-  to.minute_full_at = stats.uncounted.count() > 0 ? stats.now + stats.uncounted : instant{};
-  to.retrying = stats.retrying;
-  to.rate_due = stats.summary.rate_due;
+void take_stats(surveyed_queue& to, queue::stats_answer stats) {
+  stats.summary.name = to.name(); // the order of the records must not depend on a response
   to.read_at = stats.now;
+  to.minute_full_at = stats.uncounted.count() > 0 ? stats.now + stats.uncounted : instant{};
+  to.stats = std::move(stats);
 }
 
 void add_detail_queries(const surveyed_queue& one, std::vector<shard_read>& queries) {
@@ -54,10 +51,11 @@ void add_detail_queries(const surveyed_queue& one, std::vector<shard_read>& quer
   queries.push_back({one.shard, {one.ref(), queue::queue_stats{}, queue::any_revision}});
   // The rules that name a dead-letter queue belong to its sources, which the caller may not know.
   queries.push_back({one.shard, {one.ref(), oldest, queue::any_revision}});
-  if (one.has_settings) queries.push_back({one.shard, {one.ref(), queue::get_settings{}, queue::any_revision}});
-  if (!one.is_delivery_queue) return;
+  if (one.summary().has_settings)
+    queries.push_back({one.shard, {one.ref(), queue::get_settings{}, queue::any_revision}});
+  if (!one.summary().is_delivery_queue) return;
   const queue_ref source = queue::source_of(one.ref()); // it is on the same shard
-  const queue::list_subscriptions own{one.queue.substr(source.queue.size() + 1)};
+  const queue::list_subscriptions own{one.name().substr(source.queue.size() + 1)};
   queries.push_back({one.shard, {source, own, queue::any_revision}});
 }
 
@@ -66,43 +64,10 @@ void add_detail_queries(const surveyed_queue& one, std::vector<shard_read>& quer
 surveyed_queue unread_queue(const queue_ref& name, shard_id shard) {
   surveyed_queue one;
   one.account = name.tenant;
-  one.queue = name.queue;
+  one.stats.summary.name = name.queue;
   one.shard = shard;
-  one.has_settings = true; // so that they are read
+  one.stats.summary.has_settings = true; // so that they are read
   return one;
-}
-
-void take_counts(surveyed_queue& to, const queue::queue_summary& from) {
-  to.visible = from.visible;
-  to.blocked = from.blocked;
-  to.delayed = from.delayed;
-  to.claimed = from.claimed;
-  to.moving = from.moving;
-  to.bytes = from.bytes;
-  to.has_settings = from.has_settings;
-  to.partition = from.partition;
-  to.partitions = from.partitions;
-  to.keyed = from.keyed;
-  to.is_delivery_queue = from.is_delivery_queue;
-  to.is_topic = from.topic.has_value();
-  to.is_gone = !from.discards.empty() && !from.has_settings && to.messages() + from.subscriptions + from.schedules == 0;
-  to.discards = from.discards;
-  to.next_expiry = from.next_expiry;
-  to.delivery = from.delivery;
-  to.schedules = from.schedules;
-  to.subscriptions = from.subscriptions;
-}
-
-void choose_for_reading(std::vector<surveyed_queue*>& queues, std::size_t most) {
-  if (queues.size() <= most) return;
-  std::ranges::stable_sort(queues, {}, [](const surveyed_queue* one) {
-    const bool is_urgent = one->is_outdated || (one->has_settings && !one->looked_into);
-    return std::pair{!is_urgent, one->read_at};
-  });
-  interleave_accounts(queues);
-  std::ranges::stable_sort(queues.begin() + static_cast<std::ptrdiff_t>(most / 2), queues.end(), {},
-                           [](const surveyed_queue* one) { return one->read_at; });
-  queues.resize(most);
 }
 
 bool read_queue_details(const shard_client& shards, const std::vector<surveyed_queue*>& queues,
@@ -122,19 +87,19 @@ bool read_queue_details(const shard_client& shards, const std::vector<surveyed_q
       one.oldest_is_dead_letter = !page->items.empty() && page->items.front().dead_letter.has_value();
     } else if (const auto* const stored = std::get_if<queue::settings_answer>(&*reply.outcome)) {
       take_settings(one, stored->value);
-      one.has_deny_policy = has_deny_policy != nullptr && has_deny_policy(stored->value);
+      one.settings.has_deny_policy = has_deny_policy != nullptr && has_deny_policy(stored->value);
     } else if (const auto* const listed = std::get_if<queue::subscriptions_answer>(&*reply.outcome)) {
       if (listed->items.empty()) return;
       const auto& options = listed->items.front().record.options;
-      one.target = surveyed_target(options);
-      one.needs_receivers = options.format == queue::delivery_format::sns && options.url.empty();
+      one.settings.target = surveyed_target(options);
+      one.settings.needs_receivers = options.format == queue::delivery_format::sns && options.url.empty();
     }
   });
   for (auto* const one : unanswered)
     if (one != nullptr) one->is_silent = true;
   for (auto* const one : queues) {
     one->is_outdated = one->is_silent;
-    one->looked_into = one->looked_into || !one->is_silent;
+    one->has_details = one->has_details || !one->is_silent;
   }
   return is_complete;
 }
@@ -155,10 +120,10 @@ std::optional<single_survey> survey_one_queue(const shard_client& shards, const 
   queue_list parts;
   for (const shard_id shard : layout->shards)
     parts.emplace_back(unread_queue(name, shard)).keeps_dead_letters = keeps_dead_letters;
-  for (const auto& one : subscribed->items)
-    if (one.visible + one.claimed > 0 || one.health != queue::delivery_health{})
+  for (const auto& view : subscribed->items)
+    if (view.visible + view.claimed > 0 || view.health != queue::delivery_health{})
       parts.push_back(
-          unread_queue({name.tenant, queue::delivery_queue_name(name.queue, one.record.id)}, layout->shards.front()));
+          unread_queue({name.tenant, queue::delivery_queue_name(name.queue, view.record.id)}, layout->shards.front()));
   if (const auto& rule = stored->value.rules.dead_letter) {
     const auto holder = shards.partitions_of({name.tenant, rule->queue});
     if (!holder) return std::nullopt;
@@ -172,7 +137,7 @@ std::optional<single_survey> survey_one_queue(const shard_client& shards, const 
   single_survey found;
   found.related.at = parts.front().read_at;
   found.related.complete = true;
-  std::ranges::stable_sort(parts, {}, &surveyed_queue::queue);
+  std::ranges::stable_sort(parts, {}, &surveyed_queue::name);
   found.related.queues = std::make_shared<const queue_list>(join_partitions(parts));
   if (stored->revision != 0) found.stored = stored->value;
   return found;

@@ -1,5 +1,5 @@
-// Reads what a listing does not say about a queue: its rates, the age of its messages and its settings. The survey,
-// /metrics and the view of one queue all use this reader, so their verdicts have the same inputs.
+// Reads what a listing does not say about a queue: its rates, the age of its messages and its settings. The lister
+// and the view of one queue both use this reader, so their verdicts have the same inputs.
 #pragma once
 
 #include "node/admin/survey/survey.hpp"
@@ -9,18 +9,10 @@
 
 namespace burrow {
 
-namespace queue {
-struct queue_summary;
-}
+class shard_client;
 
-/// The entry of a queue that is to be read without a listing.
+/// The record of a queue that is to be read without a listing.
 [[nodiscard]] surveyed_queue unread_queue(const queue_ref& name, shard_id shard);
-/// Copies what a listing says.
-void take_counts(surveyed_queue& to, const queue::queue_summary& from);
-
-/// Keeps at most `most`. Half of them are the most urgent queues of each account in turn. The others are those that
-/// have been unread for longest, so that busy queues cannot keep any queue from being read.
-void choose_for_reading(std::vector<surveyed_queue*>& queues, std::size_t most);
 
 /// Sets `is_silent` on the queues that did not respond, and returns whether all did. Blocks its caller.
 bool read_queue_details(const shard_client& shards, const std::vector<surveyed_queue*>& queues,

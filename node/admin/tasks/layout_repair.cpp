@@ -93,10 +93,11 @@ class layout_check {
   /// The accounts that have had a partition on a shard on which they have a message or a queue.
   std::set<tenant_id> find_wide_accounts() {
     std::vector<shard_read> totals;
-    const auto on_account = [&](shard_id shard, const queue::tenant_summary& account) {
-      totals.push_back({shard, {{account.name, {}}, queue::tenant_total{account.name}}});
+    const auto on_accounts = [&](shard_id shard, const queue::tenants_answer& page) {
+      for (const auto& account : page.items)
+        totals.push_back({shard, {{account.name, {}}, queue::tenant_total{account.name}}});
     };
-    read_lists(queue::list_tenants{{}, {}, layout_page_items, true}, {.tenant = on_account});
+    read_lists(queue::list_tenants{{}, {}, layout_page_items, true}, {.tenants = on_accounts});
     std::set<tenant_id> wide;
     read<queue::tenants_answer>(std::move(totals), [&](const shard_read& question, const auto& total) {
       if (total.wide) wide.insert(question.query.queue.tenant);

@@ -1,6 +1,6 @@
 // The verdict on a queue, its findings, and the shares of the limits on them.
 #include "node/admin/health/health_findings.hpp"
-#include "node/admin/survey/queue_details.hpp"
+#include "node/admin/survey/queue_selection.hpp"
 #include "node/admin/health/queue_health.hpp"
 
 #include <doctest/doctest.h>
@@ -16,10 +16,10 @@ constexpr instant judged_at{1'900'000'000'000};
 surveyed_queue neglected_queue(const std::string& account = "shop", const std::string& name = "jobs") {
   surveyed_queue one;
   one.account = account;
-  one.queue = name;
-  one.visible = 5;
-  one.oldest = judged_at - std::chrono::minutes(2);
-  one.looked_into = true;
+  one.stats.summary.name = name;
+  one.stats.summary.visible = 5;
+  one.stats.summary.oldest_visible_since = judged_at - std::chrono::minutes(2);
+  one.has_details = true;
   one.read_at = judged_at;
   return one;
 }
@@ -40,9 +40,9 @@ std::string verdict_on(const surveyed_queue& one) { return first_verdict(judged_
 TEST_CASE("health: the share of failed attempts decides") {
   const auto with_attempts = [](std::uint64_t finished, std::uint64_t failed, std::uint64_t retrying) {
     auto one = neglected_queue();
-    one.claimed = 1;
-    one.minute = {.finished = finished, .failed = failed};
-    one.retrying = retrying;
+    one.stats.summary.claimed = 1;
+    one.stats.last_minute = {.finished = finished, .failed = failed};
+    one.stats.retrying = retrying;
     return verdict_on(one);
   };
   CHECK(with_attempts(0, 1500, 0) == "failing");
@@ -57,14 +57,14 @@ TEST_CASE("health: the share of failed attempts decides") {
 TEST_CASE("health: a long job and the mark both explain why nothing is taken") {
   auto one = neglected_queue();
   CHECK(verdict_on(one) == "no_workers");
-  one.claimed = 1;
+  one.stats.summary.claimed = 1;
   CHECK(verdict_on(one) == "working");
-  one.oldest = judged_at - old_queue_age;
+  one.stats.summary.oldest_visible_since = judged_at - old_queue_age;
   CHECK(verdict_on(one) == "behind");
-  one.claimed = 0;
-  one.is_unattended = true;
+  one.stats.summary.claimed = 0;
+  one.settings.is_unattended = true;
   CHECK(verdict_on(one) == "unattended");
-  one.max_messages = 5;
+  one.settings.max_messages = 5;
   CHECK(verdict_on(one) == "full");
 }
 
@@ -72,16 +72,16 @@ TEST_CASE("health: a new leader counts for a minute before it misses workers or 
   auto one = neglected_queue();
   one.minute_full_at = judged_at + std::chrono::seconds(1);
   CHECK(verdict_on(one) == "waiting");
-  one.retrying = 50;
+  one.stats.retrying = 50;
   CHECK(verdict_on(one) == "retrying");
-  one.minute.failed = 3;
+  one.stats.last_minute.failed = 3;
   CHECK(verdict_on(one) == "failing");
 }
 
 TEST_CASE("health: doctor names a full queue without workers, but warns only of failures") {
   auto one = neglected_queue();
-  one.max_messages = 5;
-  one.minute.failed = 3;
+  one.settings.max_messages = 5;
+  one.stats.last_minute.failed = 3;
   const auto all = judged_survey({one});
   const auto findings = diagnose_queues(&all);
   REQUIRE(findings.size() == 3);
@@ -92,11 +92,11 @@ TEST_CASE("health: doctor names a full queue without workers, but warns only of 
 
 TEST_CASE("health: a source shows the problems of its dead-letter queue and its subscriptions") {
   auto source = neglected_queue();
-  source.visible = 0;
-  source.dead_letters = "lost";
-  source.subscriptions = 1;
+  source.stats.summary.visible = 0;
+  source.settings.dead_letters = "lost";
+  source.stats.summary.subscriptions = 1;
   auto delivery = neglected_queue("shop", "jobs@" + std::string(queue::subscription_id_bytes, 'a'));
-  delivery.is_delivery_queue = true;
+  delivery.stats.summary.is_delivery_queue = true;
   CHECK(verdict_on(source) == "empty");
   CHECK(first_verdict(judged_survey({source, neglected_queue("shop", "lost")})) == "has_dead_letters");
   CHECK(first_verdict(judged_survey({source, delivery})) == "subscription_failing");
@@ -105,12 +105,12 @@ TEST_CASE("health: a source shows the problems of its dead-letter queue and its 
 TEST_CASE("health: what was not read is unknown, and doctor says so") {
   auto one = neglected_queue();
   bool is_old = false;
-  SUBCASE("never read") { one.looked_into = false; }
+  SUBCASE("never read") { one.has_details = false; }
   SUBCASE("its shard is silent") { one.is_silent = true; }
   SUBCASE("the survey is old") { is_old = true; }
   SUBCASE("changed long after it was read") {
     one.is_outdated = true;
-    one.read_at = one.oldest;
+    one.read_at = one.stats.summary.oldest_visible_since;
   }
   auto all = judged_survey(join_partitions({neglected_queue(), one}));
   all.is_old = is_old;

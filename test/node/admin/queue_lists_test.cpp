@@ -2,6 +2,7 @@
 #include "node/admin/common/audit_lines.hpp"
 #include "node/admin/messages/message_views.hpp"
 #include "node/admin/queues/queue_lists.hpp"
+#include "node/admin/survey/survey.hpp"
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
@@ -15,10 +16,10 @@ constexpr instant survey_time{1'900'000'000'000};
 surveyed_queue queue_of(const std::string& account, const std::string& name, std::uint64_t visible, duration age = {}) {
   surveyed_queue out;
   out.account = account;
-  out.queue = name;
-  out.visible = visible;
-  out.looked_into = true;
-  out.oldest = visible > 0 ? survey_time - age : no_instant;
+  out.stats.summary.name = name;
+  out.stats.summary.visible = visible;
+  out.has_details = true;
+  out.stats.summary.oldest_visible_since = visible > 0 ? survey_time - age : no_instant;
   return out;
 }
 
@@ -46,11 +47,11 @@ TEST_CASE("queues are found by what is wrong with them") {
   using namespace std::chrono_literals;
   auto stuck = queue_of("shop", "stuck", 9, 12min), busy = queue_of("shop", "busy", 5, 2s),
        fresh = queue_of("shop", "fresh", 3, 5s);
-  busy.minute.inserted = 600;
-  busy.minute.claimed = busy.minute.deleted = 300;
+  busy.stats.last_minute.inserted = 600;
+  busy.stats.last_minute.claimed = busy.stats.last_minute.deleted = 300;
   auto off = queue_of("shop", "off", 4, 2min), source = queue_of("bank", "audit", 0);
-  off.take_paused = true;
-  source.dead_letters = "audit-dead";
+  off.settings.take_paused = true;
+  source.settings.dead_letters = "audit-dead";
   const auto all = survey_of({stuck, busy, fresh, off, source, queue_of("bank", "audit-dead", 2, 1min)});
   const auto where = [&](std::string condition) {
     queue_choice what;
@@ -137,7 +138,7 @@ TEST_CASE("the history of a queue begins when somebody asks for it, and queue_na
 TEST_CASE("whoever looks at hundreds of queues pushes out no chart of another account or of a busy queue") {
   queue_history history;
   auto busy = queue_of("shop", "busy", 3);
-  busy.minute.inserted = 9;
+  busy.stats.last_minute.inserted = 9;
   const auto seen = survey_of({busy, queue_of("shop", "orders", 4), queue_of("greedy", "q0", 5)});
   const auto last = [&](const queue_ref& which, std::int64_t later) {
     return history.page(which, duration{900'000}, survey_time + duration{later}).points.back();
@@ -153,8 +154,8 @@ TEST_CASE("whoever looks at hundreds of queues pushes out no chart of another ac
 TEST_CASE("people of an account see a survey of their queues, and no count that others are in") {
   using namespace std::chrono_literals;
   auto mail = queue_of("shop", "mail", 3, 1s), bills = queue_of("shop", "bills", 1, 1s);
-  mail.dead_letters = "mail-dead";
-  bills.dead_letters = "lost";
+  mail.settings.dead_letters = "mail-dead";
+  bills.settings.dead_letters = "lost";
   const auto all = survey_of({queue_of("bank", "mail", 50), mail, queue_of("shop", "mail-dead", 7), bills,
                               queue_of("shop", "lost", 9), queue_of("shopping", "mail", 90)});
   const auto owner = page_of(part_of(all, {"shop", {}}), {});
@@ -174,16 +175,16 @@ TEST_CASE("a queue whose messages wait behind their groups misses no taker") {
   auto one = queue_of("shop", "steps", 5, 12min);
   const auto is_idle = [&] { return is_in("idle", survey_of({one}), one); };
   CHECK(is_idle());
-  one.blocked = 5;
+  one.stats.summary.blocked = 5;
   CHECK_FALSE(is_idle());
 }
 
 TEST_CASE("a queue whose rate is used up is not idle") {
   using namespace std::chrono_literals;
   auto one = queue_of("shop", "hourly", 5, 12min);
-  one.rate_due = survey_time + 1s;
+  one.stats.summary.rate_due = survey_time + 1s;
   CHECK_FALSE(is_in("idle", survey_of({one}), one));
-  one.rate_due = survey_time;
+  one.stats.summary.rate_due = survey_time;
   CHECK(is_in("idle", survey_of({one}), one));
 }
 

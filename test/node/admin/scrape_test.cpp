@@ -1,7 +1,6 @@
 // The pure parts of the metrics that are computed per scrape.
 #include "node/admin/metrics/cluster_health.hpp"
 #include "node/admin/metrics/on_demand.hpp"
-#include "node/admin/metrics/queue_figures.hpp"
 #include "node/base/resource_usage.hpp"
 
 #include <doctest/doctest.h>
@@ -11,11 +10,6 @@
 using namespace burrow;
 
 namespace {
-
-queue_figures sampled_queue(std::string account, std::string name, std::uint64_t visible) {
-  return {.name = {std::move(account), std::move(name)},
-          .counts = {.visible = visible, .queues = visible > 0 ? 1U : 0U}};
-}
 
 bool has_series(const metric_page& page, const std::string& line) {
   return page.text().find('\n' + line + '\n') != std::string::npos;
@@ -38,33 +32,6 @@ cluster_groups three_scraped_nodes(std::size_t alive) {
 }
 
 } // namespace
-
-TEST_CASE("scrape: one account's deep queues do not displace those of another") {
-  std::vector all{sampled_queue("big", "a", 900), sampled_queue("big", "b", 800), sampled_queue("big", "c", 700),
-                  sampled_queue("small", "a", 1), sampled_queue("idle", "a", 0)};
-  std::vector<queue_figures*> selected;
-  for (auto& one : all) selected.push_back(&one);
-  select_queues(selected, 3);
-  CHECK(selected == std::vector{&all[0], &all[3], &all[1]});
-  select_queues(selected, 0);
-  CHECK(selected.empty());
-}
-
-TEST_CASE("scrape: only shards that are led here count, and limits keep the totals") {
-  queue_sample sample;
-  sample[{1}] = {{sampled_queue("a", "q\"\\", 5)},
-                 {},
-                 {{"a", {.visible = 9, .queues = 3}}, {"b", {.visible = 2, .queues = 1}}, {"c", {.visible = 1}}}};
-  sample[{2}] = {{sampled_queue("a", "moved", 7)}, {}, {{"a", {.visible = 7, .queues = 1}}}};
-  limit_accounts(sample, 1);
-  metric_page page;
-  add_queue_metrics(page, sample, {shard_id{1}}, instant{1000});
-  CHECK(has_series(page, R"(burrow_queue_messages{account="a",queue="q\"\\",state="visible"} 5)"));
-  CHECK(page.text().find("queue=\"moved\"") == std::string::npos);
-  CHECK(has_series(page, R"(burrow_account_messages{account="a",state="visible"} 9)"));
-  CHECK(has_series(page, R"(burrow_account_messages{account="~other",state="visible"} 3)"));
-  CHECK(has_series(page, "burrow_queues_omitted 3"));
-}
 
 TEST_CASE("scrape: shards without a majority are leaderless, whatever their idle replicas believe") {
   node_status own;
