@@ -1,8 +1,10 @@
 #!/usr/bin/env -S test/python --debian
 """The commands of migrate.md, as printed, with a real RabbitMQ and Celery. A second node stands for the old SQS service."""
 import os
+import subprocess
 import sys
 import tempfile
+from pathlib import Path
 
 from bench.rivals import Rabbit
 from conformance.sqs.clients import CeleryWorker
@@ -13,6 +15,19 @@ from support.ports import free_ports
 from support.waiting import eventually
 
 PAGE = 'deploy/manual/migrate.md'
+HANDLER = """
+def handler(event, context):
+    bodies = {record['body']: record for record in event['Records']}
+    print(*bodies, flush=True)
+    assert all(record['messageAttributes']['kind']['stringValue'] == 'test' for record in event['Records'])
+    if 'raises' in bodies:
+        raise RuntimeError
+    if 'unknown' in bodies:
+        return {'batchItemFailures': [{'itemIdentifier': 'other'}]}
+    if 'fails' in bodies:
+        return {'batchItemFailures': [{'itemIdentifier': bodies['fails']['messageId']}]}
+    return 'ok'
+"""
 checks = Checks()
 
 
@@ -36,6 +51,23 @@ def from_sqs(node: Node, scratch: str) -> None:
         checks.equal('it moves the backlog', [bodies(old, 'default/jobs'), bodies(node, 'default/jobs')], [[], ['waiting']])
 
 
+def from_lambda(node: Node, scratch: str) -> None:
+    sqs, log = Sqs(node.http), Path(scratch, 'lambda.log')
+    sqs.json('CreateQueue', QueueName='events', Attributes={'VisibilityTimeout': '600'})
+    Path(scratch, 'app.py').write_text(HANDLER)
+    command = [sys.executable, '-c', blocks(PAGE, 'python')[0].replace(':9324', f':{node.http}'), 'events']
+    variables = {'AWS_ACCESS_KEY_ID': 'any', 'AWS_SECRET_ACCESS_KEY': 'thing', 'AWS_DEFAULT_REGION': 'us-east-1'}
+    with log.open('w') as output, subprocess.Popen(command, cwd=scratch, env=variables, stdout=output, stderr=output) as worker:
+        try:
+            for batch in ['works', 'fails'], ['raises'], ['unknown'], ['plain']:
+                sqs.json('SendMessageBatch', QueueUrl='events', Entries=[
+                    {'Id': body, 'MessageBody': body, 'MessageAttributes': {'kind': {'DataType': 'String', 'StringValue': 'test'}}} for body in batch])
+                checks.check(f'a Lambda handler gets {batch}', eventually(lambda: batch[-1] + '\n' in log.read_text(), 60), log.read_text())
+            checks.check('only its failures stay', eventually(lambda: bodies(node, 'default/events') == ['fails', 'raises', 'unknown']))
+        finally:
+            worker.kill()
+
+
 def from_rabbitmq(node: Node, scratch: str) -> None:
     os.symlink(os.path.abspath(BINARY), scratch + '/burrow')
     with Rabbit(size=1) as rabbit:
@@ -56,7 +88,7 @@ def from_rabbitmq(node: Node, scratch: str) -> None:
 
 def from_celery(node: Node, scratch: str) -> None:
     worker = CeleryWorker(Sqs(node.http), scratch, 'celery')
-    worker.environment.update(TASKS_SETTINGS=blocks(PAGE, 'python')[0].replace(':9324', f':{node.http}'),
+    worker.environment.update(TASKS_SETTINGS=blocks(PAGE, 'python')[1].replace(':9324', f':{node.http}'),
                               AWS_EC2_METADATA_DISABLED='true')
     worker.send('plain')
     worker.start()
@@ -69,7 +101,7 @@ def from_celery(node: Node, scratch: str) -> None:
 def main() -> int:
     with tempfile.TemporaryDirectory(prefix='burrow-migrate-') as scratch, sqs_node() as node:
         node.start()
-        for case in (from_sqs, from_celery, from_rabbitmq):
+        for case in (from_sqs, from_lambda, from_celery, from_rabbitmq):
             case(node, scratch)
     return checks.finish()
 
