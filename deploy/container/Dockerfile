@@ -11,7 +11,9 @@ WORKDIR /src
 COPY deploy/packages.txt deploy/install deploy/
 RUN deploy/install && rm -rf /var/lib/apt/lists/*
 COPY . .
-RUN deploy/optimize && deploy/container/image build/optimized/burrow /image
+# With --build-arg BUILD=quick, the image has the program of deploy/run, which compiles sooner but runs more slowly.
+ARG BUILD=optimized
+RUN deploy/container/compile "$BUILD" /image
 
 FROM scratch
 LABEL org.opencontainers.image.title="burrow" \

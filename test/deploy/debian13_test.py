@@ -103,7 +103,7 @@ def step_image(root):
     copy_build_context(root + '/src', root + '/context')
     dockerfile = read(root + '/src/deploy/container/Dockerfile')
     checks.check('the image is based on Debian 13', 'FROM debian:13 ' in dockerfile)
-    commands = ' && '.join(re.findall(r'^RUN (.*)', dockerfile, re.M))
+    commands = ' && '.join(re.findall(r'^(?:RUN|ARG) (.*)', dockerfile, re.M))
     if logged('image', "the Dockerfile's commands succeed", inside(root, commands, '/context')):
         done = run('chroot', '--userspec=10001:10001', root + '/image/root', '/usr/bin/burrow', '--version')
         checks.check("the program runs on the image's files alone", done.returncode == 0, done.stderr)

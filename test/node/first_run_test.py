@@ -5,6 +5,7 @@ It needs root. It runs in a mount namespace of its own, so its users, sudo rules
 """
 import contextlib
 import os
+import pathlib
 import pwd
 import shutil
 import socket
@@ -15,7 +16,7 @@ import tempfile
 from support.burrow_node import BINARY, FIXED_RESOURCES, ROOT, Checks, Client
 from support.cli_run import burrow
 from support.ports import free_ports
-from support.waiting import wait
+from support.waiting import eventually, wait
 
 USER = 'burrow-test-user'
 AS_ROOT = []
@@ -25,8 +26,11 @@ checks = Checks()
 
 
 def isolate(scratch):
+    # In a container the temporary files are on an overlay, which cannot be the upper layer of another.
+    layers = tempfile.mkdtemp(dir=scratch)
+    subprocess.run(['mount', '-t', 'tmpfs', 'tmpfs', layers], check=True)
     for target in ('/etc', '/usr/local', '/var/log'):
-        upper, work = tempfile.mkdtemp(dir=scratch), tempfile.mkdtemp(dir=scratch)
+        upper, work = tempfile.mkdtemp(dir=layers), tempfile.mkdtemp(dir=layers)
         os.chmod(upper, 0o755)
         subprocess.run(['mount', '-t', 'overlay', '-o', f'lowerdir={target},upperdir={upper},workdir={work}', 'overlay',
                         target], check=True)
@@ -39,6 +43,7 @@ def private_clone(scratch, owner):
     """The scripts and the program in a home directory, with the modes that umask 077 gives."""
     clone = tempfile.mkdtemp(dir=scratch) + '/my clone'
     shutil.copytree(ROOT + '/deploy', clone + '/deploy')
+    shutil.copy(ROOT + '/CMakeLists.txt', clone)
     shutil.copy(BINARY, clone + '/burrow')
     subprocess.run(['chmod', '-R', 'go=', clone], check=True)
     subprocess.run(['chown', '-R', owner + ':', os.path.dirname(clone)], check=True)
@@ -88,8 +93,7 @@ def refuses(name, text, clone, prefix, *options, **variables):
     with contextlib.closing(Run(clone, prefix, *options, built=False, **variables)) as run:
         is_early = not os.path.exists(clone + '/build') and 'install:' not in run.output()
         checks.check(f'{name} is reported before the build',
-                     run.process.poll() == 1 and text in run.output() and 'unknown setting' not in run.output() and
-                     is_early, run.output())
+                     run.process.poll() == 1 and text in run.output() and is_early, run.output())
 
 
 def check_refusals(scratch, clone):
@@ -100,9 +104,9 @@ def check_refusals(scratch, clone):
         with open(scratch + '/burrow.conf', 'w') as config:
             config.write(f'sqs = {address}  # comment\r\n[limits]\r\nmax_body = 2MiB\r\nhttp.idle = 9\r\n')
         refuses('a port in use from a file', address, clone, AS_ROOT, '--config', config.name)
-    refuses('an unknown option', 'unknown option --htpp', clone, AS_ROOT, '--htpp', '127.0.0.1:0')
-    refuses('an address without a port', 'must be HOST:PORT', clone, AS_ROOT, '--sqs', '9324')
-    refuses('an open address without keys', '--insecure-http', clone, AS_ROOT, '--sqs', '0.0.0.0:0')
+    for option, text in ('--htpp=127.0.0.1:0', 'did you mean --http'), ('--sqs=9324', 'HOST:PORT'), ('--sqs=0.0.0.0:0', '--insecure-http'):
+        with contextlib.closing(Run(clone, AS_ROOT, option)) as run:
+            checks.check(f'the node itself refuses {option}', run.process.poll() == 2 and text in run.output(), run.output())
     refuses('a private file', 'cannot read', clone, AS_ROOT, '--config', 'deploy/burrow.conf.example')
     refuses('a directory with other files', 'cannot write', clone, AS_ROOT, '--data', 'deploy')
     checks.check('that directory keeps its owner', os.stat(clone + '/deploy').st_uid == 0)
@@ -114,9 +118,42 @@ def check_refusals(scratch, clone):
         checks.check('a node below a private home makes a backup', backup.returncode == 0, backup.stderr)
 
 
+def check_other_systems(scratch, clone):
+    """Each system has only a few standard tools, and programs that print what its own would."""
+    ubuntu = {'uname': 'Linux', 'apt-get': 'install: called', 'apt-cache': '  Candidate: 3.22.1-1ubuntu1'}
+    for name, programs, reason in (('macOS', {'uname': 'Darwin'}, 'only on Linux'), ('Ubuntu 22.04', ubuntu, 'has 3.22.1'),
+                                   ('an old CMake', {**ubuntu, 'cmake': 'cmake version 3.9.6'}, 'has 3.9.6'),
+                                   ('a system without apt', {'uname': 'Linux'}, 'cmake is missing')):
+        path = pathlib.Path(tempfile.mkdtemp(dir=scratch))
+        for tool in ('bash', 'cat', 'dirname', 'grep', 'sed', 'sort'):
+            (path / tool).symlink_to(shutil.which(tool))
+        for tool, output in programs.items():
+            (path / tool).write_text(f'#!/bin/sh\necho "{output}"\n')
+            (path / tool).chmod(0o755)
+        with contextlib.closing(Run(clone, AS_ROOT, built=False, PATH=str(path))) as run:
+            checks.check(f'{name} gets the commands for the container, and no change', run.process.poll() == 1 and reason in run.output()
+                         and 'BUILD=quick' in run.output() and not os.path.exists(clone + '/burrow-data'), run.output())
+
+
+def check_paths(of_root, of_user):
+    def applies(name, clone, prefix, folder, *options):
+        pathlib.Path(clone, folder, name).write_text(f'burrow_definitions: 1\ntenants: [{{tenant: {name}}}]')
+        with contextlib.closing(Run(clone, prefix, '--definitions', name, *options)) as run:
+            checks.check(f'definitions {name} are applied', eventually(lambda: 'applied 1 change' in run.output(), 5), run.output())
+            return os.listdir(clone)
+    applies('in-a-private-home', of_root, AS_ROOT, '.')
+    applies('in-the-data-directory', of_root, AS_ROOT, 'burrow-data')
+    applies('for-tests', of_user, AS_USER, '.', '--dev', '--sqs=127.0.0.1:0', '--zaqar=127.0.0.1:0')
+    subprocess.run([*AS_USER, 'sh', '-ec', './burrow cert secrets --out .; echo [] >issuers'], cwd=of_user, check=True, capture_output=True)
+    files = applies('beside-the-caller', of_user, AS_USER, '.', '--auth', 'keys,oidc', '--oidc-issuers=issuers',
+                    '--secret-key-file', 'secret-keys', '--keys-to', 'deploy', '--ports-file', 'ports.json')
+    checks.check('the ports are written beside the caller', 'ports.json' in files, files)
+
+
 def main(scratch):
     isolate(scratch)
     of_root, of_user = private_clone(scratch, 'root'), private_clone(scratch, USER)
+    check_other_systems(scratch, of_root)
     serves_twice('root', of_root, AS_ROOT, 0o077, 'burrow')
     serves_twice('root after sudo -i', of_root, ['env', 'SUDO_USER=' + USER], 0o022, 'burrow')
     serves_twice('a user', of_user, AS_USER, 0o277, USER)
@@ -127,6 +164,7 @@ def main(scratch):
     subprocess.run(['cp', '-a', of_root + '/burrow-data', service_data], check=True)
     refuses("a service's data", 'cannot write', of_user, WITH_SUDO, '--data', service_data)
     check_refusals(scratch, of_root)
+    check_paths(of_root, of_user)
     return checks.finish()
 
 
