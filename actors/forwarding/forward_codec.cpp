@@ -2,7 +2,7 @@
 
 #include "actors/common/http_limits.hpp"
 #include "cluster/base/limits.hpp"
-#include "cluster/codec/forward/forward_parts.hpp"
+#include "cluster/codec/operations/operations.hpp"
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/codec/wire_limits.hpp"
 #include "cluster/queue/types/version_needed.hpp"

@@ -1,6 +1,6 @@
 // The bounds of a logged command, asked when it is proposed and again when it is decoded.
 #include "cluster/base/limits.hpp"
-#include "cluster/codec/commands.hpp"
+#include "cluster/codec/operations/operations.hpp"
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/queue/types/machine_limits.hpp"
 

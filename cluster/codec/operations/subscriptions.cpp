@@ -1,9 +1,12 @@
-#include "cluster/codec/subscription_codec.hpp"
-
-#include "cluster/base/limits.hpp"
+// Subscriptions.
+#include "cluster/codec/operations/operations.hpp"
 
 namespace burrow::codec {
 namespace {
+
+// The overloads below would hide the others.
+using codec::read;
+using codec::write;
 
 void write_options(proto::subscription_options& out, const queue::subscription_options& in) {
   out.set_url(in.url);
@@ -86,123 +89,6 @@ queue::delivery_attempt read_attempt(reader& r, const proto::delivery_attempt& i
   return {{in.at_ms()}, r.narrow<std::uint16_t>(in.status()), in.error(), in.duration_ms(), in.number(), in.message()};
 }
 
-void write_topic_id(proto::hash& out, const message_id& id) {
-  out.set_high(id.high);
-  out.set_low(id.low);
-}
-
-} // namespace
-
-void write(proto::delivery_health& out, const queue::delivery_health& in) {
-  out.set_since_ms(in.since.ms);
-  out.set_last_ms(in.last.ms);
-  out.set_failures(in.failures);
-  out.set_status(in.status);
-  out.set_is_gone(in.is_gone);
-}
-
-queue::delivery_health read(reader& r, const proto::delivery_health& in) {
-  return {{in.since_ms()},
-          {in.last_ms()},
-          r.narrow<std::uint8_t>(in.failures()),
-          r.narrow<std::uint16_t>(in.status()),
-          in.is_gone()};
-}
-
-void write(proto::topic_origin& out, const queue::topic_origin& in) {
-  if (!in.topic.empty()) out.set_topic(in.topic);
-  if (in.subscription != message_id{}) write_topic_id(*out.mutable_subscription(), in.subscription);
-  if (in.publish != message_id{}) write_topic_id(*out.mutable_publish(), in.publish);
-  if (!in.subject.empty()) out.set_subject(in.subject);
-  out.set_flags(in.flags);
-}
-
-queue::topic_origin read(reader& r, const proto::topic_origin& in) {
-  return {in.topic(),
-          {in.subscription().high(), in.subscription().low()},
-          {in.publish().high(), in.publish().low()},
-          in.subject(),
-          r.narrow<std::uint8_t>(in.flags())};
-}
-
-constexpr std::size_t recipients_per_word = 64;
-
-void write_recipients(proto::insert_item& out, const queue::recipient_set& in) {
-  constexpr queue::recipient_set first_word{~std::uint64_t{0}};
-  out.set_recipients((in & first_word).to_ullong());
-  for (auto rest = in >> recipients_per_word; rest.any(); rest >>= recipients_per_word)
-    out.add_more_recipients((rest & first_word).to_ullong());
-}
-
-queue::recipient_set read_recipients(reader& r, const proto::insert_item& in) {
-  queue::recipient_set out{in.recipients()};
-  std::size_t offset = 0;
-  for (const std::uint64_t word : in.more_recipients()) {
-    offset += recipients_per_word;
-    const queue::recipient_set bits{word}, placed = bits << offset;
-    if (offset >= out.size() || (placed >> offset) != bits) r.ok = false;
-    out |= placed;
-  }
-  return out;
-}
-
-void write(proto::topic_audience& out, const queue::topic_audience& in) {
-  out.set_revision(in.revision);
-  out.set_read_during_request(in.read_during_request);
-  for (const message_id& id : in.subscriptions) {
-    out.add_subscriptions(id.high);
-    out.add_subscriptions(id.low);
-  }
-}
-
-queue::topic_audience read(reader& r, const proto::topic_audience& in) {
-  queue::topic_audience out{.revision = in.revision(), .read_during_request = in.read_during_request()};
-  if (in.subscriptions_size() % 2 != 0) r.ok = false;
-  for (int i = 1; i < in.subscriptions_size(); i += 2)
-    out.subscriptions.push_back({in.subscriptions(i - 1), in.subscriptions(i)});
-  return out;
-}
-
-void write(proto::subscribe& out, const queue::subscribe& in) {
-  out.set_action(static_cast<std::uint32_t>(in.action));
-  out.set_id(in.id);
-  if (in.options) write_options(*out.mutable_options(), *in.options);
-  if (in.ttl) out.set_ttl_ms(static_cast<std::uint64_t>(in.ttl->count()));
-  if (in.paused) out.set_paused(*in.paused);
-  if (in.confirmed) out.set_confirmed(*in.confirmed);
-  if (in.secret) out.set_secret(*in.secret);
-  out.set_secret_overlap_ms(static_cast<std::uint64_t>(in.secret_overlap.count()));
-  if (in.attempt) write_attempt(*out.mutable_attempt(), *in.attempt);
-  out.set_if_revision(in.if_revision);
-  out.set_subscriptions_max(in.subscriptions_max);
-  for (const auto& attempt : in.attempts) write_attempt(*out.add_attempts(), attempt);
-  if (in.rate) out.set_rate(*in.rate);
-  if (in.rate_period_s) out.set_rate_period_s(*in.rate_period_s);
-  out.set_retries(in.retries);
-  if (in.resealed_previous_secret) out.set_resealed_previous_secret(*in.resealed_previous_secret);
-}
-
-queue::subscribe read(reader& r, const proto::subscribe& in) {
-  queue::subscribe out;
-  out.action = r.one_of(in.action(), queue::subscribe_action::erase_all);
-  out.id = in.id();
-  if (in.has_options()) out.options = read_options(r, in.options());
-  if (in.has_ttl_ms()) out.ttl = r.time(in.ttl_ms());
-  if (in.has_paused()) out.paused = in.paused();
-  if (in.has_confirmed()) out.confirmed = in.confirmed();
-  if (in.has_secret()) out.secret = in.secret();
-  out.secret_overlap = r.time(in.secret_overlap_ms());
-  if (in.has_attempt()) out.attempt = read_attempt(r, in.attempt());
-  out.if_revision = in.if_revision();
-  out.subscriptions_max = in.subscriptions_max();
-  for (const auto& attempt : in.attempts()) out.attempts.push_back(read_attempt(r, attempt));
-  if (in.has_rate()) out.rate = in.rate();
-  if (in.has_rate_period_s()) out.rate_period_s = in.rate_period_s();
-  out.retries = in.retries();
-  if (in.has_resealed_previous_secret()) out.resealed_previous_secret = in.resealed_previous_secret();
-  return out;
-}
-
 void write(proto::subscription_view& out, const queue::subscription_view& in) {
   const queue::subscription& record = in.record;
   out.set_tenant(in.source.tenant);
@@ -256,6 +142,116 @@ queue::subscription_view read(reader& r, const proto::subscription_view& in) {
   const bool names_fit = in.tenant().size() <= limits::name_bytes_max && in.source().size() <= limits::name_bytes_max &&
                          in.id().size() <= queue::subscription_id_bytes;
   if (!names_fit || (in.has_options() && !queue::is_valid(record.options))) r.ok = false;
+  return out;
+}
+
+} // namespace
+
+void write(proto::delivery_health& out, const queue::delivery_health& in) {
+  out.set_since_ms(in.since.ms);
+  out.set_last_ms(in.last.ms);
+  out.set_failures(in.failures);
+  out.set_status(in.status);
+  out.set_is_gone(in.is_gone);
+}
+
+queue::delivery_health read(reader& r, const proto::delivery_health& in) {
+  return {{in.since_ms()},
+          {in.last_ms()},
+          r.narrow<std::uint8_t>(in.failures()),
+          r.narrow<std::uint16_t>(in.status()),
+          in.is_gone()};
+}
+
+void write(proto::command& out, const queue::subscribe& in) {
+  auto& c = *out.mutable_subscribe();
+  write(c, in);
+  if (in.fallback != queue::defaults{}) write(*c.mutable_fallback(), in.fallback);
+}
+
+void write(proto::subscribe& out, const queue::subscribe& in) {
+  out.set_action(static_cast<std::uint32_t>(in.action));
+  out.set_id(in.id);
+  if (in.options) write_options(*out.mutable_options(), *in.options);
+  if (in.ttl) out.set_ttl_ms(static_cast<std::uint64_t>(in.ttl->count()));
+  if (in.paused) out.set_paused(*in.paused);
+  if (in.confirmed) out.set_confirmed(*in.confirmed);
+  if (in.secret) out.set_secret(*in.secret);
+  out.set_secret_overlap_ms(static_cast<std::uint64_t>(in.secret_overlap.count()));
+  if (in.attempt) write_attempt(*out.mutable_attempt(), *in.attempt);
+  out.set_if_revision(in.if_revision);
+  out.set_subscriptions_max(in.subscriptions_max);
+  for (const auto& attempt : in.attempts) write_attempt(*out.add_attempts(), attempt);
+  if (in.rate) out.set_rate(*in.rate);
+  if (in.rate_period_s) out.set_rate_period_s(*in.rate_period_s);
+  out.set_retries(in.retries);
+  if (in.resealed_previous_secret) out.set_resealed_previous_secret(*in.resealed_previous_secret);
+}
+
+queue::action read_subscribe(reader& r, const proto::subscribe& in) {
+  queue::subscribe out = read(r, in);
+  out.fallback = read(r, in.fallback());
+  return out;
+}
+
+queue::subscribe read(reader& r, const proto::subscribe& in) {
+  queue::subscribe out;
+  out.action = r.one_of(in.action(), queue::subscribe_action::erase_all);
+  out.id = in.id();
+  if (in.has_options()) out.options = read_options(r, in.options());
+  if (in.has_ttl_ms()) out.ttl = r.time(in.ttl_ms());
+  if (in.has_paused()) out.paused = in.paused();
+  if (in.has_confirmed()) out.confirmed = in.confirmed();
+  if (in.has_secret()) out.secret = in.secret();
+  out.secret_overlap = r.time(in.secret_overlap_ms());
+  if (in.has_attempt()) out.attempt = read_attempt(r, in.attempt());
+  out.if_revision = in.if_revision();
+  out.subscriptions_max = in.subscriptions_max();
+  for (const auto& attempt : in.attempts()) out.attempts.push_back(read_attempt(r, attempt));
+  if (in.has_rate()) out.rate = in.rate();
+  if (in.has_rate_period_s()) out.rate_period_s = in.rate_period_s();
+  out.retries = in.retries();
+  if (in.has_resealed_previous_secret()) out.resealed_previous_secret = in.resealed_previous_secret();
+  return out;
+}
+
+void write(proto::reply& out, const queue::subscription_reply& in) {
+  auto& m = *out.mutable_subscription();
+  m.set_problem(code(in.problem));
+  if (in.item) write(*m.mutable_item(), *in.item);
+}
+
+queue::subscription_reply read(reader& r, const proto::subscription_reply& in) {
+  queue::subscription_reply out{read_code(r, in.problem())};
+  if (in.has_item()) out.item = read(r, in.item());
+  return out;
+}
+
+void write(proto::query& out, const queue::list_subscriptions& in) { out.mutable_list_subscriptions()->set_id(in.id); }
+
+void write(proto::query& out, const queue::list_shard_subscriptions& in) {
+  auto& q = *out.mutable_list_shard_subscriptions();
+  q.set_after_tenant(in.after_source.tenant);
+  q.set_after_source(in.after_source.queue);
+  q.set_after_id(in.after_id);
+}
+
+queue::list_shard_subscriptions read(reader& r, const proto::list_shard_subscriptions& in) {
+  return {{name(r, in.after_tenant()), name(r, in.after_source())}, name(r, in.after_id())};
+}
+
+void write(proto::answer& out, const queue::subscriptions_answer& in) {
+  auto& m = *out.mutable_subscriptions();
+  for (const auto& item : in.items) write(*m.add_items(), item);
+  m.set_more(in.more);
+  m.set_now_ms(in.now.ms);
+  m.set_topic_revision(in.topic_revision);
+}
+
+queue::subscriptions_answer read(reader& r, const proto::subscriptions_answer& in) {
+  queue::subscriptions_answer out{{}, in.more(), {in.now_ms()}, in.topic_revision()};
+  bounded(r, in.items_size(), queue::subscriptions_per_topic_max);
+  for (const auto& item : in.items()) out.items.push_back(read(r, item));
   return out;
 }
 

@@ -1,4 +1,5 @@
-#include "cluster/codec/schedule_codec.hpp"
+// Schedules.
+#include "cluster/codec/operations/operations.hpp"
 
 namespace burrow::codec {
 namespace {
@@ -23,6 +24,7 @@ void write_timing(proto::schedule_timing& out, const queue::schedule_timing& in)
   out.set_time_zone(in.time_zone);
   out.set_every_s(in.every_s);
 }
+
 queue::schedule_timing read_timing(const proto::schedule_timing& in) {
   return {in.cron(), in.time_zone(), in.every_s()};
 }
@@ -32,6 +34,7 @@ void write_scheduled_message(proto::schedule_message& out, const queue::schedule
   if (in.ttl_s) out.set_ttl_s(*in.ttl_s);
   codec::write(*out.mutable_attributes(), in.attributes);
 }
+
 queue::schedule_message read_scheduled_message(reader& r, const proto::schedule_message& in) {
   queue::schedule_message out{.body = in.body(), .attributes = codec::read(r, in.attributes())};
   if (in.has_ttl_s()) out.ttl_s = in.ttl_s();
@@ -99,6 +102,12 @@ queue::schedule_run read(reader& r, const proto::schedule_run& in) {
           schedule_time(r, in.next_ms()),     in.missed()};
 }
 
+void write(proto::command& out, const queue::change_schedule& in) {
+  auto& change = *out.mutable_change_schedule();
+  write(change, in);
+  if (in.fallback != queue::defaults{}) write(*change.mutable_fallback(), in.fallback);
+}
+
 void write(proto::change_schedule& out, const queue::change_schedule& in) {
   out.set_action(static_cast<std::uint32_t>(in.action));
   write(*out.mutable_run(), in.run);
@@ -110,6 +119,12 @@ void write(proto::change_schedule& out, const queue::change_schedule& in) {
   out.set_schedules_max(in.schedules_max);
   out.set_sets_hold(in.sets_hold);
   out.set_is_bulk_hold(in.is_bulk_hold);
+}
+
+queue::action read_schedule_change(reader& r, const proto::change_schedule& in) {
+  queue::change_schedule out = read(r, in);
+  out.fallback = read(r, in.fallback());
+  return out;
 }
 
 queue::change_schedule read(reader& r, const proto::change_schedule& in) {
@@ -133,17 +148,8 @@ void write(proto::query& out, const queue::list_schedules& in) {
   query.set_with_messages(in.with_messages);
 }
 
-void write(proto::query& out, const queue::list_due_schedules& in) {
-  out.mutable_list_due_schedules()->set_after_ms(in.after.ms);
-  out.mutable_list_due_schedules()->set_after_revision(in.after_revision);
-}
-
 queue::list_schedules read(reader& r, const proto::list_schedules& in) {
   return {schedule_name(r, in.name()), schedule_name(r, in.after()), in.limit(), in.with_messages()};
-}
-
-queue::list_due_schedules read(reader& r, const proto::list_due_schedules& in) {
-  return {schedule_time(r, in.after_ms()), in.after_revision()};
 }
 
 void write(proto::answer& out, const queue::schedules_answer& in) {
@@ -151,6 +157,22 @@ void write(proto::answer& out, const queue::schedules_answer& in) {
   for (const auto& item : in.items) write_schedule(*page.add_items(), item);
   page.set_more(in.more);
   page.set_now_ms(in.now.ms);
+}
+
+queue::schedules_answer read(reader& r, const proto::schedules_answer& in) {
+  queue::schedules_answer out{.more = in.more(), .now = schedule_time(r, in.now_ms())};
+  check_schedule_page(r, in.items_size(), in.more());
+  for (const auto& item : in.items()) out.items.push_back(read_schedule(r, item));
+  return out;
+}
+
+void write(proto::query& out, const queue::list_due_schedules& in) {
+  out.mutable_list_due_schedules()->set_after_ms(in.after.ms);
+  out.mutable_list_due_schedules()->set_after_revision(in.after_revision);
+}
+
+queue::list_due_schedules read(reader& r, const proto::list_due_schedules& in) {
+  return {schedule_time(r, in.after_ms()), in.after_revision()};
 }
 
 void write(proto::answer& out, const queue::due_schedules_answer& in) {
@@ -164,13 +186,6 @@ void write(proto::answer& out, const queue::due_schedules_answer& in) {
     added.set_revision(item.revision);
   }
   page.set_more(in.more);
-}
-
-queue::schedules_answer read(reader& r, const proto::schedules_answer& in) {
-  queue::schedules_answer out{.more = in.more(), .now = schedule_time(r, in.now_ms())};
-  check_schedule_page(r, in.items_size(), in.more());
-  for (const auto& item : in.items()) out.items.push_back(read_schedule(r, item));
-  return out;
 }
 
 queue::due_schedules_answer read(reader& r, const proto::due_schedules_answer& in) {

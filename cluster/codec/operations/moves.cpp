@@ -1,0 +1,207 @@
+// Messages that move between shards.
+#include "cluster/codec/operations/operations.hpp"
+
+namespace burrow::codec {
+namespace {
+
+// The overloads below would hide the others.
+using codec::read;
+using codec::write;
+
+void write_route(proto::move_route& out, const queue::move_route& in) {
+  out.set_shard(in.shard.value);
+  out.set_revision(in.revision);
+  out.set_chosen_ms(in.chosen.ms);
+}
+
+queue::move_route read_route(reader& r, const proto::move_route& in) {
+  if (in.revision() == 0 || in.chosen_ms() < 0) r.ok = false;
+  return {{r.narrow<std::uint16_t>(in.shard())}, in.revision(), {in.chosen_ms()}};
+}
+
+void write(proto::redirected_move& out, const queue::redirected_move& in) {
+  write(*out.mutable_number(), in.number);
+  write_route(*out.mutable_route(), in.route);
+}
+
+queue::redirected_move read(reader& r, const proto::redirected_move& in) {
+  return {read(in.number()), read_route(r, in.route())};
+}
+
+void write(proto::moved_message& out, const queue::moved_message& in) {
+  const auto& m = in.what;
+  write(*out.mutable_number(), in.number);
+  out.set_tenant(in.to.tenant);
+  out.set_queue(in.to.queue);
+  out.set_id_high(m.id.high);
+  out.set_id_low(m.id.low);
+  out.set_name(m.name);
+  out.set_body(m.body.n);
+  write(*out.mutable_attributes(), m.attributes);
+  out.set_created_ms(m.created.ms);
+  out.set_expires_ms(m.expires.ms);
+  out.set_claims(m.claims);
+  out.set_claims_total(m.claims_total);
+  out.set_revision(m.revision);
+  if (m.dead_letter) write(*out.mutable_dead_letter(), *m.dead_letter);
+  if (in.ttl) out.set_ttl_ms(ms(*in.ttl));
+  out.set_ttl_from(static_cast<std::uint32_t>(m.ttl_from));
+  out.set_ttl_restarted_ms(m.ttl_restarted.ms);
+  out.set_first_claimed_ms(m.first_claimed.ms);
+  out.set_redriven_ms(m.redriven.at.ms);
+  out.set_redrives(m.redriven.count);
+  out.set_keeps_ttl_start(in.keeps_ttl_start);
+  out.set_needs_queue(in.needs_queue);
+  out.set_delayed_until_ms(in.delayed_until.ms);
+  out.set_due_date_ms(m.due_date.ms);
+  out.set_is_copy(in.is_copy);
+  if (m.last_error) write(*out.mutable_last_error(), *m.last_error);
+  if (in.route.revision != 0) write_route(*out.mutable_route(), in.route);
+}
+
+queue::moved_message read(reader& r, const proto::moved_message& in) {
+  queue::moved_message out;
+  auto& m = out.what;
+  if (in.body() >= r.bodies.size()) {
+    r.ok = false;
+    return out;
+  }
+  out.number = read(in.number());
+  out.to = {in.tenant(), in.queue()};
+  m.id = {in.id_high(), in.id_low()};
+  m.name = in.name();
+  m.body = {{}, in.body(), r.bodies[in.body()].size, r.bodies[in.body()].hash};
+  m.attributes = read(r, in.attributes());
+  m.created = {in.created_ms()};
+  m.expires = {in.expires_ms()};
+  m.claims = in.claims();
+  m.claims_total = in.claims_total();
+  m.revision = in.revision();
+  if (in.has_dead_letter()) m.dead_letter = read(r, in.dead_letter());
+  if (in.has_ttl_ms()) out.ttl = r.time(in.ttl_ms());
+  m.ttl_from = r.one_of(in.ttl_from(), queue::ttl_source::own);
+  m.ttl_restarted = {in.ttl_restarted_ms()};
+  m.first_claimed = {in.first_claimed_ms()};
+  m.redriven = {{in.redriven_ms()}, r.narrow<std::uint8_t>(in.redrives())};
+  out.keeps_ttl_start = in.keeps_ttl_start();
+  out.delayed_until = {in.delayed_until_ms()};
+  m.due_date = {in.due_date_ms()};
+  out.is_copy = in.is_copy();
+  if (in.has_last_error()) m.last_error = read(in.last_error());
+  if (in.has_route()) out.route = read_route(r, in.route());
+  out.needs_queue = in.needs_queue();
+  return out;
+}
+
+} // namespace
+
+void write(proto::move_number& out, const queue::move_number& in) {
+  out.set_life(in.life);
+  out.set_number(in.number);
+}
+
+queue::move_number read(const proto::move_number& in) { return {in.life(), in.number()}; }
+
+void write(proto::query& out, const queue::list_leaving& in) {
+  auto& q = *out.mutable_list_leaving();
+  q.set_target(in.to.value);
+  write(*q.mutable_after(), in.after);
+  q.set_limit(in.limit);
+  q.set_bytes_max(in.bytes_max);
+}
+
+queue::list_leaving read(reader& r, const proto::list_leaving& in) {
+  if (in.bytes_max() > limits::move_batch_bytes_max) r.ok = false;
+  return {{r.narrow<std::uint16_t>(in.target())},
+          read(in.after()),
+          count(r, in.limit(), limits::move_batch_messages_max),
+          in.bytes_max()};
+}
+
+void write(proto::answer& out, const queue::leaving_answer& in) {
+  auto& m = *out.mutable_leaving();
+  for (const auto& one : in.items) {
+    auto& item = *m.add_items();
+    write(*item.mutable_what(), one);
+    item.mutable_what()->set_body(0);
+    write(*item.mutable_body(), one.what.body);
+  }
+  write(*m.mutable_done_below(), in.done_below);
+  m.set_more(in.more);
+}
+
+queue::leaving_answer read(reader& r, const proto::leaving_answer& in) {
+  queue::leaving_answer out;
+  // Where a body lies stands beside the message, whose number of one then means nothing.
+  const std::vector<raft::body_part> some(1);
+  reader inner{some};
+  bounded(r, in.items_size(), limits::move_batch_messages_max);
+  for (const auto& item : in.items()) {
+    out.items.push_back(read(inner, item.what()));
+    out.items.back().what.body = read(item.body());
+  }
+  r.ok = r.ok && inner.ok;
+  out.done_below = read(in.done_below());
+  out.more = in.more();
+  return out;
+}
+
+void write(proto::command& out, const queue::arrive& in) {
+  auto& c = *out.mutable_arrive();
+  c.set_source(in.from.value);
+  write(*c.mutable_done_below(), in.done_below);
+  if (in.sender) {
+    c.set_sender_time_ms(in.sender->now.ms);
+    c.set_sender_has_offset(in.sender->has_offset);
+  }
+  for (const auto& item : in.items) write(*c.add_items(), item);
+}
+
+queue::action read(reader& r, const proto::arrive& in) {
+  queue::arrive out{{r.narrow<std::uint16_t>(in.source())}, read(in.done_below()), {}};
+  if (in.sender_time_ms() > 0) out.sender = queue::source_clock{{in.sender_time_ms()}, in.sender_has_offset()};
+  out.items.reserve(static_cast<std::size_t>(in.items_size()));
+  for (const auto& item : in.items()) out.items.push_back(read(r, item));
+  return out;
+}
+
+void write(proto::reply& out, const queue::arrive_reply& in) {
+  auto& m = *out.mutable_arrive();
+  for (const auto problem : in.items) m.add_items(code(problem));
+  if (in.latest) write(*m.mutable_latest(), *in.latest);
+  for (const auto& move : in.redirected) write(*m.add_redirected(), move);
+}
+
+queue::arrive_reply read(reader& r, const proto::arrive_reply& in) {
+  queue::arrive_reply out;
+  bounded(r, in.items_size(), limits::move_batch_messages_max);
+  for (const auto problem : in.items()) out.items.push_back(read_code(r, problem));
+  if (in.has_latest()) out.latest = read(in.latest());
+  bounded(r, in.redirected_size(), limits::move_batch_messages_max);
+  for (const auto& move : in.redirected()) out.redirected.push_back(read(r, move));
+  return out;
+}
+
+void write(proto::command& out, const queue::left& in) {
+  auto& c = *out.mutable_left();
+  c.set_target(in.to.value);
+  for (const auto& n : in.numbers) write(*c.add_numbers(), n);
+  for (const auto& n : in.refused) write(*c.add_refused(), n);
+  for (const auto& move : in.redirected) write(*c.add_redirected(), move);
+}
+
+queue::action read(reader& r, const proto::left& in) {
+  queue::left out{{r.narrow<std::uint16_t>(in.target())}, {}};
+  for (const auto& n : in.numbers()) out.numbers.push_back(read(n));
+  for (const auto& n : in.refused()) out.refused.push_back(read(n));
+  for (const auto& move : in.redirected()) out.redirected.push_back(read(r, move));
+  return out;
+}
+
+void write(proto::command& out, const queue::begin_life& in) { out.mutable_begin_life()->set_life(in.life); }
+
+void write(proto::command& out, const queue::hold_arrivals& in) {
+  out.mutable_hold_arrivals()->set_length_ms(ms(in.length));
+}
+
+} // namespace burrow::codec
