@@ -43,14 +43,15 @@ std::string finished(const proto::forward_frame& frame) { return frame.Serialize
 // ---- questions ----------------------------------------------------------------------------------------------------
 
 proto::forward_frame& begin_ask(Arena& arena, const ask_head& head) {
-  BURROW_ASSERT(head.port != 0 && head.hops >= 1 && head.hops <= limits::forward_hops_max);
+  const auto& [port, number, shard, hops, patience] = head;
+  BURROW_ASSERT(port != 0 && hops >= 1 && hops <= limits::forward_hops_max);
   auto& out = *Arena::CreateMessage<proto::forward_frame>(&arena);
   out.set_kind(kind_asks);
-  out.set_port(head.port);
-  out.set_number(head.number);
-  out.set_shard(head.shard.value);
-  out.set_hops(head.hops);
-  out.set_patience_ms(static_cast<std::uint64_t>(std::max(head.patience, duration{0}).count()));
+  out.set_port(port);
+  out.set_number(number);
+  out.set_shard(shard.value);
+  out.set_hops(hops);
+  out.set_patience_ms(static_cast<std::uint64_t>(std::max(patience, duration{0}).count()));
   return out;
 }
 
@@ -79,31 +80,38 @@ const proto::command* command_of(const proto::forward_operation& in) {
   return in.has_command_v9() ? &in.command_v9() : nullptr;
 }
 
+template <class T>
+void write_request(proto::forward_operation& out, const queue_ref& name, const queue::request_id& retry_id,
+                   const T& body, std::uint64_t revision) {
+  if constexpr (std::is_constructible_v<queue::action, const T&>) {
+    const queue::command command{name, retry_id, body, revision};
+    codec::write(command_field(out, queue::version_needed(command)), command);
+  } else if constexpr (is_account_wide<T>) {
+    BURROW_ASSERT(false); // the dispatcher asks shards for these, one by one
+  } else {
+    const bool needs_v5 = queue::traits<T>.version(body) >= 5 || is_layout_revision(revision);
+    codec::write(needs_v5 ? *out.mutable_query_v5() : *out.mutable_query(), queue::query{name, body, revision});
+  }
+}
+
 void write(proto::forward_operation& out, const operation& in) {
-  std::visit(
-    [&]<class T>(const T& what) {
-      if constexpr (std::is_constructible_v<queue::action, const T&>) {
-        const queue::command command{in.queue, in.retry_id, what, in.layout_revision};
-        codec::write(command_field(out, queue::version_needed(command)), command);
-      } else if constexpr (is_account_wide<T>) {
-        BURROW_ASSERT(false); // the dispatcher asks shards for these, one by one
-      } else {
-        const bool needs_v5 = queue::traits<T>.version(what) >= 5 || is_layout_revision(in.layout_revision);
-        codec::write(needs_v5 ? *out.mutable_query_v5() : *out.mutable_query(),
-                     queue::query{in.queue, what, in.layout_revision});
-      }
-    },
-    in.what);
-  codec::write(*out.mutable_bodies(), in.bodies);
-  out.set_want_bodies(in.want_bodies);
-  out.set_wait_ms(static_cast<std::uint64_t>(std::max(in.wait, duration{0}).count()));
-  out.set_in_steps(in.in_steps);
-  out.set_steps_limit(in.steps_limit);
-  for (const auto revision : in.known_revisions) out.add_known_revisions(revision);
-  out.set_by_ref_above(in.by_ref_above);
-  out.set_seated(in.waiter_slot != nullptr);
-  out.set_shard(in.shard.value);
-  if (!in.from_zone.empty()) out.set_from_zone(in.from_zone);
+  const auto& [name, request, retry_id, bodies, want_bodies, wait, in_steps, steps_limit, client, known_revisions,
+               waiter_slot, by_ref_above, shard, layout_revision, cursor, only_shards, from_zone, filter_attributes,
+               only_subscription] = in;
+  codec::stays_local(client);
+  codec::stays_local(cursor, only_shards, filter_attributes, only_subscription); // the router has applied them
+  // clang 14 cannot capture a structured binding.
+  std::visit([&](const auto& body) { write_request(out, in.queue, in.retry_id, body, in.layout_revision); }, request);
+  codec::write(*out.mutable_bodies(), bodies);
+  out.set_want_bodies(want_bodies);
+  out.set_wait_ms(codec::ms(std::max(wait, duration{0})));
+  out.set_in_steps(in_steps);
+  out.set_steps_limit(steps_limit);
+  for (const auto revision : known_revisions) out.add_known_revisions(revision);
+  out.set_by_ref_above(by_ref_above);
+  out.set_seated(waiter_slot != nullptr);
+  out.set_shard(shard.value);
+  if (!from_zone.empty()) out.set_from_zone(from_zone);
 }
 
 template <class T>
@@ -168,13 +176,14 @@ std::optional<ask_head> read_ask_head(const proto::forward_frame& in) {
 // ---- outcomes -----------------------------------------------------------------------------------------------------
 
 proto::forward_frame& begin_result(Arena& arena, const result_head& head) {
-  BURROW_ASSERT(head.port != 0);
+  const auto& [port, number, leader, zone] = head;
+  BURROW_ASSERT(port != 0);
   auto& out = *Arena::CreateMessage<proto::forward_frame>(&arena);
   out.set_kind(kind_tells);
-  out.set_port(head.port);
-  out.set_number(head.number);
-  out.set_leader(head.leader.value);
-  out.set_zone(head.zone);
+  out.set_port(port);
+  out.set_number(number);
+  out.set_leader(leader.value);
+  out.set_zone(zone);
   return out;
 }
 
@@ -194,6 +203,10 @@ std::string finished_result(const result_head& head, proto::forward_frame& frame
 }
 
 void write(proto::forward_result& out, const operation_result& in) {
+  const auto& [outcome, bodies, waiters, claimed_before, step, zone, is_polled, shard, shards, claimed_elsewhere,
+               cursor_before, cursor, partitions, keyed_partitions] = in;
+  codec::stays_local(zone); // the receiver takes it from the header
+  codec::stays_local(shard, shards, claimed_elsewhere, cursor_before, cursor, partitions, keyed_partitions);
   std::visit(
       [&]<class T>(const T& what) {
         if constexpr (std::is_same_v<T, error>)
@@ -203,12 +216,12 @@ void write(proto::forward_result& out, const operation_result& in) {
         else
           codec::write(*out.mutable_answer(), what);
       },
-      in.what);
-  codec::write(*out.mutable_bodies(), in.bodies);
-  out.set_waiters(in.waiters);
-  out.set_is_polled(in.is_polled);
-  for (const auto& undo : in.claimed_before) codec::write(*out.add_claimed_before(), undo);
-  out.set_step(in.step);
+      outcome);
+  codec::write(*out.mutable_bodies(), bodies);
+  out.set_waiters(waiters);
+  out.set_is_polled(is_polled);
+  for (const auto& undo : claimed_before) codec::write(*out.add_claimed_before(), undo);
+  out.set_step(step);
 }
 
 template <class Variant>
@@ -272,19 +285,23 @@ std::string encode_ask(const ask_head& head, const operation& what) {
   return finished(frame);
 }
 std::string encode_ask(const ask_head& head, const proposal& what) {
+  const auto& [from, command, bodies, want_bodies, weight, by_ref_above] = what;
+  codec::stays_local(from, weight, by_ref_above); // only the leader's own queue actors set the last two
   Arena arena;
   auto& frame = begin_ask(arena, head);
   auto& out = *frame.mutable_proposal();
-  codec::write(*out.mutable_command(), what.what);
-  codec::write(*out.mutable_bodies(), what.bodies);
-  out.set_want_bodies(what.want_bodies);
+  codec::write(*out.mutable_command(), command);
+  codec::write(*out.mutable_bodies(), bodies);
+  out.set_want_bodies(want_bodies);
   return finished(frame);
 }
 std::string encode_ask(const ask_head& head, const question& what) {
+  const auto& [from, query, want_bodies, by_ref_above] = what;
+  codec::stays_local(from, by_ref_above);
   Arena arena;
   auto& frame = begin_ask(arena, head);
-  codec::write(*frame.mutable_question()->mutable_query(), what.what);
-  frame.mutable_question()->set_want_bodies(what.want_bodies);
+  codec::write(*frame.mutable_question()->mutable_query(), query);
+  frame.mutable_question()->set_want_bodies(want_bodies);
   return finished(frame);
 }
 std::string encode_ask(const ask_head& head, const asked_withdraw&) {
@@ -294,9 +311,11 @@ std::string encode_ask(const ask_head& head, const asked_withdraw&) {
   return finished(frame);
 }
 std::string encode_ask(const ask_head& head, const body_read& what) {
+  const auto& [from, refs] = what;
+  codec::stays_local(from);
   Arena arena;
   auto& frame = begin_ask(arena, head);
-  codec::write(*frame.mutable_get_bodies(), what.refs);
+  codec::write(*frame.mutable_get_bodies(), refs);
   return finished(frame);
 }
 
@@ -352,30 +371,38 @@ std::string encode_result(const result_head& head, const operation_result& what)
   return finished_result(head, frame);
 }
 std::string encode_result(const result_head& head, const reply_effect& what) {
+  const auto& [to, outcome, bodies, is_retry] = what;
+  codec::stays_local(to, is_retry); // only the leader's own queue actors use the latter
   Arena arena;
   auto& frame = begin_result(arena, head);
   auto& out = *frame.mutable_reply();
-  if (what.outcome) codec::write(*out.mutable_reply(), what.outcome.value());
+  if (outcome)
+    codec::write_reply(*out.mutable_reply(), outcome.value());
   else
-    codec::write(*out.mutable_error(), what.outcome.error());
-  codec::write(*out.mutable_bodies(), what.bodies);
+    codec::write(*out.mutable_error(), outcome.error());
+  codec::write(*out.mutable_bodies(), bodies);
   return finished_result(head, frame);
 }
 std::string encode_result(const result_head& head, const answer_effect& what) {
+  const auto& [to, outcome, bodies] = what;
+  codec::stays_local(to);
   Arena arena;
   auto& frame = begin_result(arena, head);
   auto& out = *frame.mutable_answer();
-  if (what.outcome) codec::write(*out.mutable_answer(), what.outcome.value());
+  if (outcome)
+    codec::write_answer(*out.mutable_answer(), outcome.value());
   else
-    codec::write(*out.mutable_error(), what.outcome.error());
-  codec::write(*out.mutable_bodies(), what.bodies);
+    codec::write(*out.mutable_error(), outcome.error());
+  codec::write(*out.mutable_bodies(), bodies);
   return finished_result(head, frame);
 }
 std::string encode_result(const result_head& head, const bodies_effect& what) {
+  const auto& [to, problem, bodies] = what;
+  codec::stays_local(to);
   Arena arena;
   auto& frame = begin_result(arena, head);
-  frame.mutable_bodies()->set_problem(static_cast<std::uint32_t>(what.problem));
-  codec::write(*frame.mutable_bodies()->mutable_bodies(), what.bodies);
+  frame.mutable_bodies()->set_problem(static_cast<std::uint32_t>(problem));
+  codec::write(*frame.mutable_bodies()->mutable_bodies(), bodies);
   return finished_result(head, frame);
 }
 

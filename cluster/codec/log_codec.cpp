@@ -11,13 +11,14 @@
 namespace burrow::codec {
 
 std::string encode_command(const logged_command& command) {
+  const auto& [now, entry, offsets] = command;
   alignas(std::max_align_t) std::array<char, 16 * limits::kib> first_block;
   google::protobuf::Arena arena(first_block.data(), first_block.size());
   auto& m = *google::protobuf::Arena::CreateMessage<proto::logged_command>(&arena);
-  m.set_time_ms(command.now.ms);
-  m.set_wall_offset_ms(command.offsets.wall.count());
-  m.set_date_offset_ms(command.offsets.date.count());
-  for (const auto& c : command.what.commands) write(*m.add_commands(), c);
+  m.set_time_ms(now.ms);
+  m.set_wall_offset_ms(offsets.wall.count());
+  m.set_date_offset_ms(offsets.date.count());
+  for (const auto& c : entry.commands) write(*m.add_commands(), c);
   return m.SerializeAsString();
 }
 

@@ -32,9 +32,10 @@ queue::recipient_set read_recipients(reader& r, const proto::insert_item& in) {
 }
 
 void write(proto::topic_audience& out, const queue::topic_audience& in) {
-  out.set_revision(in.revision);
-  out.set_read_during_request(in.read_during_request);
-  for (const message_id& id : in.subscriptions) {
+  const auto& [revision, subscriptions, read_during_request] = in;
+  out.set_revision(revision);
+  out.set_read_during_request(read_during_request);
+  for (const message_id& id : subscriptions) {
     out.add_subscriptions(id.high);
     out.add_subscriptions(id.low);
   }
@@ -49,21 +50,24 @@ queue::topic_audience read(reader& r, const proto::topic_audience& in) {
 }
 
 void write(proto::insert_item& out, const queue::insert_item& in) {
-  out.set_name(in.name);
-  out.set_body(in.body);
-  if (in.ttl) out.set_ttl_ms(ms(*in.ttl));
-  if (in.hide) out.set_hide_ms(ms(*in.hide));
-  write(*out.mutable_attributes(), in.attributes);
-  out.set_sequence(in.sequence);
-  if (!is_plain(in.guard)) write(*out.mutable_guard(), in.guard);
-  out.set_refused(static_cast<std::uint32_t>(in.refused));
-  out.set_once(static_cast<std::uint32_t>(in.once));
-  if (in.default_ttl) out.set_default_ttl_ms(ms(*in.default_ttl));
-  if (!in.deduplication_id.empty()) out.set_deduplication_id(in.deduplication_id);
-  if (in.origin) codec::write(*out.mutable_origin(), *in.origin);
-  if (in.due) out.set_due_ms(in.due->ms);
-  if (in.last_error) codec::write(*out.mutable_last_error(), *in.last_error);
-  if (in.recipients.any()) write_recipients(out, in.recipients);
+  const auto& [name, body, body_size, body_hash, ttl, hide, attributes, sequence, once, guard, refused, origin, due,
+               last_error, recipients, default_ttl, deduplication_id] = in;
+  stays_local(body_size, body_hash); // the reader takes them from the bodies
+  out.set_name(name);
+  out.set_body(body);
+  if (ttl) out.set_ttl_ms(ms(*ttl));
+  if (hide) out.set_hide_ms(ms(*hide));
+  write(*out.mutable_attributes(), attributes);
+  out.set_sequence(sequence);
+  if (!is_plain(guard)) write(*out.mutable_guard(), guard);
+  out.set_refused(static_cast<std::uint32_t>(refused));
+  out.set_once(static_cast<std::uint32_t>(once));
+  if (default_ttl) out.set_default_ttl_ms(ms(*default_ttl));
+  if (!deduplication_id.empty()) out.set_deduplication_id(deduplication_id);
+  if (origin) write(*out.mutable_origin(), *origin);
+  if (due) out.set_due_ms(due->ms);
+  if (last_error) write(*out.mutable_last_error(), *last_error);
+  if (recipients.any()) write_recipients(out, recipients);
 }
 
 queue::insert_item read(reader& r, const proto::insert_item& in) {
@@ -87,9 +91,9 @@ queue::insert_item read(reader& r, const proto::insert_item& in) {
   out.once = r.one_of(in.once(), queue::once_in::group);
   if (in.has_default_ttl_ms()) out.default_ttl = r.time(in.default_ttl_ms());
   out.deduplication_id = in.deduplication_id();
-  if (in.has_origin()) out.origin = codec::read(r, in.origin());
+  if (in.has_origin()) out.origin = read(r, in.origin());
   if (in.has_due_ms()) out.due = instant{in.due_ms()};
-  if (in.has_last_error()) out.last_error = codec::read(in.last_error());
+  if (in.has_last_error()) out.last_error = read(in.last_error());
   out.recipients = read_recipients(r, in);
   return out;
 }
@@ -97,17 +101,19 @@ queue::insert_item read(reader& r, const proto::insert_item& in) {
 } // namespace
 
 void write(proto::defaults& out, const queue::defaults& in) {
-  out.set_ttl_ms(ms(in.ttl));
-  out.set_hide_ms(ms(in.hide));
-  out.set_body_bytes_max(in.body_bytes_max);
-  out.set_claimed_max(in.claimed_max);
-  out.set_tenant_bytes_max(in.tenant_bytes_max);
-  out.set_tenant_queues_max(in.tenant_queues_max);
-  if (const auto& usage = in.other_partitions) {
+  const auto& [ttl, hide, body_bytes_max, claimed_max, tenant_bytes_max, tenant_queues_max, other_partitions] = in;
+  out.set_ttl_ms(ms(ttl));
+  out.set_hide_ms(ms(hide));
+  out.set_body_bytes_max(body_bytes_max);
+  out.set_claimed_max(claimed_max);
+  out.set_tenant_bytes_max(tenant_bytes_max);
+  out.set_tenant_queues_max(tenant_queues_max);
+  if (other_partitions) {
+    const auto& [messages, bytes, claimed] = *other_partitions;
     auto& others = *out.mutable_other_partitions();
-    others.set_messages(usage->messages);
-    others.set_bytes(usage->bytes);
-    others.set_claimed(usage->claimed);
+    others.set_messages(messages);
+    others.set_bytes(bytes);
+    others.set_claimed(claimed);
   }
 }
 
@@ -122,9 +128,10 @@ queue::defaults read(reader& r, const proto::defaults& in) {
 }
 
 void write(proto::dedupe_bounds& out, const queue::dedupe_bounds& in) {
-  out.set_window_ms(ms(in.window));
-  out.set_keys_max(in.keys_max);
-  out.set_producers_max(in.producers_max);
+  const auto& [window, keys_max, producers_max] = in;
+  out.set_window_ms(ms(window));
+  out.set_keys_max(keys_max);
+  out.set_producers_max(producers_max);
 }
 
 queue::dedupe_bounds read(reader& r, const proto::dedupe_bounds& in) {
@@ -134,14 +141,17 @@ queue::dedupe_bounds read(reader& r, const proto::dedupe_bounds& in) {
 bool is_plain(const queue::condition& c) { return c == queue::condition{}; }
 
 void write(proto::condition& out, const queue::condition& in) {
-  if (in.receipt) out.set_receipt(in.receipt->value);
-  if (in.receipt_claims) out.set_receipt_claims(*in.receipt_claims);
-  if (in.receipt_place) out.set_receipt_place(in.receipt_place->value);
-  for (const auto revision : in.if_match) out.add_if_match(revision);
-  out.set_if_match_any(in.if_match_any);
-  out.set_if_none_match(in.if_none_match);
-  out.set_held(in.held);
-  out.set_accepts_earlier_claim(in.accepts_earlier_claim);
+  const auto& [receipt, receipt_claims, receipt_place, if_match, if_match_any, if_none_match, held, receipt_shard,
+               accepts_earlier_claim] = in;
+  stays_local(receipt_shard); // only for routing
+  if (receipt) out.set_receipt(receipt->value);
+  if (receipt_claims) out.set_receipt_claims(*receipt_claims);
+  if (receipt_place) out.set_receipt_place(receipt_place->value);
+  for (const auto revision : if_match) out.add_if_match(revision);
+  out.set_if_match_any(if_match_any);
+  out.set_if_none_match(if_none_match);
+  out.set_held(held);
+  out.set_accepts_earlier_claim(accepts_earlier_claim);
 }
 
 queue::condition read(const proto::condition& in) {
@@ -158,22 +168,24 @@ queue::condition read(const proto::condition& in) {
 }
 
 void write(proto::command& out, const queue::insert& in) {
-  auto& c = *out.mutable_insert();
-  for (const auto& item : in.items) write(*c.add_items(), item);
-  c.set_atomic(in.atomic);
-  c.set_copies(in.copies);
-  c.set_skips_copies(in.skips_copies);
-  c.set_only_replays(in.only_replays);
-  if (in.scheduled) write(*c.mutable_scheduled(), *in.scheduled);
-  if (in.audience) write(*c.mutable_audience(), *in.audience);
-  c.set_waits_for_claim(in.waits_for_claim);
-  if (!in.idempotency_key.empty()) c.set_idempotency_key(in.idempotency_key);
-  if (in.request_hash != hash128{}) write(*c.mutable_request_hash(), in.request_hash);
-  if (in.fallback != queue::defaults{}) write(*c.mutable_fallback(), in.fallback);
-  if (in.bounds != queue::dedupe_bounds{}) write(*c.mutable_bounds(), in.bounds);
+  const auto& [items, atomic, idempotency_key, request_hash, fallback, bounds, copies, skips_copies, waits_for_claim,
+               scheduled, audience, only_replays] = in;
+  auto& encoded = *out.mutable_insert();
+  for (const auto& item : items) write(*encoded.add_items(), item);
+  encoded.set_atomic(atomic);
+  encoded.set_copies(copies);
+  encoded.set_skips_copies(skips_copies);
+  encoded.set_only_replays(only_replays);
+  if (scheduled) write(*encoded.mutable_scheduled(), *scheduled);
+  if (audience) write(*encoded.mutable_audience(), *audience);
+  encoded.set_waits_for_claim(waits_for_claim);
+  if (!idempotency_key.empty()) encoded.set_idempotency_key(idempotency_key);
+  if (request_hash != hash128{}) write(*encoded.mutable_request_hash(), request_hash);
+  if (fallback != queue::defaults{}) write(*encoded.mutable_fallback(), fallback);
+  if (bounds != queue::dedupe_bounds{}) write(*encoded.mutable_bounds(), bounds);
 }
 
-queue::action read(reader& r, const proto::insert& in) {
+queue::insert read(reader& r, const proto::insert& in) {
   queue::insert out;
   out.items.reserve(static_cast<std::size_t>(in.items_size()));
   for (const auto& item : in.items()) out.items.push_back(read(r, item));
@@ -192,23 +204,25 @@ queue::action read(reader& r, const proto::insert& in) {
 }
 
 void write(proto::reply& out, const queue::insert_reply& in) {
-  auto& m = *out.mutable_insert();
-  for (const auto& one : in.items) {
-    auto& item = *m.add_items();
-    item.set_status(static_cast<std::uint32_t>(one.status));
-    item.set_problem(code(one.problem));
-    item.set_id_high(one.id.high);
-    item.set_id_low(one.id.low);
-    item.set_name(one.name);
-    item.set_place(one.place.value);
-    item.set_revision(one.revision);
-    item.set_expires_ms(one.expires.ms);
-    item.set_ttl_ms(static_cast<std::uint64_t>(one.ttl.count()));
-    item.set_caveats(one.caveats);
+  const auto& [items, problem, replayed, dropped] = in;
+  auto& encoded = *out.mutable_insert();
+  for (const auto& one : items) {
+    const auto& [status, item_problem, id, name, position, revision, expires, ttl, caveats] = one;
+    auto& item = *encoded.add_items();
+    item.set_status(static_cast<std::uint32_t>(status));
+    item.set_problem(write_code(item_problem));
+    item.set_id_high(id.high);
+    item.set_id_low(id.low);
+    item.set_name(name);
+    item.set_place(position.value);
+    item.set_revision(revision);
+    item.set_expires_ms(expires.ms);
+    item.set_ttl_ms(ms(ttl));
+    item.set_caveats(caveats);
   }
-  m.set_problem(code(in.problem));
-  m.set_replayed(in.replayed);
-  m.set_dropped(in.dropped);
+  encoded.set_problem(write_code(problem));
+  encoded.set_replayed(replayed);
+  encoded.set_dropped(dropped);
 }
 
 queue::insert_reply read(reader& r, const proto::insert_reply& in) {

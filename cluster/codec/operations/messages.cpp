@@ -18,11 +18,12 @@ void write_topic_id(proto::hash& out, const message_id& id) {
 }
 
 void write(proto::topic_origin& out, const queue::topic_origin& in) {
-  if (!in.topic.empty()) out.set_topic(in.topic);
-  if (in.subscription != message_id{}) write_topic_id(*out.mutable_subscription(), in.subscription);
-  if (in.publish != message_id{}) write_topic_id(*out.mutable_publish(), in.publish);
-  if (!in.subject.empty()) out.set_subject(in.subject);
-  out.set_flags(in.flags);
+  const auto& [topic, subscription, publish, subject, flags] = in;
+  if (!topic.empty()) out.set_topic(topic);
+  if (subscription != message_id{}) write_topic_id(*out.mutable_subscription(), subscription);
+  if (publish != message_id{}) write_topic_id(*out.mutable_publish(), publish);
+  if (!subject.empty()) out.set_subject(subject);
+  out.set_flags(flags);
 }
 
 queue::topic_origin read(reader& r, const proto::topic_origin& in) {
@@ -37,31 +38,27 @@ queue::topic_origin read(reader& r, const proto::topic_origin& in) {
 
 // Protobuf allocates a string that is set, also an empty one.
 void write(proto::attributes& out, const queue::message_attributes& in) {
-  if (!in.content_type.empty()) out.set_content_type(in.content_type);
-  for (const auto& [name, value] : in.meta) {
-    auto& field = *out.add_meta();
-    field.set_name(name);
-    field.set_value(value);
-  }
-  out.set_priority(in.priority);
-  if (!in.group.empty()) out.set_group(in.group);
-  if (!in.sender.empty()) out.set_sender(in.sender);
-  if (!in.producer.empty()) out.set_producer(in.producer);
-  if (!in.traceparent.empty()) out.set_traceparent(in.traceparent);
-  if (!in.tracestate.empty()) out.set_tracestate(in.tracestate);
-  if (in.persistent) out.set_persistent(*in.persistent);
-  out.set_trailer_bytes(in.trailer_bytes);
-  if (!in.original_id.empty()) out.set_original_id(in.original_id);
-  out.set_copy_hops(in.copy_hops);
-  if (in.topic) write(*out.mutable_topic(), *in.topic);
+  const auto& [content_type, meta, priority, group, sender, producer, traceparent, tracestate, persistent,
+               trailer_bytes, copy_hops, original_id, topic] = in;
+  if (!content_type.empty()) out.set_content_type(content_type);
+  write_pairs(*out.mutable_meta(), meta);
+  out.set_priority(priority);
+  if (!group.empty()) out.set_group(group);
+  if (!sender.empty()) out.set_sender(sender);
+  if (!producer.empty()) out.set_producer(producer);
+  if (!traceparent.empty()) out.set_traceparent(traceparent);
+  if (!tracestate.empty()) out.set_tracestate(tracestate);
+  if (persistent) out.set_persistent(*persistent);
+  out.set_trailer_bytes(trailer_bytes);
+  if (!original_id.empty()) out.set_original_id(original_id);
+  out.set_copy_hops(copy_hops);
+  if (topic) write(*out.mutable_topic(), *topic);
 }
 
 queue::message_attributes read(reader& r, const proto::attributes& in) {
   queue::message_attributes out;
   out.content_type = in.content_type();
-  for (const auto& field : in.meta()) {
-    if (!out.meta.emplace(field.name(), field.value()).second) r.ok = false;
-  }
+  out.meta = read_pairs(r, in.meta());
   out.priority = r.narrow<std::uint8_t>(in.priority());
   out.group = in.group();
   out.sender = in.sender();
@@ -77,13 +74,14 @@ queue::message_attributes read(reader& r, const proto::attributes& in) {
 }
 
 void write(proto::dead_letter_origin& out, const queue::dead_letter_origin& in) {
-  out.set_queue(in.queue);
-  out.set_shard(in.shard.value);
-  out.set_id(in.id);
-  out.set_reason(in.reason);
-  out.set_claims(in.claims);
-  out.set_at_ms(in.at.ms);
-  out.set_hops(in.hops);
+  const auto& [queue, shard, id, reason, claims, at, hops] = in;
+  out.set_queue(queue);
+  out.set_shard(shard.value);
+  out.set_id(id);
+  out.set_reason(reason);
+  out.set_claims(claims);
+  out.set_at_ms(at.ms);
+  out.set_hops(hops);
 }
 
 queue::dead_letter_origin read(reader& r, const proto::dead_letter_origin& in) {
@@ -92,18 +90,21 @@ queue::dead_letter_origin read(reader& r, const proto::dead_letter_origin& in) {
 }
 
 void write(proto::job_error& out, const queue::job_error& in) {
-  out.set_text(in.text);
-  out.set_at_ms(in.at.ms);
+  const auto& [text, at] = in;
+  out.set_text(text);
+  out.set_at_ms(at.ms);
 }
 
 queue::job_error read(const proto::job_error& in) { return {in.text(), {in.at_ms()}}; }
 
 void write(proto::body_reference& out, const queue::body_ref& in) {
-  out.set_index(in.index.value);
-  out.set_n(in.n);
-  out.set_size(in.size);
-  out.set_hash_high(in.hash.high);
-  out.set_hash_low(in.hash.low);
+  const auto& [index, n, size, hash, shared] = in;
+  stays_local(shared); // only the store uses it
+  out.set_index(index.value);
+  out.set_n(n);
+  out.set_size(size);
+  out.set_hash_high(hash.high);
+  out.set_hash_low(hash.low);
 }
 
 queue::body_ref read(const proto::body_reference& in) {
@@ -111,30 +112,35 @@ queue::body_ref read(const proto::body_reference& in) {
 }
 
 void write(proto::message_view& out, const queue::message& in) {
-  out.set_id_high(in.id.high);
-  out.set_id_low(in.id.low);
-  out.set_place(in.place.value);
-  out.set_name(in.name);
-  write(*out.mutable_body(), in.body);
-  write(*out.mutable_attributes(), in.attributes);
-  out.set_created_ms(in.created.ms);
-  out.set_expires_ms(in.expires.ms);
-  out.set_hidden_until_ms(in.hidden_until.ms);
-  out.set_claim(in.claim.value);
-  out.set_claimed(in.claimed);
-  out.set_claims(in.claims);
-  out.set_claims_total(in.claims_total);
-  out.set_revision(in.revision);
-  out.set_in_ttl_order(in.in_ttl_order);
-  out.set_ttl_from(static_cast<std::uint32_t>(in.ttl_from));
-  out.set_ttl_restarted_ms(in.ttl_restarted.ms);
-  out.set_first_claimed_ms(in.first_claimed.ms);
-  out.set_redriven_ms(in.redriven.at.ms);
-  out.set_redrives(in.redriven.count);
-  if (in.dead_letter) write(*out.mutable_dead_letter(), *in.dead_letter);
-  if (in.last_error) write(*out.mutable_last_error(), *in.last_error);
-  out.set_rerun_at_ms(in.rerun_at.ms);
-  out.set_expired_claims(in.expired_claims);
+  const auto& [id, position, name, body, attributes, created, expires, hidden_until, claim, claimed, claims,
+               claims_total, revision, in_ttl_order, dead_letter, ttl_from, ttl_restarted, first_claimed, last_error,
+               rerun_at, rejected, due_date, expired_claims, lateness, outlives_ttl, overrun_from, redriven] = in;
+  stays_local(rejected, due_date, lateness, outlives_ttl, overrun_from); // only the machine uses them
+  out.set_id_high(id.high);
+  out.set_id_low(id.low);
+  out.set_place(position.value);
+  out.set_name(name);
+  write(*out.mutable_body(), body);
+  write(*out.mutable_attributes(), attributes);
+  out.set_created_ms(created.ms);
+  out.set_expires_ms(expires.ms);
+  out.set_hidden_until_ms(hidden_until.ms);
+  out.set_claim(claim.value);
+  out.set_claimed(claimed);
+  out.set_claims(claims);
+  out.set_claims_total(claims_total);
+  out.set_revision(revision);
+  out.set_in_ttl_order(in_ttl_order);
+  out.set_ttl_from(static_cast<std::uint32_t>(ttl_from));
+  out.set_ttl_restarted_ms(ttl_restarted.ms);
+  out.set_first_claimed_ms(first_claimed.ms);
+  const auto& [redriven_at, redriven_count] = redriven;
+  out.set_redriven_ms(redriven_at.ms);
+  out.set_redrives(redriven_count);
+  if (dead_letter) write(*out.mutable_dead_letter(), *dead_letter);
+  if (last_error) write(*out.mutable_last_error(), *last_error);
+  out.set_rerun_at_ms(rerun_at.ms);
+  out.set_expired_claims(expired_claims);
 }
 
 queue::message read(reader& r, const proto::message_view& in) {
@@ -186,6 +192,7 @@ void write(body_fields& out, const std::vector<shared_bytes>& in) {
   }
 }
 
+/// Moves the bytes out of `in`, which saves a copy of each body.
 std::vector<shared_bytes> read(reader& r, body_fields& in) {
   std::vector<shared_bytes> out;
   bounded(r, in.size(), limits::entry_messages_max);
@@ -198,10 +205,11 @@ std::vector<shared_bytes> read(reader& r, body_fields& in) {
 }
 
 void write(proto::position& out, const queue::position& in) {
-  if (in.after) out.set_after(in.after->value);
-  if (!in.marker.empty()) out.set_marker(in.marker);
-  if (in.lifo) out.set_lifo(*in.lifo);
-  if (in.priority) out.set_priority(*in.priority);
+  const auto& [after, lifo, priority, marker] = in;
+  if (after) out.set_after(after->value);
+  if (!marker.empty()) out.set_marker(marker);
+  if (lifo) out.set_lifo(*lifo);
+  if (priority) out.set_priority(*priority);
 }
 
 queue::position read(reader& r, const proto::position& in) {
@@ -214,71 +222,78 @@ queue::position read(reader& r, const proto::position& in) {
 }
 
 void write(proto::query& out, const queue::list_messages& in) {
-  auto& q = *out.mutable_list_messages();
-  q.set_limit(in.limit);
-  q.set_bytes_max(in.bytes_max);
-  q.set_match_hidden(in.match_hidden);
-  q.set_lifo(in.lifo);
-  if (in.from != queue::position{}) write(*q.mutable_from(), in.from);
-  for (const auto& [name, value] : in.match_meta) {
-    auto& field = *q.add_match_meta();
-    field.set_name(name);
-    field.set_value(value);
-  }
-  q.set_examine_max(in.examine_max);
-  if (in.taking) q.set_taking(static_cast<std::uint32_t>(*in.taking));
-  q.set_order(static_cast<std::uint32_t>(in.order));
-  q.set_idempotency_key(in.idempotency_key);
-  if (in.filter == queue::message_filter{}) return;
-  auto& filter = *q.mutable_filter();
-  for (const auto& id : in.filter.ids) filter.add_ids(id);
-  filter.set_not_sender(in.filter.not_sender);
-  filter.set_skips_claimed(in.filter.skips_claimed);
-  filter.set_skips_delayed(in.filter.skips_delayed);
+  const auto& [limit, bytes_max, match_hidden, lifo, from, match_meta, examine_max, taking, order, idempotency_key,
+               filter] = in;
+  auto& encoded = *out.mutable_list_messages();
+  encoded.set_limit(limit);
+  encoded.set_bytes_max(bytes_max);
+  encoded.set_match_hidden(match_hidden);
+  encoded.set_lifo(lifo);
+  if (from != queue::position{}) write(*encoded.mutable_from(), from);
+  write_pairs(*encoded.mutable_match_meta(), match_meta);
+  encoded.set_examine_max(examine_max);
+  if (taking) encoded.set_taking(static_cast<std::uint32_t>(*taking));
+  encoded.set_order(static_cast<std::uint32_t>(order));
+  encoded.set_idempotency_key(idempotency_key);
+  if (filter == queue::message_filter{}) return;
+  const auto& [ids, not_sender, skips_claimed, skips_delayed] = filter;
+  auto& encoded_filter = *encoded.mutable_filter();
+  for (const auto& id : ids) encoded_filter.add_ids(id);
+  encoded_filter.set_not_sender(not_sender);
+  encoded_filter.set_skips_claimed(skips_claimed);
+  encoded_filter.set_skips_delayed(skips_delayed);
 }
 
 queue::list_messages read(reader& r, const proto::list_messages& in) {
   queue::list_messages out;
-  out.limit = count(r, in.limit(), limits::list_items_max);
+  out.limit = read_count(r, in.limit(), limits::list_items_max);
   out.bytes_max = in.bytes_max();
   out.match_hidden = in.match_hidden();
   out.lifo = in.lifo();
   out.from = read(r, in.from());
-  name(r, out.from.marker);
+  read_name(r, out.from.marker);
   bounded(r, in.match_meta_size(), limits::meta_count_max);
   for (const auto& field : in.match_meta())
-    out.match_meta.emplace_back(name(r, field.name(), limits::http_target_bytes_max),
-                                name(r, field.value(), limits::http_target_bytes_max));
-  out.examine_max = count(r, in.examine_max(), limits::meta_scan_messages_max);
+    out.match_meta.emplace_back(read_name(r, field.name(), limits::http_target_bytes_max),
+                                read_name(r, field.value(), limits::http_target_bytes_max));
+  out.examine_max = read_count(r, in.examine_max(), limits::meta_scan_messages_max);
   if (in.has_taking()) out.taking = r.one_of(in.taking(), queue::take_action::remove);
   out.order = r.one_of(in.order(), queue::take_order::lifo);
-  out.idempotency_key = name(r, in.idempotency_key(), limits::idempotency_key_bytes_max);
+  out.idempotency_key = read_name(r, in.idempotency_key(), limits::idempotency_key_bytes_max);
   bounded(r, in.filter().ids_size(), limits::batch_entries_max);
-  for (const auto& id : in.filter().ids()) out.filter.ids.push_back(name(r, id));
-  out.filter.not_sender = name(r, in.filter().not_sender());
+  for (const auto& id : in.filter().ids()) out.filter.ids.push_back(read_name(r, id));
+  out.filter.not_sender = read_name(r, in.filter().not_sender());
   out.filter.skips_claimed = in.filter().skips_claimed();
   out.filter.skips_delayed = in.filter().skips_delayed();
   return out;
 }
 
-void write(proto::query& out, const queue::get_claim& in) { out.mutable_get_claim()->set_claim(in.claim.value); }
+void write(proto::query& out, const queue::get_claim& in) {
+  const auto& [claim] = in;
+  out.mutable_get_claim()->set_claim(claim.value);
+}
+
+queue::get_claim read(const proto::get_claim& in) { return {{in.claim()}}; }
 
 void write(proto::answer& out, const queue::messages_answer& in) {
-  auto& m = *out.mutable_messages();
-  for (const auto& item : in.items) write(*m.add_items(), item);
-  m.set_last(in.last.value);
-  m.set_more(in.more);
-  m.set_queue_exists(in.queue_exists);
-  if (in.revision) m.set_revision(*in.revision);
-  m.set_now_ms(in.now.ms);
-  m.set_lifo(in.lifo);
-  m.set_by_priority(in.by_priority);
-  m.set_last_priority(in.last_priority);
-  m.set_problem(static_cast<std::uint32_t>(in.problem));
-  m.set_remembered(in.remembered);
-  if (!in.claim) return;
-  m.mutable_claim()->set_renewed_ms(in.claim->renewed.ms);
-  m.mutable_claim()->set_expires_ms(in.claim->expires.ms);
+  const auto& [items, last, more, queue_exists, revision, now, lifo, by_priority, last_priority, problem, remembered,
+               claim] = in;
+  auto& encoded = *out.mutable_messages();
+  for (const auto& item : items) write(*encoded.add_items(), item);
+  encoded.set_last(last.value);
+  encoded.set_more(more);
+  encoded.set_queue_exists(queue_exists);
+  if (revision) encoded.set_revision(*revision);
+  encoded.set_now_ms(now.ms);
+  encoded.set_lifo(lifo);
+  encoded.set_by_priority(by_priority);
+  encoded.set_last_priority(last_priority);
+  encoded.set_problem(static_cast<std::uint32_t>(problem));
+  encoded.set_remembered(remembered);
+  if (!claim) return;
+  const auto& [renewed, expires] = *claim;
+  encoded.mutable_claim()->set_renewed_ms(renewed.ms);
+  encoded.mutable_claim()->set_expires_ms(expires.ms);
 }
 
 queue::messages_answer read(reader& r, const proto::messages_answer& in) {
@@ -299,13 +314,19 @@ queue::messages_answer read(reader& r, const proto::messages_answer& in) {
   return out;
 }
 
-void write(proto::query& out, const queue::get_message& in) { out.mutable_get_message()->set_id(in.id); }
+void write(proto::query& out, const queue::get_message& in) {
+  const auto& [id] = in;
+  out.mutable_get_message()->set_id(id);
+}
+
+queue::get_message read(reader& r, const proto::get_message& in) { return {read_name(r, in.id())}; }
 
 void write(proto::answer& out, const queue::message_answer& in) {
-  auto& m = *out.mutable_message();
-  if (in.item) write(*m.mutable_item(), *in.item);
-  m.set_queue_exists(in.queue_exists);
-  m.set_now_ms(in.now.ms);
+  const auto& [item, queue_exists, now] = in;
+  auto& encoded = *out.mutable_message();
+  if (item) write(*encoded.mutable_item(), *item);
+  encoded.set_queue_exists(queue_exists);
+  encoded.set_now_ms(now.ms);
 }
 
 queue::message_answer read(reader& r, const proto::message_answer& in) {

@@ -9,9 +9,10 @@ using codec::read;
 using codec::write;
 
 void write_route(proto::move_route& out, const queue::move_route& in) {
-  out.set_shard(in.shard.value);
-  out.set_revision(in.revision);
-  out.set_chosen_ms(in.chosen.ms);
+  const auto& [shard, revision, chosen] = in;
+  out.set_shard(shard.value);
+  out.set_revision(revision);
+  out.set_chosen_ms(chosen.ms);
 }
 
 queue::move_route read_route(reader& r, const proto::move_route& in) {
@@ -20,8 +21,9 @@ queue::move_route read_route(reader& r, const proto::move_route& in) {
 }
 
 void write(proto::redirected_move& out, const queue::redirected_move& in) {
-  write(*out.mutable_number(), in.number);
-  write_route(*out.mutable_route(), in.route);
+  const auto& [number, route] = in;
+  write(*out.mutable_number(), number);
+  write_route(*out.mutable_route(), route);
 }
 
 queue::redirected_move read(reader& r, const proto::redirected_move& in) {
@@ -29,34 +31,41 @@ queue::redirected_move read(reader& r, const proto::redirected_move& in) {
 }
 
 void write(proto::moved_message& out, const queue::moved_message& in) {
-  const auto& m = in.what;
-  write(*out.mutable_number(), in.number);
-  out.set_tenant(in.to.tenant);
-  out.set_queue(in.to.queue);
-  out.set_id_high(m.id.high);
-  out.set_id_low(m.id.low);
-  out.set_name(m.name);
-  out.set_body(m.body.n);
-  write(*out.mutable_attributes(), m.attributes);
-  out.set_created_ms(m.created.ms);
-  out.set_expires_ms(m.expires.ms);
-  out.set_claims(m.claims);
-  out.set_claims_total(m.claims_total);
-  out.set_revision(m.revision);
-  if (m.dead_letter) write(*out.mutable_dead_letter(), *m.dead_letter);
-  if (in.ttl) out.set_ttl_ms(ms(*in.ttl));
-  out.set_ttl_from(static_cast<std::uint32_t>(m.ttl_from));
-  out.set_ttl_restarted_ms(m.ttl_restarted.ms);
-  out.set_first_claimed_ms(m.first_claimed.ms);
-  out.set_redriven_ms(m.redriven.at.ms);
-  out.set_redrives(m.redriven.count);
-  out.set_keeps_ttl_start(in.keeps_ttl_start);
-  out.set_needs_queue(in.needs_queue);
-  out.set_delayed_until_ms(in.delayed_until.ms);
-  out.set_due_date_ms(m.due_date.ms);
-  out.set_is_copy(in.is_copy);
-  if (m.last_error) write(*out.mutable_last_error(), *m.last_error);
-  if (in.route.revision != 0) write_route(*out.mutable_route(), in.route);
+  const auto& [number, to, item, ttl, keeps_ttl_start, needs_queue, delayed_until, is_copy, route] = in;
+  write(*out.mutable_number(), number);
+  out.set_tenant(to.tenant);
+  out.set_queue(to.queue);
+  const auto& [id, position, name, body, attributes, created, expires, hidden_until, claim, claimed, claims,
+               claims_total, revision, in_ttl_order, dead_letter, ttl_from, ttl_restarted, first_claimed, last_error,
+               rerun_at, rejected, due_date, expired_claims, lateness, outlives_ttl, overrun_from, redriven] = item;
+  // The target places the message, which arrives without a claim.
+  stays_local(position, hidden_until, claim, claimed, in_ttl_order, rerun_at, rejected, expired_claims, lateness,
+              outlives_ttl, overrun_from);
+  out.set_id_high(id.high);
+  out.set_id_low(id.low);
+  out.set_name(name);
+  out.set_body(body.n);
+  write(*out.mutable_attributes(), attributes);
+  out.set_created_ms(created.ms);
+  out.set_expires_ms(expires.ms);
+  out.set_claims(claims);
+  out.set_claims_total(claims_total);
+  out.set_revision(revision);
+  if (dead_letter) write(*out.mutable_dead_letter(), *dead_letter);
+  if (ttl) out.set_ttl_ms(ms(*ttl));
+  out.set_ttl_from(static_cast<std::uint32_t>(ttl_from));
+  out.set_ttl_restarted_ms(ttl_restarted.ms);
+  out.set_first_claimed_ms(first_claimed.ms);
+  const auto& [redriven_at, redriven_count] = redriven;
+  out.set_redriven_ms(redriven_at.ms);
+  out.set_redrives(redriven_count);
+  out.set_keeps_ttl_start(keeps_ttl_start);
+  out.set_needs_queue(needs_queue);
+  out.set_delayed_until_ms(delayed_until.ms);
+  out.set_due_date_ms(due_date.ms);
+  out.set_is_copy(is_copy);
+  if (last_error) write(*out.mutable_last_error(), *last_error);
+  if (route.revision != 0) write_route(*out.mutable_route(), route);
 }
 
 queue::moved_message read(reader& r, const proto::moved_message& in) {
@@ -96,38 +105,41 @@ queue::moved_message read(reader& r, const proto::moved_message& in) {
 } // namespace
 
 void write(proto::move_number& out, const queue::move_number& in) {
-  out.set_life(in.life);
-  out.set_number(in.number);
+  const auto& [life, number] = in;
+  out.set_life(life);
+  out.set_number(number);
 }
 
 queue::move_number read(const proto::move_number& in) { return {in.life(), in.number()}; }
 
 void write(proto::query& out, const queue::list_leaving& in) {
-  auto& q = *out.mutable_list_leaving();
-  q.set_target(in.to.value);
-  write(*q.mutable_after(), in.after);
-  q.set_limit(in.limit);
-  q.set_bytes_max(in.bytes_max);
+  const auto& [to, after, limit, bytes_max] = in;
+  auto& encoded = *out.mutable_list_leaving();
+  encoded.set_target(to.value);
+  write(*encoded.mutable_after(), after);
+  encoded.set_limit(limit);
+  encoded.set_bytes_max(bytes_max);
 }
 
 queue::list_leaving read(reader& r, const proto::list_leaving& in) {
   if (in.bytes_max() > limits::move_batch_bytes_max) r.ok = false;
   return {{r.narrow<std::uint16_t>(in.target())},
           read(in.after()),
-          count(r, in.limit(), limits::move_batch_messages_max),
+          read_count(r, in.limit(), limits::move_batch_messages_max),
           in.bytes_max()};
 }
 
 void write(proto::answer& out, const queue::leaving_answer& in) {
-  auto& m = *out.mutable_leaving();
-  for (const auto& one : in.items) {
-    auto& item = *m.add_items();
+  const auto& [items, done_below, more] = in;
+  auto& encoded = *out.mutable_leaving();
+  for (const auto& one : items) {
+    auto& item = *encoded.add_items();
     write(*item.mutable_what(), one);
     item.mutable_what()->set_body(0);
     write(*item.mutable_body(), one.what.body);
   }
-  write(*m.mutable_done_below(), in.done_below);
-  m.set_more(in.more);
+  write(*encoded.mutable_done_below(), done_below);
+  encoded.set_more(more);
 }
 
 queue::leaving_answer read(reader& r, const proto::leaving_answer& in) {
@@ -147,17 +159,19 @@ queue::leaving_answer read(reader& r, const proto::leaving_answer& in) {
 }
 
 void write(proto::command& out, const queue::arrive& in) {
-  auto& c = *out.mutable_arrive();
-  c.set_source(in.from.value);
-  write(*c.mutable_done_below(), in.done_below);
-  if (in.sender) {
-    c.set_sender_time_ms(in.sender->now.ms);
-    c.set_sender_has_offset(in.sender->has_offset);
+  const auto& [from, done_below, items, sender] = in;
+  auto& encoded = *out.mutable_arrive();
+  encoded.set_source(from.value);
+  write(*encoded.mutable_done_below(), done_below);
+  if (sender) {
+    const auto& [now, has_offset] = *sender;
+    encoded.set_sender_time_ms(now.ms);
+    encoded.set_sender_has_offset(has_offset);
   }
-  for (const auto& item : in.items) write(*c.add_items(), item);
+  for (const auto& item : items) write(*encoded.add_items(), item);
 }
 
-queue::action read(reader& r, const proto::arrive& in) {
+queue::arrive read(reader& r, const proto::arrive& in) {
   queue::arrive out{{r.narrow<std::uint16_t>(in.source())}, read(in.done_below()), {}};
   if (in.sender_time_ms() > 0) out.sender = queue::source_clock{{in.sender_time_ms()}, in.sender_has_offset()};
   out.items.reserve(static_cast<std::size_t>(in.items_size()));
@@ -166,10 +180,11 @@ queue::action read(reader& r, const proto::arrive& in) {
 }
 
 void write(proto::reply& out, const queue::arrive_reply& in) {
-  auto& m = *out.mutable_arrive();
-  for (const auto problem : in.items) m.add_items(code(problem));
-  if (in.latest) write(*m.mutable_latest(), *in.latest);
-  for (const auto& move : in.redirected) write(*m.add_redirected(), move);
+  const auto& [items, latest, redirected] = in;
+  auto& encoded = *out.mutable_arrive();
+  for (const auto problem : items) encoded.add_items(write_code(problem));
+  if (latest) write(*encoded.mutable_latest(), *latest);
+  for (const auto& move : redirected) write(*encoded.add_redirected(), move);
 }
 
 queue::arrive_reply read(reader& r, const proto::arrive_reply& in) {
@@ -183,14 +198,15 @@ queue::arrive_reply read(reader& r, const proto::arrive_reply& in) {
 }
 
 void write(proto::command& out, const queue::left& in) {
-  auto& c = *out.mutable_left();
-  c.set_target(in.to.value);
-  for (const auto& n : in.numbers) write(*c.add_numbers(), n);
-  for (const auto& n : in.refused) write(*c.add_refused(), n);
-  for (const auto& move : in.redirected) write(*c.add_redirected(), move);
+  const auto& [to, numbers, refused, redirected] = in;
+  auto& encoded = *out.mutable_left();
+  encoded.set_target(to.value);
+  for (const auto& n : numbers) write(*encoded.add_numbers(), n);
+  for (const auto& n : refused) write(*encoded.add_refused(), n);
+  for (const auto& move : redirected) write(*encoded.add_redirected(), move);
 }
 
-queue::action read(reader& r, const proto::left& in) {
+queue::left read(reader& r, const proto::left& in) {
   queue::left out{{r.narrow<std::uint16_t>(in.target())}, {}};
   for (const auto& n : in.numbers()) out.numbers.push_back(read(n));
   for (const auto& n : in.refused()) out.refused.push_back(read(n));
@@ -198,10 +214,18 @@ queue::action read(reader& r, const proto::left& in) {
   return out;
 }
 
-void write(proto::command& out, const queue::begin_life& in) { out.mutable_begin_life()->set_life(in.life); }
+void write(proto::command& out, const queue::begin_life& in) {
+  const auto& [life] = in;
+  out.mutable_begin_life()->set_life(life);
+}
+
+queue::begin_life read(const proto::begin_life& in) { return {in.life()}; }
 
 void write(proto::command& out, const queue::hold_arrivals& in) {
-  out.mutable_hold_arrivals()->set_length_ms(ms(in.length));
+  const auto& [length] = in;
+  out.mutable_hold_arrivals()->set_length_ms(ms(length));
 }
+
+queue::hold_arrivals read(reader& r, const proto::hold_arrivals& in) { return {r.time(in.length_ms())}; }
 
 } // namespace burrow::codec

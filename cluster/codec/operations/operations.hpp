@@ -1,4 +1,8 @@
 // The protobuf form of the queue machine's commands, queries and results, for the log and for forwarding.
+//
+// Each writer begins with a structured binding of all members, so it does not compile once its type has another one.
+// It passes the members that it leaves out to stays_local(). Its reader follows it, and clears `reader::ok` if the
+// input is malformed or exceeds a limit. The limits of commands are checked by check_limits() instead.
 #pragma once
 
 #include "cluster/codec/operations/fields.hpp"
@@ -26,9 +30,11 @@ void write(proto::position& out, const queue::position& in);
 void write(proto::query& out, const queue::list_messages& in);
 [[nodiscard]] queue::list_messages read(reader& r, const proto::list_messages& in);
 void write(proto::query& out, const queue::get_claim& in);
+[[nodiscard]] queue::get_claim read(const proto::get_claim& in);
 void write(proto::answer& out, const queue::messages_answer& in);
 [[nodiscard]] queue::messages_answer read(reader& r, const proto::messages_answer& in);
 void write(proto::query& out, const queue::get_message& in);
+[[nodiscard]] queue::get_message read(reader& r, const proto::get_message& in);
 void write(proto::answer& out, const queue::message_answer& in);
 [[nodiscard]] queue::message_answer read(reader& r, const proto::message_answer& in);
 
@@ -41,23 +47,27 @@ void write(proto::dedupe_bounds& out, const queue::dedupe_bounds& in);
 void write(proto::condition& out, const queue::condition& in);
 [[nodiscard]] queue::condition read(const proto::condition& in);
 void write(proto::command& out, const queue::insert& in);
-[[nodiscard]] queue::action read(reader& r, const proto::insert& in);
+[[nodiscard]] queue::insert read(reader& r, const proto::insert& in);
 void write(proto::reply& out, const queue::insert_reply& in);
 [[nodiscard]] queue::insert_reply read(reader& r, const proto::insert_reply& in);
 
 // takes.cpp
 void write(proto::query& out, const queue::look& in);
+[[nodiscard]] queue::look read(reader& r, const proto::look& in);
 void write(proto::answer& out, const queue::look_answer& in);
+[[nodiscard]] queue::look_answer read(const proto::look_answer& in);
 void write(proto::command& out, const queue::take& in);
-[[nodiscard]] queue::action read(reader& r, const proto::take& in);
+[[nodiscard]] queue::take read(reader& r, const proto::take& in);
 void write(proto::reply& out, const queue::take_reply& in);
 [[nodiscard]] queue::take_reply read(reader& r, const proto::take_reply& in);
 void write(proto::command& out, const queue::renew& in);
+[[nodiscard]] queue::renew read(reader& r, const proto::renew& in);
 void write(proto::command& out, const queue::change& in);
-[[nodiscard]] queue::action read(reader& r, const proto::change& in);
+[[nodiscard]] queue::change read(reader& r, const proto::change& in);
 void write(proto::command& out, const queue::remove& in);
+[[nodiscard]] queue::remove read(const proto::remove& in);
 void write(proto::command& out, const queue::settle& in);
-[[nodiscard]] queue::action read(reader& r, const proto::settle& in);
+[[nodiscard]] queue::settle read(reader& r, const proto::settle& in);
 void write(proto::reply& out, const queue::targets_reply& in);
 [[nodiscard]] queue::targets_reply read(reader& r, const proto::targets_reply& in);
 void write(proto::command& out, const queue::unclaim& in);
@@ -67,8 +77,9 @@ void write(proto::command& out, const queue::retry_jobs&);
 
 // settings.cpp
 void write(proto::command& out, const queue::configure& in);
-[[nodiscard]] queue::action read(reader& r, const proto::configure& in);
+[[nodiscard]] queue::configure read(reader& r, const proto::configure& in);
 void write(proto::reply& out, const queue::settings_reply& in);
+[[nodiscard]] queue::settings_reply read(reader& r, const proto::settings_reply& in);
 void write(proto::query& out, const queue::get_settings&);
 void write(proto::answer& out, const queue::settings_answer& in);
 [[nodiscard]] queue::settings_answer read(reader& r, const proto::settings_answer& in);
@@ -86,30 +97,38 @@ void write(proto::query& out, const queue::list_queues& in);
 void write(proto::answer& out, const queue::queues_answer& in);
 [[nodiscard]] queue::queues_answer read(reader& r, const proto::queues_answer& in);
 void write(proto::query& out, const queue::list_tenants& in);
+[[nodiscard]] queue::list_tenants read(reader& r, const proto::list_tenants& in);
 void write(proto::query& out, const queue::tenant_total& in);
+[[nodiscard]] queue::tenant_total read(reader& r, const proto::tenant_total& in);
 void write(proto::answer& out, const queue::tenants_answer& in);
 [[nodiscard]] queue::tenants_answer read(reader& r, const proto::tenants_answer& in);
 
 // tasks.cpp
 void write(proto::command& out, const queue::purge& in);
-[[nodiscard]] queue::action read(const proto::purge& in);
+[[nodiscard]] queue::purge read(const proto::purge& in);
 void write(proto::reply& out, const queue::purge_reply& in);
+[[nodiscard]] queue::purge_reply read(const proto::purge_reply& in);
 void write(proto::command& out, const queue::redrive& in);
-[[nodiscard]] queue::action read(reader& r, const proto::redrive& in);
+[[nodiscard]] queue::redrive read(reader& r, const proto::redrive& in);
 void write(proto::command& out, const queue::cancel_task& in);
+[[nodiscard]] queue::cancel_task read(const proto::cancel_task& in);
 void write(proto::command& out, const queue::redrive_step& in);
-[[nodiscard]] queue::action read(reader& r, const proto::redrive_step& in);
+[[nodiscard]] queue::redrive_step read(reader& r, const proto::redrive_step& in);
 void write(proto::reply& out, const queue::task_reply& in);
+[[nodiscard]] queue::task_reply read(reader& r, const proto::task_reply& in);
 void write(proto::query& out, const queue::list_tasks&);
 void write(proto::answer& out, const queue::tasks_answer& in);
 [[nodiscard]] queue::tasks_answer read(reader& r, const proto::tasks_answer& in);
 void write(proto::query& out, const queue::get_task& in);
+[[nodiscard]] queue::get_task read(const proto::get_task& in);
 void write(proto::answer& out, const queue::task_answer& in);
 [[nodiscard]] queue::task_answer read(reader& r, const proto::task_answer& in);
 void write(proto::query& out, const queue::list_purges& in);
+[[nodiscard]] queue::list_purges read(reader& r, const proto::list_purges& in);
 void write(proto::answer& out, const queue::purges_answer& in);
 [[nodiscard]] queue::purges_answer read(reader& r, const proto::purges_answer& in);
 void write(proto::query& out, const queue::look_ahead& in);
+[[nodiscard]] queue::look_ahead read(const proto::look_ahead& in);
 void write(proto::answer& out, const queue::look_ahead_answer& in);
 [[nodiscard]] queue::look_ahead_answer read(reader& r, const proto::look_ahead_answer& in);
 void write(proto::query& out, const queue::names_taken& in);
@@ -125,24 +144,25 @@ void write(proto::query& out, const queue::list_leaving& in);
 void write(proto::answer& out, const queue::leaving_answer& in);
 [[nodiscard]] queue::leaving_answer read(reader& r, const proto::leaving_answer& in);
 void write(proto::command& out, const queue::arrive& in);
-[[nodiscard]] queue::action read(reader& r, const proto::arrive& in);
+[[nodiscard]] queue::arrive read(reader& r, const proto::arrive& in);
 void write(proto::reply& out, const queue::arrive_reply& in);
 [[nodiscard]] queue::arrive_reply read(reader& r, const proto::arrive_reply& in);
 void write(proto::command& out, const queue::left& in);
-[[nodiscard]] queue::action read(reader& r, const proto::left& in);
+[[nodiscard]] queue::left read(reader& r, const proto::left& in);
 void write(proto::command& out, const queue::begin_life& in);
+[[nodiscard]] queue::begin_life read(const proto::begin_life& in);
 void write(proto::command& out, const queue::hold_arrivals& in);
+[[nodiscard]] queue::hold_arrivals read(reader& r, const proto::hold_arrivals& in);
 
 // subscriptions.cpp
 void write(proto::delivery_health& out, const queue::delivery_health& in);
 [[nodiscard]] queue::delivery_health read(reader& r, const proto::delivery_health& in);
 void write(proto::command& out, const queue::subscribe& in);
-void write(proto::subscribe& out, const queue::subscribe& in);
-[[nodiscard]] queue::action read_subscribe(reader& r, const proto::subscribe& in);
 [[nodiscard]] queue::subscribe read(reader& r, const proto::subscribe& in);
 void write(proto::reply& out, const queue::subscription_reply& in);
 [[nodiscard]] queue::subscription_reply read(reader& r, const proto::subscription_reply& in);
 void write(proto::query& out, const queue::list_subscriptions& in);
+[[nodiscard]] queue::list_subscriptions read(reader& r, const proto::list_subscriptions& in);
 void write(proto::query& out, const queue::list_shard_subscriptions& in);
 [[nodiscard]] queue::list_shard_subscriptions read(reader& r, const proto::list_shard_subscriptions& in);
 void write(proto::answer& out, const queue::subscriptions_answer& in);
@@ -152,8 +172,6 @@ void write(proto::answer& out, const queue::subscriptions_answer& in);
 void write(proto::schedule_run& out, const queue::schedule_run& in);
 [[nodiscard]] queue::schedule_run read(reader& r, const proto::schedule_run& in);
 void write(proto::command& out, const queue::change_schedule& in);
-void write(proto::change_schedule& out, const queue::change_schedule& in);
-[[nodiscard]] queue::action read_schedule_change(reader& r, const proto::change_schedule& in);
 [[nodiscard]] queue::change_schedule read(reader& r, const proto::change_schedule& in);
 void write(proto::query& out, const queue::list_schedules& in);
 [[nodiscard]] queue::list_schedules read(reader& r, const proto::list_schedules& in);
@@ -167,9 +185,11 @@ void write(proto::answer& out, const queue::due_schedules_answer& in);
 // shard.cpp
 void write(proto::command& out, const queue::clock&);
 void write(proto::command& out, const queue::set_version& in);
+[[nodiscard]] queue::set_version read(reader& r, const proto::set_version& in);
 void write(proto::command& out, const queue::registry_put& in);
-[[nodiscard]] queue::action read(const proto::registry_put& in);
+[[nodiscard]] queue::registry_put read(const proto::registry_put& in);
 void write(proto::query& out, const queue::registry_get& in);
+[[nodiscard]] queue::registry_get read(reader& r, const proto::registry_get& in);
 void write(proto::answer& out, const queue::registry_answer& in);
 [[nodiscard]] queue::registry_answer read(reader& r, const proto::registry_answer& in);
 
@@ -179,9 +199,12 @@ void write(proto::command& out, const queue::command& in);
 void write(proto::query& out, const queue::query& in);
 [[nodiscard]] queue::query read(reader& r, const proto::query& in);
 void write(proto::reply& out, const queue::done_reply& in);
-void write(proto::reply& out, const queue::reply& in);
+[[nodiscard]] queue::done_reply read(reader& r, const proto::done_reply& in);
+void write(proto::reply& out, const queue::refused_reply& in);
+[[nodiscard]] queue::refused_reply read(reader& r, const proto::refused_reply& in);
+void write_reply(proto::reply& out, const queue::reply& in);
 [[nodiscard]] queue::reply read(reader& r, const proto::reply& in);
-void write(proto::answer& out, const queue::answer& in);
+void write_answer(proto::answer& out, const queue::answer& in);
 [[nodiscard]] queue::answer read(reader& r, const proto::answer& in);
 void write(proto::forward_error& out, const error& in);
 [[nodiscard]] error read(reader& r, const proto::forward_error& in);

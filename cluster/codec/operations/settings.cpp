@@ -9,6 +9,7 @@ namespace {
 using codec::read;
 using codec::write;
 
+/// The settings table lists the members. The callers write `dead_letter`.
 void write(rule_fields& out, const queue::queue_rules& in) {
   queue::each_rule([&](queue::setting which, auto member) {
     const auto& value = in.*member;
@@ -33,13 +34,14 @@ void read(reader& r, const rule_fields& in, queue::queue_rules& out) {
 }
 
 void write(proto::dead_letter_rule& out, const queue::dead_letter_rule& in) {
-  out.set_queue(in.queue);
-  out.set_shard(in.shard.value);
-  out.set_max_claims(in.max_claims);
-  out.set_expired(in.expired);
-  out.set_keeps_claims(!in.resets_claims);
-  out.set_keeps_ttl(!in.resets_ttl);
-  out.set_fallback_ttl_s(static_cast<std::uint64_t>(in.fallback_ttl_s));
+  const auto& [queue, shard, max_claims, expired, resets_claims, resets_ttl, fallback_ttl_s] = in;
+  out.set_queue(queue);
+  out.set_shard(shard.value);
+  out.set_max_claims(max_claims);
+  out.set_expired(expired);
+  out.set_keeps_claims(!resets_claims);
+  out.set_keeps_ttl(!resets_ttl);
+  out.set_fallback_ttl_s(static_cast<std::uint64_t>(fallback_ttl_s));
 }
 
 queue::dead_letter_rule read(reader& r, const proto::dead_letter_rule& in) {
@@ -54,28 +56,19 @@ queue::dead_letter_rule read(reader& r, const proto::dead_letter_rule& in) {
 }
 
 void write(proto::settings_view& out, const queue::settings& in) {
-  write(*out.mutable_rules(), in.rules);
-  for (const auto& [name, value] : in.labels) {
-    auto& label = *out.add_labels();
-    label.set_name(name);
-    label.set_value(value);
-  }
-  for (const auto& [name, value] : in.properties) {
-    auto& property = *out.add_properties();
-    property.set_name(name);
-    property.set_value(value);
-  }
-  if (in.zone) out.set_zone(*in.zone);
-  if (in.rules.dead_letter) write(*out.mutable_dead_letter(), *in.rules.dead_letter);
+  const auto& [rules, labels, zone, properties] = in;
+  write(*out.mutable_rules(), rules);
+  write_pairs(*out.mutable_labels(), labels);
+  write_pairs(*out.mutable_properties(), properties);
+  if (zone) out.set_zone(*zone);
+  if (rules.dead_letter) write(*out.mutable_dead_letter(), *rules.dead_letter);
 }
 
 queue::settings read(reader& r, const proto::settings_view& in) {
   queue::settings out;
   read(r, in.rules(), out.rules);
-  for (const auto& label : in.labels())
-    if (!out.labels.emplace(label.name(), label.value()).second) r.ok = false;
-  for (const auto& property : in.properties())
-    if (!out.properties.emplace(property.name(), property.value()).second) r.ok = false;
+  out.labels = read_pairs(r, in.labels());
+  out.properties = read_pairs(r, in.properties());
   if (in.has_zone()) out.zone = in.zone();
   if (in.has_dead_letter()) out.rules.dead_letter = read(r, in.dead_letter());
   if (!queue::is_valid(out)) r.ok = false;
@@ -83,15 +76,16 @@ queue::settings read(reader& r, const proto::settings_view& in) {
 }
 
 void write(proto::layout& out, const queue::layout& in) {
-  if (in.shards.empty()) return;
-  for (const shard_id shard : in.shards) out.add_shards(shard.value);
-  out.set_keyed(in.keyed);
-  out.set_spreads(in.spreads);
-  out.set_revision(in.revision);
-  out.set_ending(in.ending);
-  out.set_created(in.created);
-  out.set_retention_revision(in.retention_revision);
-  out.set_retention_fallback_ms(static_cast<std::uint64_t>(in.retention_fallback.count()));
+  const auto& [shards, keyed, revision, ending, created, retention_revision, retention_fallback, spreads] = in;
+  if (shards.empty()) return;
+  for (const shard_id shard : shards) out.add_shards(shard.value);
+  out.set_keyed(keyed);
+  out.set_spreads(spreads);
+  out.set_revision(revision);
+  out.set_ending(ending);
+  out.set_created(created);
+  out.set_retention_revision(retention_revision);
+  out.set_retention_fallback_ms(ms(retention_fallback));
 }
 
 queue::layout read(reader& r, const proto::layout& in) {
@@ -113,34 +107,30 @@ queue::layout read(reader& r, const proto::layout& in) {
 } // namespace
 
 void write(proto::command& out, const queue::configure& in) {
-  auto& c = *out.mutable_configure();
-  c.set_action(static_cast<std::uint32_t>(in.action));
-  c.set_applies_retention(in.applies_retention);
-  c.set_deletes_queue(in.deletes_queue);
-  for (const shard_id shard : in.new_shards) c.add_new_shards(shard.value);
-  c.set_others_blank(in.others_blank);
-  if (in.copied) write(*c.mutable_copied(), *in.copied);
-  c.set_erases_layout(in.erases_layout);
-  c.set_named(in.to.named);
-  write(*c.mutable_rules(), in.to.values.rules);
-  for (const auto& [name, value] : in.to.values.labels) {
-    auto& label = *c.add_labels();
-    label.set_name(name);
-    label.set_value(value);
-  }
-  for (const auto& [name, value] : in.to.values.properties) {
-    auto& property = *c.add_properties();
-    property.set_name(name);
-    property.set_value(value);
-  }
-  for (const auto& name : in.to.labels_erased) c.add_labels_erased(name);
-  if (in.to.values.zone) c.set_zone(*in.to.values.zone);
-  if (const auto& rule = in.to.values.rules.dead_letter) write(*c.mutable_dead_letter(), *rule);
-  if (!is_plain(in.guard)) write(*c.mutable_guard(), in.guard);
-  if (in.fallback != queue::defaults{}) write(*c.mutable_fallback(), in.fallback);
+  const auto& [action, to, guard, fallback, applies_retention, deletes_queue, new_shards, others_blank, copied,
+               erases_layout] = in;
+  auto& encoded = *out.mutable_configure();
+  encoded.set_action(static_cast<std::uint32_t>(action));
+  encoded.set_applies_retention(applies_retention);
+  encoded.set_deletes_queue(deletes_queue);
+  for (const shard_id shard : new_shards) encoded.add_new_shards(shard.value);
+  encoded.set_others_blank(others_blank);
+  if (copied) write(*encoded.mutable_copied(), *copied);
+  encoded.set_erases_layout(erases_layout);
+  const auto& [named, values, labels_erased] = to;
+  encoded.set_named(named);
+  const auto& [rules, labels, zone, properties] = values;
+  write(*encoded.mutable_rules(), rules);
+  write_pairs(*encoded.mutable_labels(), labels);
+  write_pairs(*encoded.mutable_properties(), properties);
+  for (const auto& name : labels_erased) encoded.add_labels_erased(name);
+  if (zone) encoded.set_zone(*zone);
+  if (const auto& rule = rules.dead_letter) write(*encoded.mutable_dead_letter(), *rule);
+  if (!is_plain(guard)) write(*encoded.mutable_guard(), guard);
+  if (fallback != queue::defaults{}) write(*encoded.mutable_fallback(), fallback);
 }
 
-queue::action read(reader& r, const proto::configure& in) {
+queue::configure read(reader& r, const proto::configure& in) {
   queue::configure out;
   out.action = static_cast<queue::configure_action>(r.narrow<std::uint8_t>(in.action()));
   out.applies_retention = in.applies_retention();
@@ -151,12 +141,8 @@ queue::action read(reader& r, const proto::configure& in) {
   out.erases_layout = in.erases_layout();
   out.to.named = in.named();
   read(r, in.rules(), out.to.values.rules);
-  for (const auto& label : in.labels()) {
-    if (!out.to.values.labels.emplace(label.name(), label.value()).second) r.ok = false;
-  }
-  for (const auto& property : in.properties()) {
-    if (!out.to.values.properties.emplace(property.name(), property.value()).second) r.ok = false;
-  }
+  out.to.values.labels = read_pairs(r, in.labels());
+  out.to.values.properties = read_pairs(r, in.properties());
   out.to.labels_erased.assign(in.labels_erased().begin(), in.labels_erased().end());
   if (in.has_zone()) out.to.values.zone = in.zone();
   if (in.has_dead_letter()) out.to.values.rules.dead_letter = read(r, in.dead_letter());
@@ -166,24 +152,34 @@ queue::action read(reader& r, const proto::configure& in) {
 }
 
 void write(proto::reply& out, const queue::settings_reply& in) {
-  auto& m = *out.mutable_settings();
-  m.set_problem(code(in.problem));
-  m.set_created(in.created);
-  m.set_extends_ttls(in.extends_ttls);
-  write(*m.mutable_value(), in.value);
-  m.set_revision(in.revision);
-  if (in.layout.revision != 0) write(*m.mutable_layout(), in.layout);
+  const auto& [problem, created, value, revision, layout, extends_ttls] = in;
+  auto& encoded = *out.mutable_settings();
+  encoded.set_problem(write_code(problem));
+  encoded.set_created(created);
+  encoded.set_extends_ttls(extends_ttls);
+  write(*encoded.mutable_value(), value);
+  encoded.set_revision(revision);
+  if (layout.revision != 0) write(*encoded.mutable_layout(), layout);
 }
 
-void write(proto::query& out, const queue::get_settings&) { out.mutable_get_settings(); }
+queue::settings_reply read(reader& r, const proto::settings_reply& in) {
+  return {read_code(r, in.problem()), in.created(),     read(r, in.value()), in.revision(),
+          read(r, in.layout()),       in.extends_ttls()};
+}
+
+void write(proto::query& out, const queue::get_settings&) {
+  static_assert(std::is_empty_v<queue::get_settings>);
+  out.mutable_get_settings();
+}
 
 void write(proto::answer& out, const queue::settings_answer& in) {
-  auto& m = *out.mutable_settings();
-  write(*m.mutable_value(), in.value);
-  m.set_revision(in.revision);
-  if (in.layout.revision != 0) write(*m.mutable_layout(), in.layout);
-  m.set_blank(in.blank);
-  m.set_is_deleted(in.is_deleted);
+  const auto& [value, revision, layout, blank, is_deleted] = in;
+  auto& encoded = *out.mutable_settings();
+  write(*encoded.mutable_value(), value);
+  encoded.set_revision(revision);
+  if (layout.revision != 0) write(*encoded.mutable_layout(), layout);
+  encoded.set_blank(blank);
+  encoded.set_is_deleted(is_deleted);
 }
 
 queue::settings_answer read(reader& r, const proto::settings_answer& in) {
@@ -191,8 +187,9 @@ queue::settings_answer read(reader& r, const proto::settings_answer& in) {
 }
 
 void write(proto::layout_mismatch& out, const queue::layout_mismatch& in) {
-  out.set_behind(in.problem == errc::behind);
-  write(*out.mutable_current(), in.current);
+  const auto& [problem, current] = in;
+  out.set_behind(problem == errc::behind);
+  write(*out.mutable_current(), current);
 }
 
 void write(proto::reply& out, const queue::layout_mismatch& in) { write(*out.mutable_mismatch(), in); }

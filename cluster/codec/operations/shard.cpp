@@ -5,36 +5,48 @@
 
 namespace burrow::codec {
 
-void write(proto::command& out, const queue::clock&) { out.mutable_clock(); }
-
-void write(proto::command& out, const queue::set_version& in) { out.mutable_set_version()->set_number(in.version); }
-
-void write(proto::command& out, const queue::registry_put& in) {
-  auto& c = *out.mutable_registry_put();
-  c.set_key(in.key);
-  c.set_value(in.value);
-  c.set_only_if_absent(in.only_if_absent);
-  if (in.if_hash) {
-    c.mutable_if_hash()->set_high(in.if_hash->high);
-    c.mutable_if_hash()->set_low(in.if_hash->low);
-  }
+void write(proto::command& out, const queue::clock&) {
+  static_assert(std::is_empty_v<queue::clock>);
+  out.mutable_clock();
 }
 
-queue::action read(const proto::registry_put& in) {
+void write(proto::command& out, const queue::set_version& in) {
+  const auto& [version] = in;
+  out.mutable_set_version()->set_number(version);
+}
+
+queue::set_version read(reader& r, const proto::set_version& in) {
+  // A replica that does not know the version must not apply the entries that follow.
+  if (in.number() > queue::version_supported) r.ok = false;
+  return {r.narrow<std::uint16_t>(in.number())};
+}
+
+void write(proto::command& out, const queue::registry_put& in) {
+  const auto& [key, value, only_if_absent, if_hash] = in;
+  auto& encoded = *out.mutable_registry_put();
+  encoded.set_key(key);
+  encoded.set_value(value);
+  encoded.set_only_if_absent(only_if_absent);
+  if (if_hash) write(*encoded.mutable_if_hash(), *if_hash);
+}
+
+queue::registry_put read(const proto::registry_put& in) {
   queue::registry_put out{in.key(), in.value(), in.only_if_absent(), std::nullopt};
   if (in.has_if_hash()) out.if_hash = read(in.if_hash());
   return out;
 }
 
-void write(proto::query& out, const queue::registry_get& in) { out.mutable_registry_get()->set_prefix(in.prefix); }
+void write(proto::query& out, const queue::registry_get& in) {
+  const auto& [prefix] = in;
+  out.mutable_registry_get()->set_prefix(prefix);
+}
+
+queue::registry_get read(reader& r, const proto::registry_get& in) { return {read_name(r, in.prefix())}; }
 
 void write(proto::answer& out, const queue::registry_answer& in) {
-  auto& m = *out.mutable_registry();
-  for (const auto& [key, value] : in.items) {
-    auto& item = *m.add_items();
-    item.set_name(key);
-    item.set_value(value);
-  }
+  const auto& [items] = in;
+  auto& encoded = *out.mutable_registry();
+  write_pairs(*encoded.mutable_items(), items);
 }
 
 queue::registry_answer read(reader& r, const proto::registry_answer& in) {

@@ -9,39 +9,40 @@ using codec::read;
 using codec::write;
 
 void write_options(proto::subscription_options& out, const queue::subscription_options& in) {
-  out.set_url(in.url);
-  out.set_queue(in.queue);
-  out.set_dead_letter(in.dead_letter);
-  out.set_shard(in.shard.value);
-  out.set_max_attempts(in.max_attempts);
-  out.set_format(static_cast<std::uint32_t>(in.format));
-  for (const auto& [name, value] : in.headers) {
-    auto& header = *out.add_headers();
-    header.set_name(name);
-    header.set_value(value);
-  }
-  if (in.post_data) out.set_post_data(*in.post_data);
-  out.set_dialect_options(in.dialect_options);
-  const auto& controls = in.controls;
-  if (controls.concurrency != queue::webhook_concurrency_default) out.set_concurrency(controls.concurrency);
-  if (controls.timeout_s != queue::webhook_timeout_s_default) out.set_timeout_s(controls.timeout_s);
-  out.set_max_backlog(controls.max_backlog);
-  out.set_copies_arrivals(controls.copies_arrivals);
-  out.set_sends_attributes(controls.sends_attributes);
-  out.set_sealed_headers(controls.sealed_headers);
-  if (!in.topic.filter.empty()) out.set_filter(in.topic.filter);
-  out.set_filter_scope(static_cast<std::uint32_t>(in.topic.scope));
-  out.set_enveloped(in.topic.enveloped);
-  out.set_dead_letter_shard(in.topic.dead_letter_shard.value);
-  if (!in.retry) return;
-  auto& retry = *out.mutable_retry();
-  retry.set_no_delay_retries(in.retry->no_delay_retries);
-  retry.set_min_delay_retries(in.retry->min_delay_retries);
-  retry.set_min_delay_s(in.retry->min_delay_s);
-  retry.set_max_delay_s(in.retry->max_delay_s);
-  retry.set_max_delay_retries(in.retry->max_delay_retries);
-  retry.set_backoff(static_cast<std::uint32_t>(in.retry->backoff));
-  if (in.retry->backoff_retries) retry.set_backoff_retries(*in.retry->backoff_retries);
+  const auto& [url, queue, dead_letter, shard, max_attempts, format, headers, post_data, retry, dialect_options,
+               controls, topic] = in;
+  out.set_url(url);
+  out.set_queue(queue);
+  out.set_dead_letter(dead_letter);
+  out.set_shard(shard.value);
+  out.set_max_attempts(max_attempts);
+  out.set_format(static_cast<std::uint32_t>(format));
+  write_pairs(*out.mutable_headers(), headers);
+  if (post_data) out.set_post_data(*post_data);
+  out.set_dialect_options(dialect_options);
+  const auto& [concurrency, timeout_s, max_backlog, copies_arrivals, sends_attributes, sealed_headers] = controls;
+  if (concurrency != queue::webhook_concurrency_default) out.set_concurrency(concurrency);
+  if (timeout_s != queue::webhook_timeout_s_default) out.set_timeout_s(timeout_s);
+  out.set_max_backlog(max_backlog);
+  out.set_copies_arrivals(copies_arrivals);
+  out.set_sends_attributes(sends_attributes);
+  out.set_sealed_headers(sealed_headers);
+  const auto& [filter, scope, enveloped, dead_letter_shard] = topic;
+  if (!filter.empty()) out.set_filter(filter);
+  out.set_filter_scope(static_cast<std::uint32_t>(scope));
+  out.set_enveloped(enveloped);
+  out.set_dead_letter_shard(dead_letter_shard.value);
+  if (!retry) return;
+  const auto& [no_delay_retries, min_delay_retries, min_delay_s, max_delay_s, max_delay_retries, backoff,
+               backoff_retries] = *retry;
+  auto& policy = *out.mutable_retry();
+  policy.set_no_delay_retries(no_delay_retries);
+  policy.set_min_delay_retries(min_delay_retries);
+  policy.set_min_delay_s(min_delay_s);
+  policy.set_max_delay_s(max_delay_s);
+  policy.set_max_delay_retries(max_delay_retries);
+  policy.set_backoff(static_cast<std::uint32_t>(backoff));
+  if (backoff_retries) policy.set_backoff_retries(*backoff_retries);
 }
 
 queue::subscription_options read_options(reader& r, const proto::subscription_options& in) {
@@ -77,12 +78,13 @@ queue::subscription_options read_options(reader& r, const proto::subscription_op
 }
 
 void write_attempt(proto::delivery_attempt& out, const queue::delivery_attempt& in) {
-  out.set_at_ms(in.at.ms);
-  out.set_status(in.status);
-  out.set_error(in.error);
-  out.set_duration_ms(in.duration_ms);
-  out.set_number(in.number);
-  out.set_message(in.message);
+  const auto& [at, status, error_text, duration_ms, number, message] = in;
+  out.set_at_ms(at.ms);
+  out.set_status(status);
+  out.set_error(error_text);
+  out.set_duration_ms(duration_ms);
+  out.set_number(number);
+  out.set_message(message);
 }
 
 queue::delivery_attempt read_attempt(reader& r, const proto::delivery_attempt& in) {
@@ -90,29 +92,31 @@ queue::delivery_attempt read_attempt(reader& r, const proto::delivery_attempt& i
 }
 
 void write(proto::subscription_view& out, const queue::subscription_view& in) {
-  const queue::subscription& record = in.record;
-  out.set_tenant(in.source.tenant);
-  out.set_source(in.source.queue);
-  out.set_id(record.id);
-  if (record.options != queue::subscription_options{}) write_options(*out.mutable_options(), record.options);
-  out.set_created_ms(record.created.ms);
-  out.set_ttl_ms(static_cast<std::uint64_t>(record.ttl.count()));
-  out.set_expires_ms(record.expires.ms);
-  out.set_confirmed(record.confirmed);
-  out.set_secret(record.secret);
-  out.set_previous_secret(record.previous_secret);
-  out.set_previous_secret_expires_ms(record.previous_secret_expires.ms);
-  if (record.last_attempt) write_attempt(*out.mutable_last_attempt(), *record.last_attempt);
-  out.set_revision(in.revision);
-  out.set_paused(in.paused);
-  out.set_ordered(in.ordered);
-  out.set_visible(in.visible);
-  out.set_delayed(in.delayed);
-  out.set_claimed(in.claimed);
-  for (const auto& attempt : record.recent_attempts) write_attempt(*out.add_recent_attempts(), attempt);
-  out.set_rate(in.rate);
-  if (in.rate_period_s != 1) out.set_rate_period_s(in.rate_period_s);
-  if (in.health != queue::delivery_health{}) write(*out.mutable_health(), in.health);
+  const auto& [source, record, revision, paused, ordered, visible, delayed, claimed, rate, rate_period_s, health] = in;
+  out.set_tenant(source.tenant);
+  out.set_source(source.queue);
+  const auto& [id, options, created, ttl, expires, confirmed, secret, previous_secret, previous_secret_expires,
+               last_attempt, recent_attempts] = record;
+  out.set_id(id);
+  if (options != queue::subscription_options{}) write_options(*out.mutable_options(), options);
+  out.set_created_ms(created.ms);
+  out.set_ttl_ms(ms(ttl));
+  out.set_expires_ms(expires.ms);
+  out.set_confirmed(confirmed);
+  out.set_secret(secret);
+  out.set_previous_secret(previous_secret);
+  out.set_previous_secret_expires_ms(previous_secret_expires.ms);
+  if (last_attempt) write_attempt(*out.mutable_last_attempt(), *last_attempt);
+  out.set_revision(revision);
+  out.set_paused(paused);
+  out.set_ordered(ordered);
+  out.set_visible(visible);
+  out.set_delayed(delayed);
+  out.set_claimed(claimed);
+  for (const auto& attempt : recent_attempts) write_attempt(*out.add_recent_attempts(), attempt);
+  out.set_rate(rate);
+  if (rate_period_s != 1) out.set_rate_period_s(rate_period_s);
+  if (health != queue::delivery_health{}) write(*out.mutable_health(), health);
 }
 
 queue::subscription_view read(reader& r, const proto::subscription_view& in) {
@@ -148,11 +152,12 @@ queue::subscription_view read(reader& r, const proto::subscription_view& in) {
 } // namespace
 
 void write(proto::delivery_health& out, const queue::delivery_health& in) {
-  out.set_since_ms(in.since.ms);
-  out.set_last_ms(in.last.ms);
-  out.set_failures(in.failures);
-  out.set_status(in.status);
-  out.set_is_gone(in.is_gone);
+  const auto& [since, last, failures, status, is_gone] = in;
+  out.set_since_ms(since.ms);
+  out.set_last_ms(last.ms);
+  out.set_failures(failures);
+  out.set_status(status);
+  out.set_is_gone(is_gone);
 }
 
 queue::delivery_health read(reader& r, const proto::delivery_health& in) {
@@ -164,34 +169,26 @@ queue::delivery_health read(reader& r, const proto::delivery_health& in) {
 }
 
 void write(proto::command& out, const queue::subscribe& in) {
-  auto& c = *out.mutable_subscribe();
-  write(c, in);
-  if (in.fallback != queue::defaults{}) write(*c.mutable_fallback(), in.fallback);
-}
-
-void write(proto::subscribe& out, const queue::subscribe& in) {
-  out.set_action(static_cast<std::uint32_t>(in.action));
-  out.set_id(in.id);
-  if (in.options) write_options(*out.mutable_options(), *in.options);
-  if (in.ttl) out.set_ttl_ms(static_cast<std::uint64_t>(in.ttl->count()));
-  if (in.paused) out.set_paused(*in.paused);
-  if (in.confirmed) out.set_confirmed(*in.confirmed);
-  if (in.secret) out.set_secret(*in.secret);
-  out.set_secret_overlap_ms(static_cast<std::uint64_t>(in.secret_overlap.count()));
-  if (in.attempt) write_attempt(*out.mutable_attempt(), *in.attempt);
-  out.set_if_revision(in.if_revision);
-  out.set_subscriptions_max(in.subscriptions_max);
-  for (const auto& attempt : in.attempts) write_attempt(*out.add_attempts(), attempt);
-  if (in.rate) out.set_rate(*in.rate);
-  if (in.rate_period_s) out.set_rate_period_s(*in.rate_period_s);
-  out.set_retries(in.retries);
-  if (in.resealed_previous_secret) out.set_resealed_previous_secret(*in.resealed_previous_secret);
-}
-
-queue::action read_subscribe(reader& r, const proto::subscribe& in) {
-  queue::subscribe out = read(r, in);
-  out.fallback = read(r, in.fallback());
-  return out;
+  const auto& [action, id, options, ttl, paused, confirmed, secret, secret_overlap, attempt, if_revision, fallback,
+               subscriptions_max, attempts, rate, rate_period_s, retries, resealed_previous_secret] = in;
+  auto& encoded = *out.mutable_subscribe();
+  encoded.set_action(static_cast<std::uint32_t>(action));
+  encoded.set_id(id);
+  if (options) write_options(*encoded.mutable_options(), *options);
+  if (ttl) encoded.set_ttl_ms(static_cast<std::uint64_t>(ttl->count()));
+  if (paused) encoded.set_paused(*paused);
+  if (confirmed) encoded.set_confirmed(*confirmed);
+  if (secret) encoded.set_secret(*secret);
+  encoded.set_secret_overlap_ms(ms(secret_overlap));
+  if (attempt) write_attempt(*encoded.mutable_attempt(), *attempt);
+  encoded.set_if_revision(if_revision);
+  encoded.set_subscriptions_max(subscriptions_max);
+  for (const auto& recent : attempts) write_attempt(*encoded.add_attempts(), recent);
+  if (rate) encoded.set_rate(*rate);
+  if (rate_period_s) encoded.set_rate_period_s(*rate_period_s);
+  encoded.set_retries(retries);
+  if (resealed_previous_secret) encoded.set_resealed_previous_secret(*resealed_previous_secret);
+  if (fallback != queue::defaults{}) write(*encoded.mutable_fallback(), fallback);
 }
 
 queue::subscribe read(reader& r, const proto::subscribe& in) {
@@ -212,13 +209,15 @@ queue::subscribe read(reader& r, const proto::subscribe& in) {
   if (in.has_rate_period_s()) out.rate_period_s = in.rate_period_s();
   out.retries = in.retries();
   if (in.has_resealed_previous_secret()) out.resealed_previous_secret = in.resealed_previous_secret();
+  out.fallback = read(r, in.fallback());
   return out;
 }
 
 void write(proto::reply& out, const queue::subscription_reply& in) {
-  auto& m = *out.mutable_subscription();
-  m.set_problem(code(in.problem));
-  if (in.item) write(*m.mutable_item(), *in.item);
+  const auto& [problem, item] = in;
+  auto& encoded = *out.mutable_subscription();
+  encoded.set_problem(write_code(problem));
+  if (item) write(*encoded.mutable_item(), *item);
 }
 
 queue::subscription_reply read(reader& r, const proto::subscription_reply& in) {
@@ -227,25 +226,32 @@ queue::subscription_reply read(reader& r, const proto::subscription_reply& in) {
   return out;
 }
 
-void write(proto::query& out, const queue::list_subscriptions& in) { out.mutable_list_subscriptions()->set_id(in.id); }
+void write(proto::query& out, const queue::list_subscriptions& in) {
+  const auto& [id] = in;
+  out.mutable_list_subscriptions()->set_id(id);
+}
+
+queue::list_subscriptions read(reader& r, const proto::list_subscriptions& in) { return {read_name(r, in.id())}; }
 
 void write(proto::query& out, const queue::list_shard_subscriptions& in) {
-  auto& q = *out.mutable_list_shard_subscriptions();
-  q.set_after_tenant(in.after_source.tenant);
-  q.set_after_source(in.after_source.queue);
-  q.set_after_id(in.after_id);
+  const auto& [after_source, after_id] = in;
+  auto& encoded = *out.mutable_list_shard_subscriptions();
+  encoded.set_after_tenant(after_source.tenant);
+  encoded.set_after_source(after_source.queue);
+  encoded.set_after_id(after_id);
 }
 
 queue::list_shard_subscriptions read(reader& r, const proto::list_shard_subscriptions& in) {
-  return {{name(r, in.after_tenant()), name(r, in.after_source())}, name(r, in.after_id())};
+  return {{read_name(r, in.after_tenant()), read_name(r, in.after_source())}, read_name(r, in.after_id())};
 }
 
 void write(proto::answer& out, const queue::subscriptions_answer& in) {
-  auto& m = *out.mutable_subscriptions();
-  for (const auto& item : in.items) write(*m.add_items(), item);
-  m.set_more(in.more);
-  m.set_now_ms(in.now.ms);
-  m.set_topic_revision(in.topic_revision);
+  const auto& [items, more, now, topic_revision] = in;
+  auto& encoded = *out.mutable_subscriptions();
+  for (const auto& item : items) write(*encoded.add_items(), item);
+  encoded.set_more(more);
+  encoded.set_now_ms(now.ms);
+  encoded.set_topic_revision(topic_revision);
 }
 
 queue::subscriptions_answer read(reader& r, const proto::subscriptions_answer& in) {

@@ -10,57 +10,63 @@ using codec::read;
 using codec::write;
 
 void write(proto::discard_tally& out, const queue::discard_tally& in) {
-  out.set_count(in.count);
-  out.set_last_ms(in.last.ms);
+  const auto& [count, last] = in;
+  out.set_count(count);
+  out.set_last_ms(last.ms);
 }
 
 queue::discard_tally read(const proto::discard_tally& in) { return {in.count(), {in.last_ms()}}; }
 
-void write_discards(proto::queue_summary& out, const queue::queue_summary& in) {
-  out.set_oldest_ttl_start_ms(in.next_expiry.ttl_start.ms);
-  out.set_oldest_expires_ms(in.next_expiry.expires.ms);
-  if (in.discards.empty()) return;
-  for (const auto& tally : in.discards.by_reason) write(*out.add_discards(), tally);
-  write(*out.mutable_unexpected_discards(), in.discards.unexpected);
+void write_discards(proto::queue_summary& out, const queue::discard_counts& in) {
+  const auto& [by_reason, unexpected] = in;
+  for (const auto& tally : by_reason) write(*out.add_discards(), tally);
+  write(*out.mutable_unexpected_discards(), unexpected);
 }
 
-void read_discards(const proto::queue_summary& in, queue::queue_summary& out) {
-  out.next_expiry = {{in.oldest_ttl_start_ms()}, {in.oldest_expires_ms()}};
-  auto& by_reason = out.discards.by_reason;
+queue::discard_counts read_discards(const proto::queue_summary& in) {
+  queue::discard_counts out;
   // A later release may know more reasons.
-  const int known = std::min(in.discards_size(), static_cast<int>(by_reason.size()));
-  for (int i = 0; i < known; ++i) by_reason.at(static_cast<std::size_t>(i)) = read(in.discards(i));
-  out.discards.unexpected = read(in.unexpected_discards());
+  const int known = std::min(in.discards_size(), static_cast<int>(out.by_reason.size()));
+  for (int i = 0; i < known; ++i) out.by_reason.at(static_cast<std::size_t>(i)) = read(in.discards(i));
+  out.unexpected = read(in.unexpected_discards());
+  return out;
 }
 
 void write(proto::queue_summary& out, const queue::queue_summary& in) {
-  out.set_name(in.name);
-  out.set_visible(in.visible);
-  out.set_delayed(in.delayed);
-  out.set_claimed(in.claimed);
-  out.set_moving(in.moving);
-  out.set_bytes_stored(in.bytes);
-  out.set_oldest_created_ms(in.oldest_created.ms);
-  out.set_oldest_visible_since_ms(in.oldest_visible_since.ms);
-  out.set_has_settings(in.has_settings);
-  out.set_blocked(in.blocked);
-  out.set_is_delivery_queue(in.is_delivery_queue);
-  out.set_subscriptions(in.subscriptions);
-  out.set_schedules(in.schedules);
-  out.set_rate_due_ms(in.rate_due.ms);
-  if (in.delivery != queue::delivery_health{}) codec::write(*out.mutable_delivery(), in.delivery);
-  write_discards(out, in);
-  if (in.topic) {
+  const auto& [name, visible, delayed, claimed, moving, bytes, oldest_created, oldest_visible_since, has_settings,
+               blocked, is_delivery_queue, subscriptions, partition, partitions, keyed, layout_revision, discards,
+               next_expiry, delivery, rate_due, schedules, topic] = in;
+  out.set_name(name);
+  out.set_visible(visible);
+  out.set_delayed(delayed);
+  out.set_claimed(claimed);
+  out.set_moving(moving);
+  out.set_bytes_stored(bytes);
+  out.set_oldest_created_ms(oldest_created.ms);
+  out.set_oldest_visible_since_ms(oldest_visible_since.ms);
+  out.set_has_settings(has_settings);
+  out.set_blocked(blocked);
+  out.set_is_delivery_queue(is_delivery_queue);
+  out.set_subscriptions(subscriptions);
+  out.set_schedules(schedules);
+  out.set_rate_due_ms(rate_due.ms);
+  if (delivery != queue::delivery_health{}) write(*out.mutable_delivery(), delivery);
+  if (!discards.empty()) write_discards(out, discards);
+  const auto& [ttl_start, expires] = next_expiry;
+  out.set_oldest_ttl_start_ms(ttl_start.ms);
+  out.set_oldest_expires_ms(expires.ms);
+  if (topic) {
+    const auto& [published, filtered, dropped] = *topic;
     auto& counts = *out.mutable_topic();
-    counts.set_published(in.topic->published);
-    counts.set_filtered(in.topic->filtered);
-    counts.set_dropped(in.topic->dropped);
+    counts.set_published(published);
+    counts.set_filtered(filtered);
+    counts.set_dropped(dropped);
   }
-  if (in.layout_revision == 0) return;
-  out.set_layout_revision(in.layout_revision);
-  out.set_partition(in.partition);
-  out.set_partitions(in.partitions);
-  out.set_keyed(in.keyed);
+  if (layout_revision == 0) return;
+  out.set_layout_revision(layout_revision);
+  out.set_partition(partition);
+  out.set_partitions(partitions);
+  out.set_keyed(keyed);
 }
 
 queue::queue_summary read(reader& r, const proto::queue_summary& in) {
@@ -79,8 +85,9 @@ queue::queue_summary read(reader& r, const proto::queue_summary& in) {
                            in.subscriptions()};
   out.rate_due = {in.rate_due_ms()};
   out.schedules = in.schedules();
-  if (in.has_delivery()) out.delivery = codec::read(r, in.delivery());
-  read_discards(in, out);
+  if (in.has_delivery()) out.delivery = read(r, in.delivery());
+  out.discards = read_discards(in);
+  out.next_expiry = {{in.oldest_ttl_start_ms()}, {in.oldest_expires_ms()}};
   if (in.has_topic())
     out.topic = queue::topic_counts{in.topic().published(), in.topic().filtered(), in.topic().dropped()};
   if (in.layout_revision() == 0) return out;
@@ -94,24 +101,29 @@ queue::queue_summary read(reader& r, const proto::queue_summary& in) {
 
 } // namespace
 
-void write(proto::query& out, const queue::queue_stats&) { out.mutable_queue_stats(); }
+void write(proto::query& out, const queue::queue_stats&) {
+  static_assert(std::is_empty_v<queue::queue_stats>);
+  out.mutable_queue_stats();
+}
 
 void write(proto::answer& out, const queue::stats_answer& in) {
-  auto& m = *out.mutable_stats();
-  write(*m.mutable_summary(), in.summary);
-  m.set_inserted(in.last_minute.inserted);
-  m.set_claimed(in.last_minute.claimed);
-  m.set_deleted(in.last_minute.deleted);
-  m.set_expired(in.last_minute.expired);
-  m.set_dead(in.last_minute.dead);
-  m.set_retried(in.last_minute.retried);
-  m.set_rejected(in.last_minute.rejected);
-  m.set_finished(in.last_minute.finished);
-  m.set_failed(in.last_minute.failed);
-  m.set_retrying(in.retrying);
-  m.set_uncounted_ms(static_cast<std::uint32_t>(in.uncounted.count()));
-  m.set_queue_exists(in.queue_exists);
-  m.set_now_ms(in.now.ms);
+  const auto& [summary, last_minute, queue_exists, now, retrying, uncounted] = in;
+  auto& encoded = *out.mutable_stats();
+  write(*encoded.mutable_summary(), summary);
+  const auto& [inserted, claimed, deleted, expired, dead, retried, rejected, finished, failed] = last_minute;
+  encoded.set_inserted(inserted);
+  encoded.set_claimed(claimed);
+  encoded.set_deleted(deleted);
+  encoded.set_expired(expired);
+  encoded.set_dead(dead);
+  encoded.set_retried(retried);
+  encoded.set_rejected(rejected);
+  encoded.set_finished(finished);
+  encoded.set_failed(failed);
+  encoded.set_retrying(retrying);
+  encoded.set_uncounted_ms(static_cast<std::uint32_t>(uncounted.count()));
+  encoded.set_queue_exists(queue_exists);
+  encoded.set_now_ms(now.ms);
 }
 
 queue::stats_answer read(reader& r, const proto::stats_answer& in) {
@@ -128,30 +140,33 @@ queue::stats_answer read(reader& r, const proto::stats_answer& in) {
 }
 
 void write(proto::query& out, const queue::list_queues& in) {
-  auto& q = *out.mutable_list_queues();
-  q.set_tenant(in.tenant);
-  q.set_after(in.after);
-  q.set_prefix(in.prefix);
-  q.set_limit(in.limit);
-  q.set_include_empty(in.include_empty);
-  q.set_skips_delivery_queues(in.skips_delivery_queues);
-  q.set_include_tombstones(in.include_tombstones);
-  q.set_include_discards(in.include_discards);
+  const auto& [tenant, after, prefix, limit, include_empty, skips_delivery_queues, include_tombstones,
+               include_discards] = in;
+  auto& encoded = *out.mutable_list_queues();
+  encoded.set_tenant(tenant);
+  encoded.set_after(after);
+  encoded.set_prefix(prefix);
+  encoded.set_limit(limit);
+  encoded.set_include_empty(include_empty);
+  encoded.set_skips_delivery_queues(skips_delivery_queues);
+  encoded.set_include_tombstones(include_tombstones);
+  encoded.set_include_discards(include_discards);
 }
 
 queue::list_queues read(reader& r, const proto::list_queues& in) {
-  return {name(r, in.tenant()),    name(r, in.after()),
-          name(r, in.prefix()),    count(r, in.limit(), limits::list_items_max),
-          in.include_empty(),      in.skips_delivery_queues(),
-          in.include_tombstones(), in.include_discards()};
+  return {read_name(r, in.tenant()), read_name(r, in.after()),
+          read_name(r, in.prefix()), read_count(r, in.limit(), limits::list_items_max),
+          in.include_empty(),        in.skips_delivery_queues(),
+          in.include_tombstones(),   in.include_discards()};
 }
 
 void write(proto::answer& out, const queue::queues_answer& in) {
-  auto& m = *out.mutable_queues();
-  for (const auto& item : in.items) write(*m.add_items(), item);
-  m.set_more(in.more);
-  m.set_now_ms(in.now.ms);
-  m.set_wide(in.wide);
+  const auto& [items, more, now, wide] = in;
+  auto& encoded = *out.mutable_queues();
+  for (const auto& item : items) write(*encoded.add_items(), item);
+  encoded.set_more(more);
+  encoded.set_now_ms(now.ms);
+  encoded.set_wide(wide);
 }
 
 queue::queues_answer read(reader& r, const proto::queues_answer& in) {
@@ -165,29 +180,42 @@ queue::queues_answer read(reader& r, const proto::queues_answer& in) {
 }
 
 void write(proto::query& out, const queue::list_tenants& in) {
-  auto& q = *out.mutable_list_tenants();
-  q.set_after(in.after);
-  q.set_prefix(in.prefix);
-  q.set_limit(in.limit);
-  q.set_include_empty(in.include_empty);
-  q.set_include_discards(in.include_discards);
+  const auto& [after, prefix, limit, include_empty, include_discards] = in;
+  auto& encoded = *out.mutable_list_tenants();
+  encoded.set_after(after);
+  encoded.set_prefix(prefix);
+  encoded.set_limit(limit);
+  encoded.set_include_empty(include_empty);
+  encoded.set_include_discards(include_discards);
 }
 
-void write(proto::query& out, const queue::tenant_total& in) { out.mutable_tenant_total()->set_tenant(in.tenant); }
+queue::list_tenants read(reader& r, const proto::list_tenants& in) {
+  return {read_name(r, in.after()), read_name(r, in.prefix()), read_count(r, in.limit(), limits::list_items_max),
+          in.include_empty(), in.include_discards()};
+}
+
+void write(proto::query& out, const queue::tenant_total& in) {
+  const auto& [tenant] = in;
+  out.mutable_tenant_total()->set_tenant(tenant);
+}
+
+queue::tenant_total read(reader& r, const proto::tenant_total& in) { return {read_name(r, in.tenant())}; }
 
 void write(proto::answer& out, const queue::tenants_answer& in) {
-  auto& m = *out.mutable_tenants();
-  for (const auto& one : in.items) {
-    auto& item = *m.add_items();
-    item.set_name(one.name);
-    item.set_queues(one.queues);
-    item.set_messages(one.messages);
-    item.set_bytes_stored(one.bytes);
-    item.set_subscriptions(one.subscriptions);
-    item.set_schedules(one.schedules);
+  const auto& [items, more, wide] = in;
+  auto& encoded = *out.mutable_tenants();
+  for (const auto& one : items) {
+    const auto& [name, queues, messages, bytes, subscriptions, schedules] = one;
+    auto& item = *encoded.add_items();
+    item.set_name(name);
+    item.set_queues(queues);
+    item.set_messages(messages);
+    item.set_bytes_stored(bytes);
+    item.set_subscriptions(subscriptions);
+    item.set_schedules(schedules);
   }
-  m.set_more(in.more);
-  m.set_wide(in.wide);
+  encoded.set_more(more);
+  encoded.set_wide(wide);
 }
 
 queue::tenants_answer read(reader& r, const proto::tenants_answer& in) {

@@ -8,10 +8,11 @@ namespace {
 
 template <class Message>
 void write_targets(Message& out, const std::vector<queue::target>& in) {
-  for (const auto& t : in) {
+  for (const auto& one : in) {
+    const auto& [id, guard] = one;
     auto& target = *out.add_targets();
-    target.set_id(t.id);
-    if (!is_plain(t.guard)) write(*target.mutable_guard(), t.guard);
+    target.set_id(id);
+    if (!is_plain(guard)) write(*target.mutable_guard(), guard);
   }
 }
 
@@ -25,9 +26,10 @@ std::vector<queue::target> read_targets(const Message& in) {
 template <class Fields>
 void write_moves(Fields& out, const std::vector<queue::move_key>& in) {
   for (const auto& key : in) {
+    const auto& [to, number] = key;
     auto& move = *out.Add();
-    move.set_target(key.to.value);
-    write(*move.mutable_number(), key.number);
+    move.set_target(to.value);
+    write(*move.mutable_number(), number);
   }
 }
 
@@ -42,44 +44,57 @@ std::vector<queue::move_key> read_moves(reader& r, const Fields& in) {
 } // namespace
 
 void write(proto::query& out, const queue::look& in) {
-  out.mutable_look()->set_match_hidden(in.match_hidden);
-  out.mutable_look()->set_idempotency_key(in.idempotency_key);
+  const auto& [match_hidden, idempotency_key] = in;
+  out.mutable_look()->set_match_hidden(match_hidden);
+  out.mutable_look()->set_idempotency_key(idempotency_key);
+}
+
+queue::look read(reader& r, const proto::look& in) {
+  return {in.match_hidden(), read_name(r, in.idempotency_key(), limits::idempotency_key_bytes_max)};
 }
 
 void write(proto::answer& out, const queue::look_answer& in) {
-  auto& m = *out.mutable_look();
-  m.set_maybe(in.maybe);
-  m.set_queue_exists(in.queue_exists);
-  m.set_next_visible_ms(in.next_visible.ms);
-  m.set_remembered(in.remembered);
-  m.set_has_former_keys(in.has_former_keys);
+  const auto& [maybe, queue_exists, next_visible, remembered, has_former_keys, rate_wait, allowed] = in;
+  stays_local(rate_wait, allowed); // for the leader's own waiters
+  auto& encoded = *out.mutable_look();
+  encoded.set_maybe(maybe);
+  encoded.set_queue_exists(queue_exists);
+  encoded.set_next_visible_ms(next_visible.ms);
+  encoded.set_remembered(remembered);
+  encoded.set_has_former_keys(has_former_keys);
+}
+
+queue::look_answer read(const proto::look_answer& in) {
+  return {in.maybe(), in.queue_exists(), {in.next_visible_ms()}, in.remembered(), in.has_former_keys()};
 }
 
 void write(proto::command& out, const queue::take& in) {
-  auto& c = *out.mutable_take();
-  c.set_action(static_cast<std::uint32_t>(in.action));
-  c.set_limit(in.limit);
-  c.set_bytes_max(in.bytes_max);
-  if (in.ttl) c.set_ttl_ms(ms(*in.ttl));
-  if (in.hide) c.set_hide_ms(ms(*in.hide));
-  c.set_match_hidden(in.match_hidden);
-  c.set_order(static_cast<std::uint32_t>(in.order));
-  if (in.from != queue::position{}) write(*c.mutable_from(), in.from);
-  if (in.below) c.set_below(in.below->value);
-  for (const auto p : in.only) c.add_only(p.value);
-  if (!in.idempotency_key.empty()) c.set_idempotency_key(in.idempotency_key);
-  if (in.request_hash != hash128{}) write(*c.mutable_request_hash(), in.request_hash);
-  if (in.fallback != queue::defaults{}) write(*c.mutable_fallback(), in.fallback);
-  if (in.bounds != queue::dedupe_bounds{}) write(*c.mutable_bounds(), in.bounds);
-  c.set_step(in.step);
-  c.set_attempt(in.attempt);
-  c.set_named(in.named);
-  c.set_batching(static_cast<std::uint32_t>(in.batching));
-  c.set_outlives_ttl(in.outlives_ttl);
-  c.set_grace_ms(ms(in.grace));
+  const auto& [action, limit, bytes_max, ttl, hide, match_hidden, order, from, below, only, idempotency_key,
+               request_hash, fallback, bounds, step, attempt, named, grace, batching, outlives_ttl] = in;
+  auto& encoded = *out.mutable_take();
+  encoded.set_action(static_cast<std::uint32_t>(action));
+  encoded.set_limit(limit);
+  encoded.set_bytes_max(bytes_max);
+  if (ttl) encoded.set_ttl_ms(ms(*ttl));
+  if (hide) encoded.set_hide_ms(ms(*hide));
+  encoded.set_match_hidden(match_hidden);
+  encoded.set_order(static_cast<std::uint32_t>(order));
+  if (from != queue::position{}) write(*encoded.mutable_from(), from);
+  if (below) encoded.set_below(below->value);
+  for (const auto p : only) encoded.add_only(p.value);
+  if (!idempotency_key.empty()) encoded.set_idempotency_key(idempotency_key);
+  if (request_hash != hash128{}) write(*encoded.mutable_request_hash(), request_hash);
+  if (fallback != queue::defaults{}) write(*encoded.mutable_fallback(), fallback);
+  if (bounds != queue::dedupe_bounds{}) write(*encoded.mutable_bounds(), bounds);
+  encoded.set_step(step);
+  encoded.set_attempt(attempt);
+  encoded.set_named(named);
+  encoded.set_batching(static_cast<std::uint32_t>(batching));
+  encoded.set_outlives_ttl(outlives_ttl);
+  encoded.set_grace_ms(ms(grace));
 }
 
-queue::action read(reader& r, const proto::take& in) {
+queue::take read(reader& r, const proto::take& in) {
   queue::take out;
   out.action = static_cast<queue::take_action>(r.narrow<std::uint8_t>(in.action()));
   out.limit = in.limit();
@@ -105,24 +120,27 @@ queue::action read(reader& r, const proto::take& in) {
 }
 
 void write(proto::reply& out, const queue::take_reply& in) {
-  auto& m = *out.mutable_take();
-  for (const auto& item : in.items) write(*m.add_items(), item);
-  m.set_count(in.count);
-  m.set_last(in.last.value);
-  m.set_more(in.more);
-  m.set_next_place(in.next_place.value);
-  m.set_lifo(in.lifo);
-  m.set_by_priority(in.by_priority);
-  m.set_last_priority(in.last_priority);
-  m.set_queue_exists(in.queue_exists);
-  m.set_visible_left(in.visible_left);
-  m.set_replayed(in.replayed);
-  m.set_first_count(in.first_count);
-  m.set_groups(static_cast<std::uint32_t>(in.groups));
-  if (in.max_claims) m.set_max_claims(*in.max_claims);
-  m.set_problem(code(in.problem));
-  m.set_now_ms(in.now.ms);
-  write_moves(*m.mutable_moves(), in.moves);
+  const auto& [items, count, last, more, next_place, lifo, by_priority, last_priority, queue_exists, visible_left,
+               replayed, first_count, problem, now, moves, groups, rate_wait, max_claims] = in;
+  stays_local(rate_wait); // for the leader's own timers
+  auto& encoded = *out.mutable_take();
+  for (const auto& item : items) write(*encoded.add_items(), item);
+  encoded.set_count(count);
+  encoded.set_last(last.value);
+  encoded.set_more(more);
+  encoded.set_next_place(next_place.value);
+  encoded.set_lifo(lifo);
+  encoded.set_by_priority(by_priority);
+  encoded.set_last_priority(last_priority);
+  encoded.set_queue_exists(queue_exists);
+  encoded.set_visible_left(visible_left);
+  encoded.set_replayed(replayed);
+  encoded.set_first_count(first_count);
+  encoded.set_groups(static_cast<std::uint32_t>(groups));
+  if (max_claims) encoded.set_max_claims(*max_claims);
+  encoded.set_problem(write_code(problem));
+  encoded.set_now_ms(now.ms);
+  write_moves(*encoded.mutable_moves(), moves);
 }
 
 queue::take_reply read(reader& r, const proto::take_reply& in) {
@@ -149,21 +167,27 @@ queue::take_reply read(reader& r, const proto::take_reply& in) {
 }
 
 void write(proto::command& out, const queue::renew& in) {
-  auto& c = *out.mutable_renew();
-  c.set_claim(in.claim.value);
-  c.set_hide_ms(ms(in.hide));
-  c.set_grace_ms(ms(in.grace));
+  const auto& [claim, hide, grace] = in;
+  auto& encoded = *out.mutable_renew();
+  encoded.set_claim(claim.value);
+  encoded.set_hide_ms(ms(hide));
+  encoded.set_grace_ms(ms(grace));
+}
+
+queue::renew read(reader& r, const proto::renew& in) {
+  return {{in.claim()}, r.time(in.hide_ms()), r.time(in.grace_ms())};
 }
 
 void write(proto::command& out, const queue::change& in) {
-  auto& c = *out.mutable_change();
-  write_targets(c, in.targets);
-  if (in.ttl) c.set_ttl_ms(ms(*in.ttl));
-  if (in.hide) c.set_hide_ms(ms(*in.hide));
-  if (in.due) c.set_due_ms(in.due->ms);
+  const auto& [targets, ttl, hide, due] = in;
+  auto& encoded = *out.mutable_change();
+  write_targets(encoded, targets);
+  if (ttl) encoded.set_ttl_ms(ms(*ttl));
+  if (hide) encoded.set_hide_ms(ms(*hide));
+  if (due) encoded.set_due_ms(due->ms);
 }
 
-queue::action read(reader& r, const proto::change& in) {
+queue::change read(reader& r, const proto::change& in) {
   queue::change out;
   out.targets = read_targets(in);
   if (in.has_ttl_ms()) out.ttl = r.time(in.ttl_ms());
@@ -173,24 +197,29 @@ queue::action read(reader& r, const proto::change& in) {
 }
 
 void write(proto::command& out, const queue::remove& in) {
-  write_targets(*out.mutable_remove(), in.targets);
-  out.mutable_remove()->set_gives_up(in.gives_up);
-  out.mutable_remove()->set_is_purge(in.is_purge);
+  const auto& [targets, gives_up, is_purge] = in;
+  write_targets(*out.mutable_remove(), targets);
+  out.mutable_remove()->set_gives_up(gives_up);
+  out.mutable_remove()->set_is_purge(is_purge);
 }
 
+queue::remove read(const proto::remove& in) { return {read_targets(in), in.gives_up(), in.is_purge()}; }
+
 void write(proto::command& out, const queue::settle& in) {
-  auto& command = *out.mutable_settle();
-  for (const auto& one : in.targets) {
-    auto& target = *command.add_targets();
-    target.set_id(one.id);
-    write(*target.mutable_guard(), one.guard);
-    target.set_outcome(static_cast<std::uint32_t>(one.outcome));
-    if (one.after) target.set_after_ms(ms(*one.after));
-    if (!one.error.empty()) target.set_error(one.error);
+  const auto& [targets] = in;
+  auto& encoded = *out.mutable_settle();
+  for (const auto& one : targets) {
+    const auto& [id, guard, outcome, after, error_text] = one;
+    auto& target = *encoded.add_targets();
+    target.set_id(id);
+    write(*target.mutable_guard(), guard);
+    target.set_outcome(static_cast<std::uint32_t>(outcome));
+    if (after) target.set_after_ms(ms(*after));
+    if (!error_text.empty()) target.set_error(error_text);
   }
 }
 
-queue::action read(reader& r, const proto::settle& in) {
+queue::settle read(reader& r, const proto::settle& in) {
   queue::settle out;
   for (const auto& one : in.targets()) {
     const auto after = one.has_after_ms() ? std::optional(r.time(one.after_ms())) : std::nullopt;
@@ -201,19 +230,22 @@ queue::action read(reader& r, const proto::settle& in) {
 }
 
 void write(proto::reply& out, const queue::targets_reply& in) {
-  auto& m = *out.mutable_targets();
-  for (const auto& one : in.items) {
-    auto& item = *m.add_items();
-    item.set_problem(code(one.problem));
-    if (one.item) write(*item.mutable_item(), *one.item);
-    item.set_state(static_cast<std::uint32_t>(one.state));
-    item.set_delay_ms(static_cast<std::uint64_t>(one.delay.count()));
-    item.set_caveats(one.caveats);
+  const auto& [items, queue_exists, visible_left, now, moves] = in;
+  auto& encoded = *out.mutable_targets();
+  for (const auto& one : items) {
+    const auto& [problem, item, state, delay, move, caveats] = one;
+    stays_local(move); // the leader has waited for it
+    auto& added = *encoded.add_items();
+    added.set_problem(write_code(problem));
+    if (item) write(*added.mutable_item(), *item);
+    added.set_state(static_cast<std::uint32_t>(state));
+    added.set_delay_ms(ms(delay));
+    added.set_caveats(caveats);
   }
-  m.set_queue_exists(in.queue_exists);
-  m.set_visible_left(in.visible_left);
-  m.set_now_ms(in.now.ms);
-  write_moves(*m.mutable_moves(), in.moves);
+  encoded.set_queue_exists(queue_exists);
+  encoded.set_visible_left(visible_left);
+  encoded.set_now_ms(now.ms);
+  write_moves(*encoded.mutable_moves(), moves);
 }
 
 queue::targets_reply read(reader& r, const proto::targets_reply& in) {
@@ -237,10 +269,11 @@ queue::targets_reply read(reader& r, const proto::targets_reply& in) {
 void write(proto::command& out, const queue::unclaim& in) { write(*out.mutable_unclaim(), in); }
 
 void write(proto::unclaim& out, const queue::unclaim& in) {
-  out.set_claim(in.claim.value);
-  for (const auto p : in.places) out.add_places(p.value);
-  if (!in.idempotency_key.empty()) out.set_idempotency_key(in.idempotency_key);
-  out.set_step(in.step);
+  const auto& [claim, places, idempotency_key, step] = in;
+  out.set_claim(claim.value);
+  for (const auto p : places) out.add_places(p.value);
+  if (!idempotency_key.empty()) out.set_idempotency_key(idempotency_key);
+  out.set_step(step);
 }
 
 queue::unclaim read(const proto::unclaim& in) {
@@ -249,6 +282,9 @@ queue::unclaim read(const proto::unclaim& in) {
   return out;
 }
 
-void write(proto::command& out, const queue::retry_jobs&) { out.mutable_retry_jobs(); }
+void write(proto::command& out, const queue::retry_jobs&) {
+  static_assert(std::is_empty_v<queue::retry_jobs>);
+  out.mutable_retry_jobs();
+}
 
 } // namespace burrow::codec

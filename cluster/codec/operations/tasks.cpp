@@ -12,25 +12,30 @@ using codec::read;
 using codec::write;
 
 void write(proto::task_plan& out, const queue::task_plan& in) {
-  out.set_from(in.filter.from);
-  out.set_reason(in.filter.reason);
-  for (const auto& pattern : in.filter.origins) out.add_origins(pattern);
-  if (in.older_than) out.set_older_than_ms(in.older_than->count());
-  for (const auto& part : in.parts) {
+  const auto& [filter, older_than, parts, expected, lacks_origin, part] = in;
+  const auto& [from, reason, origins] = filter;
+  out.set_from(from);
+  out.set_reason(reason);
+  for (const auto& pattern : origins) out.add_origins(pattern);
+  if (older_than) out.set_older_than_ms(older_than->count());
+  for (const auto& one : parts) {
+    const auto& [part_shard, part_from, part_until] = one;
     auto& added = *out.add_parts();
-    added.set_shard(part.shard.value);
-    added.set_from(part.from);
-    added.set_until(part.until);
+    added.set_shard(part_shard.value);
+    added.set_from(part_from);
+    added.set_until(part_until);
   }
-  out.set_expected(in.expected);
-  out.set_lacks_origin(in.lacks_origin);
-  if (!in.part) return;
-  auto& part = *out.mutable_part();
-  part.set_parent(in.part->parent.id.value);
-  part.set_date_offset_ms(in.part->date_offset.count());
-  part.set_started_ms(in.part->parent.started.ms);
-  part.set_until(in.part->until);
-  part.set_cancels(in.part->cancels);
+  out.set_expected(expected);
+  out.set_lacks_origin(lacks_origin);
+  if (!part) return;
+  const auto& [parent, until, cancels, date_offset] = *part;
+  const auto& [parent_id, parent_started] = parent;
+  auto& request = *out.mutable_part();
+  request.set_parent(parent_id.value);
+  request.set_date_offset_ms(date_offset.count());
+  request.set_started_ms(parent_started.ms);
+  request.set_until(until);
+  request.set_cancels(cancels);
 }
 
 queue::task_plan read(reader& r, const proto::task_plan& in) {
@@ -48,12 +53,14 @@ queue::task_plan read(reader& r, const proto::task_plan& in) {
 }
 
 void write(proto::part_report& out, const queue::part_report& in) {
-  out.set_shard(in.shard.value);
-  out.set_state(static_cast<std::uint32_t>(in.state));
-  out.set_task(in.progress.id.value);
-  out.set_moved(in.progress.moved);
-  out.set_skipped(in.progress.skipped);
-  out.set_failed(in.progress.failed);
+  const auto& [shard, state, progress] = in;
+  out.set_shard(shard.value);
+  out.set_state(static_cast<std::uint32_t>(state));
+  const auto& [id, moved, skipped, failed] = progress;
+  out.set_task(id.value);
+  out.set_moved(moved);
+  out.set_skipped(skipped);
+  out.set_failed(failed);
 }
 
 queue::part_report read(reader& r, const proto::part_report& in) {
@@ -63,18 +70,21 @@ queue::part_report read(reader& r, const proto::part_report& in) {
 }
 
 void write(proto::task_view& out, const queue::task_view& in) {
-  out.set_task(in.id.value);
-  out.set_state(static_cast<std::uint32_t>(in.state));
-  out.set_moved(in.moved);
-  out.set_skipped(in.skipped);
-  out.set_failed(in.failed);
-  out.set_remaining(in.remaining);
-  out.set_started_ms(in.started.ms);
-  out.set_finished_ms(in.finished.ms);
-  if (in.to) out.set_to(*in.to);
-  out.set_limit(in.limit);
-  out.set_max_per_second(in.max_per_second);
-  if (in.older_than) out.set_older_than_ms(in.older_than->count());
+  const auto& [id, state, moved, skipped, failed, remaining, started, finished, to, limit, max_per_second, older_than,
+               interrupted] = in;
+  stays_local(interrupted); // of a task in the memory of this node
+  out.set_task(id.value);
+  out.set_state(static_cast<std::uint32_t>(state));
+  out.set_moved(moved);
+  out.set_skipped(skipped);
+  out.set_failed(failed);
+  out.set_remaining(remaining);
+  out.set_started_ms(started.ms);
+  out.set_finished_ms(finished.ms);
+  if (to) out.set_to(*to);
+  out.set_limit(limit);
+  out.set_max_per_second(max_per_second);
+  if (older_than) out.set_older_than_ms(older_than->count());
 }
 
 queue::task_view read(reader& r, const proto::task_view& in) {
@@ -98,39 +108,48 @@ queue::task_view read(reader& r, const proto::task_view& in) {
 } // namespace
 
 void write(proto::command& out, const queue::purge& in) {
-  auto& c = *out.mutable_purge();
-  c.set_forget_ids(in.forget_ids);
-  c.set_unless_configured(in.unless_configured);
-  if (in.overflow) {
-    c.mutable_overflow()->set_last(in.overflow->last.value);
-    c.mutable_overflow()->set_count(in.overflow->count);
+  const auto& [forget_ids, unless_configured, overflow] = in;
+  auto& encoded = *out.mutable_purge();
+  encoded.set_forget_ids(forget_ids);
+  encoded.set_unless_configured(unless_configured);
+  if (overflow) {
+    const auto& [last, count] = *overflow;
+    encoded.mutable_overflow()->set_last(last.value);
+    encoded.mutable_overflow()->set_count(count);
   }
 }
 
-queue::action read(const proto::purge& in) {
+queue::purge read(const proto::purge& in) {
   queue::purge out{in.forget_ids(), in.unless_configured()};
   if (in.has_overflow()) out.overflow = queue::overflow_range{place{in.overflow().last()}, in.overflow().count()};
   return out;
 }
 
-void write(proto::reply& out, const queue::purge_reply& in) { out.mutable_purge()->set_count(in.count); }
-
-void write(proto::command& out, const queue::redrive& in) {
-  auto& c = *out.mutable_redrive();
-  if (in.plan) write(*c.mutable_plan(), *in.plan);
-  if (in.to) c.set_to(*in.to);
-  c.set_to_shard(in.to_shard.value);
-  c.set_needs_queue(in.needs_queue);
-  for (const auto& id : in.ids) c.add_ids(id);
-  c.set_limit(in.limit);
-  c.set_max_per_second(in.max_per_second);
-  if (in.fallback != queue::defaults{}) write(*c.mutable_fallback(), in.fallback);
-  if (!in.idempotency_key.empty()) c.set_idempotency_key(in.idempotency_key);
-  if (in.request_hash != hash128{}) write(*c.mutable_request_hash(), in.request_hash);
-  if (in.bounds != queue::dedupe_bounds{}) write(*c.mutable_bounds(), in.bounds);
+void write(proto::reply& out, const queue::purge_reply& in) {
+  const auto& [count] = in;
+  out.mutable_purge()->set_count(count);
 }
 
-queue::action read(reader& r, const proto::redrive& in) {
+queue::purge_reply read(const proto::purge_reply& in) { return {in.count()}; }
+
+void write(proto::command& out, const queue::redrive& in) {
+  const auto& [to, to_shard, ids, limit, max_per_second, idempotency_key, request_hash, fallback, bounds, needs_queue,
+               plan] = in;
+  auto& encoded = *out.mutable_redrive();
+  if (plan) write(*encoded.mutable_plan(), *plan);
+  if (to) encoded.set_to(*to);
+  encoded.set_to_shard(to_shard.value);
+  encoded.set_needs_queue(needs_queue);
+  for (const auto& id : ids) encoded.add_ids(id);
+  encoded.set_limit(limit);
+  encoded.set_max_per_second(max_per_second);
+  if (fallback != queue::defaults{}) write(*encoded.mutable_fallback(), fallback);
+  if (!idempotency_key.empty()) encoded.set_idempotency_key(idempotency_key);
+  if (request_hash != hash128{}) write(*encoded.mutable_request_hash(), request_hash);
+  if (bounds != queue::dedupe_bounds{}) write(*encoded.mutable_bounds(), bounds);
+}
+
+queue::redrive read(reader& r, const proto::redrive& in) {
   queue::redrive out;
   if (in.has_plan()) out.plan = read(r, in.plan());
   if (in.has_to()) out.to = in.to();
@@ -146,17 +165,23 @@ queue::action read(reader& r, const proto::redrive& in) {
   return out;
 }
 
-void write(proto::command& out, const queue::cancel_task& in) { out.mutable_cancel_task()->set_task(in.task.value); }
-
-void write(proto::command& out, const queue::redrive_step& in) {
-  auto& c = *out.mutable_redrive_step();
-  c.set_task(in.task.value);
-  c.set_upto(in.upto);
-  for (const auto p : in.taken) c.add_taken(p.value);
-  if (in.report) write(*c.mutable_report(), *in.report);
+void write(proto::command& out, const queue::cancel_task& in) {
+  const auto& [task] = in;
+  out.mutable_cancel_task()->set_task(task.value);
 }
 
-queue::action read(reader& r, const proto::redrive_step& in) {
+queue::cancel_task read(const proto::cancel_task& in) { return {{in.task()}}; }
+
+void write(proto::command& out, const queue::redrive_step& in) {
+  const auto& [task, upto, taken, report] = in;
+  auto& encoded = *out.mutable_redrive_step();
+  encoded.set_task(task.value);
+  encoded.set_upto(upto);
+  for (const auto p : taken) encoded.add_taken(p.value);
+  if (report) write(*encoded.mutable_report(), *report);
+}
+
+queue::redrive_step read(reader& r, const proto::redrive_step& in) {
   queue::redrive_step out{{in.task()}, in.upto(), {}};
   for (const auto p : in.taken()) out.taken.push_back({p});
   if (in.has_report()) out.report = read(r, in.report());
@@ -164,15 +189,25 @@ queue::action read(reader& r, const proto::redrive_step& in) {
 }
 
 void write(proto::reply& out, const queue::task_reply& in) {
-  out.mutable_task()->set_problem(code(in.problem));
-  write(*out.mutable_task()->mutable_task(), in.task);
+  const auto& [problem, task, replayed] = in;
+  out.mutable_task()->set_problem(write_code(problem));
+  write(*out.mutable_task()->mutable_task(), task);
+  out.mutable_task()->set_replayed(replayed);
 }
 
-void write(proto::query& out, const queue::list_tasks&) { out.mutable_list_tasks(); }
+queue::task_reply read(reader& r, const proto::task_reply& in) {
+  return {read_code(r, in.problem()), read(r, in.task()), in.replayed()};
+}
+
+void write(proto::query& out, const queue::list_tasks&) {
+  static_assert(std::is_empty_v<queue::list_tasks>);
+  out.mutable_list_tasks();
+}
 
 void write(proto::answer& out, const queue::tasks_answer& in) {
-  auto& m = *out.mutable_tasks();
-  for (const auto& item : in.items) write(*m.add_items(), item);
+  const auto& [items] = in;
+  auto& encoded = *out.mutable_tasks();
+  for (const auto& item : items) write(*encoded.add_items(), item);
 }
 
 queue::tasks_answer read(reader& r, const proto::tasks_answer& in) {
@@ -182,11 +217,17 @@ queue::tasks_answer read(reader& r, const proto::tasks_answer& in) {
   return out;
 }
 
-void write(proto::query& out, const queue::get_task& in) { out.mutable_get_task()->set_task(in.task.value); }
+void write(proto::query& out, const queue::get_task& in) {
+  const auto& [task] = in;
+  out.mutable_get_task()->set_task(task.value);
+}
+
+queue::get_task read(const proto::get_task& in) { return {{in.task()}}; }
 
 void write(proto::answer& out, const queue::task_answer& in) {
-  auto& m = *out.mutable_task();
-  if (in.item) write(*m.mutable_item(), *in.item);
+  const auto& [item] = in;
+  auto& encoded = *out.mutable_task();
+  if (item) write(*encoded.mutable_item(), *item);
 }
 
 queue::task_answer read(reader& r, const proto::task_answer& in) {
@@ -196,21 +237,28 @@ queue::task_answer read(reader& r, const proto::task_answer& in) {
 }
 
 void write(proto::query& out, const queue::list_purges& in) {
-  auto& q = *out.mutable_list_purges();
-  q.set_tenant(in.of.tenant);
-  q.set_queue(in.of.queue);
-  q.set_after(in.after);
+  const auto& [of, after] = in;
+  auto& encoded = *out.mutable_list_purges();
+  encoded.set_tenant(of.tenant);
+  encoded.set_queue(of.queue);
+  encoded.set_after(after);
+}
+
+queue::list_purges read(reader& r, const proto::list_purges& in) {
+  return {{read_name(r, in.tenant()), read_name(r, in.queue())}, read_name(r, in.after(), 3 * limits::name_bytes_max)};
 }
 
 void write(proto::answer& out, const queue::purges_answer& in) {
-  auto& m = *out.mutable_purges();
-  for (const auto& one : in.items) {
-    auto& item = *m.add_items();
-    item.set_tenant(one.queue.tenant);
-    item.set_queue(one.queue.queue);
-    write(*item.mutable_task(), one.task);
+  const auto& [items, next] = in;
+  auto& encoded = *out.mutable_purges();
+  for (const auto& one : items) {
+    const auto& [queue, task] = one;
+    auto& item = *encoded.add_items();
+    item.set_tenant(queue.tenant);
+    item.set_queue(queue.queue);
+    write(*item.mutable_task(), task);
   }
-  m.set_next(in.next);
+  encoded.set_next(next);
 }
 
 queue::purges_answer read(reader& r, const proto::purges_answer& in) {
@@ -220,19 +268,27 @@ queue::purges_answer read(reader& r, const proto::purges_answer& in) {
   return out;
 }
 
-void write(proto::query& out, const queue::look_ahead& in) { out.mutable_look_ahead()->set_task(in.task.value); }
+void write(proto::query& out, const queue::look_ahead& in) {
+  const auto& [task] = in;
+  out.mutable_look_ahead()->set_task(task.value);
+}
+
+queue::look_ahead read(const proto::look_ahead& in) { return {{in.task()}}; }
 
 void write(proto::answer& out, const queue::look_ahead_answer& in) {
-  auto& m = *out.mutable_look_ahead();
-  m.set_runs(in.runs);
-  m.set_upto(in.upto);
-  for (const auto& one : in.ask) {
-    auto& item = *m.add_ask();
-    item.set_place(one.at.value);
-    item.set_name(one.name);
-    item.set_tenant(one.to.tenant);
-    item.set_queue(one.to.queue);
-    item.set_shard(one.shard.value);
+  const auto& [runs, upto, ask, call] = in;
+  stays_local(call); // the leader sends it itself
+  auto& encoded = *out.mutable_look_ahead();
+  encoded.set_runs(runs);
+  encoded.set_upto(upto);
+  for (const auto& one : ask) {
+    const auto& [at, name, to, shard] = one;
+    auto& item = *encoded.add_ask();
+    item.set_place(at.value);
+    item.set_name(name);
+    item.set_tenant(to.tenant);
+    item.set_queue(to.queue);
+    item.set_shard(shard.value);
   }
 }
 
@@ -246,21 +302,23 @@ queue::look_ahead_answer read(reader& r, const proto::look_ahead_answer& in) {
 }
 
 void write(proto::query& out, const queue::names_taken& in) {
-  auto& q = *out.mutable_names_taken();
-  for (const auto& name : in.names) q.add_names(name);
+  const auto& [names] = in;
+  auto& encoded = *out.mutable_names_taken();
+  for (const auto& name : names) encoded.add_names(name);
 }
 
 queue::names_taken read(reader& r, const proto::names_taken& in) {
   queue::names_taken out;
   bounded(r, in.names_size(), limits::move_batch_messages_max);
-  for (const auto& one : in.names()) out.names.push_back(name(r, one));
+  for (const auto& one : in.names()) out.names.push_back(read_name(r, one));
   return out;
 }
 
 void write(proto::answer& out, const queue::names_answer& in) {
-  auto& m = *out.mutable_names();
-  for (const bool taken : in.taken) m.add_taken(taken);
-  for (const shard_id shard : in.other_partitions) m.add_other_partitions(shard.value);
+  const auto& [taken, other_partitions] = in;
+  auto& encoded = *out.mutable_names();
+  for (const bool is_taken : taken) encoded.add_taken(is_taken);
+  for (const shard_id shard : other_partitions) encoded.add_other_partitions(shard.value);
 }
 
 queue::names_answer read(reader& r, const proto::names_answer& in) {

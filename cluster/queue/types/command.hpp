@@ -431,6 +431,7 @@ struct insert_reply {
   errc problem = errc::ok; ///< of the request as a whole (batch_rejected, dedupe_full, ...)
   bool replayed = false;   ///< answered from the idempotency key
   std::uint64_t dropped = 0; ///< older messages that made room (overflow)
+  bool operator==(const insert_reply&) const = default;
 };
 
 struct take_reply {
@@ -453,6 +454,7 @@ struct take_reply {
   duration rate_wait{0}; ///< if only the rate holds messages back: until it allows the next. Never forwarded
   /// Of the dead-letter rule, or 0 without one. Absent if there are no items, or if the leader is older than 0.4.0.
   std::optional<std::uint16_t> max_claims{};
+  bool operator==(const take_reply&) const = default;
 };
 
 /// What a `settle` has made of a message. Stored and forwarded: never renumber.
@@ -467,6 +469,7 @@ struct target_result {
   duration delay{0};              ///< if it is delayed
   std::optional<move_key> move{}; ///< if it is dead and leaves for another shard. Neither kept nor forwarded
   std::uint8_t caveats = 0;       ///< of `change` and `remove`
+  bool operator==(const target_result&) const = default;
 };
 struct targets_reply {
   std::vector<target_result> items;
@@ -474,15 +477,18 @@ struct targets_reply {
   bool visible_left = false;
   instant now;
   std::vector<move_key> moves; ///< as in take_reply
+  bool operator==(const targets_reply&) const = default;
 };
 
 struct purge_reply {
   std::uint64_t count = 0; ///< messages that were there; 0: the queue did not exist
+  bool operator==(const purge_reply&) const = default;
 };
 struct done_reply {
   errc problem = errc::ok;
   bool changed = false;
   std::string value; ///< registry_put: the value now in force
+  bool operator==(const done_reply&) const = default;
 };
 
 struct settings_reply {
@@ -492,12 +498,14 @@ struct settings_reply {
   std::uint64_t revision = 0; ///< 0 = there are none
   queue::layout layout{};     ///< now
   bool extends_ttls = false;  ///< it has raised default_ttl for the stored messages too. Not kept for a retry
+  bool operator==(const settings_reply&) const = default;
 };
 
 struct task_reply {
   errc problem = errc::ok;
   task_view task; ///< now; when replayed: as it was made
   bool replayed = false; ///< answered from the idempotency key
+  bool operator==(const task_reply&) const = default;
 };
 /// For each item: ok (it is here, now or since an earlier time), queue_not_found (it is refused permanently), moved
 /// (it belongs to another shard), or why it has to come again.
@@ -506,12 +514,14 @@ struct arrive_reply {
   /// For a command from shard 0 without items: the highest number that a restore has delivered. 0.2.0 leaves it unset.
   std::optional<move_number> latest{};
   std::vector<redirected_move> redirected{}; ///< one for each item that is `moved`
+  bool operator==(const arrive_reply&) const = default;
 };
 
 /// To a command with a request id, whatever it is: nothing was done by it. session_lost: it may have been done before,
 /// and what it was answered is forgotten. busy: the gateway has too many that are not answered.
 struct refused_reply {
   errc problem = errc::session_lost;
+  bool operator==(const refused_reply&) const = default;
 };
 
 using reply =

@@ -29,24 +29,32 @@ struct list_messages {
   take_order order = take_order::queue_default;
   std::string idempotency_key; ///< of the claim that this looks for; if it is remembered nothing else is looked for
   message_filter filter{};
+  bool operator==(const list_messages&) const = default;
 };
 /// A named claim and the messages that it still holds. Answer: messages_answer, with `claim` if it exists.
 struct get_claim {
   claim_id claim;
+  bool operator==(const get_claim&) const = default;
 };
 /// GET on one message.
 struct get_message {
   std::string id;
+  bool operator==(const get_message&) const = default;
 };
 /// ~stats, queue show.
-struct queue_stats {};
+struct queue_stats {
+  bool operator==(const queue_stats&) const = default;
+};
 /// Whether a take would find something: read before a claim is proposed, so that an empty take is never logged.
 struct look {
   bool match_hidden = false;
   std::string idempotency_key{}; ///< of the claim: one that is remembered is something to find
+  bool operator==(const look&) const = default;
 };
 /// ~settings.
-struct get_settings {};
+struct get_settings {
+  bool operator==(const get_settings&) const = default;
+};
 /// GET on an account: its queues on this shard, in byte order.
 struct list_queues {
   tenant_id tenant;
@@ -57,6 +65,7 @@ struct list_queues {
   bool skips_delivery_queues = false;
   bool include_tombstones = false; ///< also tombstones, and queues that are ending
   bool include_discards = false;   ///< also queues that have only counts of discarded or published messages
+  bool operator==(const list_queues&) const = default;
 };
 /// GET on /v1.0: tenants with messages on this shard, in byte order.
 struct list_tenants {
@@ -65,26 +74,33 @@ struct list_tenants {
   std::uint32_t limit = 1000;
   bool include_empty = false;    ///< also tenants whose queues have only settings
   bool include_discards = false; ///< also tenants with counts of discarded messages
+  bool operator==(const list_tenants&) const = default;
 };
 /// What one tenant holds on this shard, as its record says: one item, or none.
 struct tenant_total {
   tenant_id tenant;
+  bool operator==(const tenant_total&) const = default;
 };
 struct registry_get {
   std::string prefix;
+  bool operator==(const registry_get&) const = default;
 };
 
 /// ~tasks: the last ones of the queue, newest first.
-struct list_tasks {};
+struct list_tasks {
+  bool operator==(const list_tasks&) const = default;
+};
 /// ~tasks/{task}.
 struct get_task {
   task_id task;
+  bool operator==(const get_task&) const = default;
 };
 
 /// The purges of the queues whose home is this shard, by queue and then oldest first (version_task_parts).
 struct list_purges {
   queue_ref of;      ///< an empty queue name = all queues of the tenant; an empty tenant = all queues
   std::string after; ///< `next` of the previous page
+  bool operator==(const list_purges&) const = default;
 };
 
 // Asked by a leader of itself or of another shard's leader, to drive moves (cluster/replica).
@@ -95,14 +111,17 @@ struct list_leaving {
   move_number after;
   std::uint32_t limit = limits::move_batch_messages_max;
   std::uint64_t bytes_max = limits::move_batch_bytes_max; ///< stop before the bodies pass this, but list at least one
+  bool operator==(const list_leaving&) const = default;
 };
 /// What the next step of a task would move, and whose names its destination, on another shard, must be asked for.
 struct look_ahead {
   task_id task;
+  bool operator==(const look_ahead&) const = default;
 };
 /// Which of these names messages of the queue have.
 struct names_taken {
   std::vector<std::string> names;
+  bool operator==(const names_taken&) const = default;
 };
 
 struct query {
@@ -113,11 +132,13 @@ struct query {
                    list_subscriptions, list_shard_subscriptions, list_purges, list_schedules, list_due_schedules>>
       what;
   std::uint64_t revision = 0; ///< as in a command
+  bool operator==(const query&) const = default;
 };
 
 struct claim_view {
   instant renewed; ///< or created
   instant expires;
+  bool operator==(const claim_view&) const = default;
 };
 struct messages_answer {
   std::vector<message> items;
@@ -132,11 +153,13 @@ struct messages_answer {
   errc problem = errc::ok;     ///< queue_paused, invalid_cursor, when taking
   bool remembered = false;     ///< the claim with this key was made before
   std::optional<claim_view> claim{}; ///< of get_claim
+  bool operator==(const messages_answer&) const = default;
 };
 struct message_answer {
   std::optional<message> item;
   bool queue_exists = false;
   instant now;
+  bool operator==(const message_answer&) const = default;
 };
 struct queue_summary {
   std::string name;
@@ -156,6 +179,7 @@ struct queue_summary {
   instant rate_due{};         ///< when the queue's rate allows the next message; no_instant = now, or it has no rate
   std::uint32_t schedules = 0;
   std::optional<topic_counts> topic{}; ///< set if it is a topic
+  bool operator==(const queue_summary&) const = default;
 };
 struct stats_answer {
   queue_summary summary;
@@ -164,6 +188,7 @@ struct stats_answer {
   instant now;
   std::uint64_t retrying = 0; ///< delayed messages that have a last error
   duration uncounted{0};      ///< the part of the last minute before this leader began to count
+  bool operator==(const stats_answer&) const = default;
 };
 struct look_answer {
   bool maybe = false; ///< false: surely nothing to take at `now`
@@ -175,24 +200,29 @@ struct look_answer {
   // For a queue with a rate. Never forwarded.
   duration rate_wait{0};     ///< as in take_reply; `next_visible` is then the end of that time
   std::uint64_t allowed = 0; ///< how many messages can be taken now
+  bool operator==(const look_answer&) const = default;
 };
 struct queues_answer {
   std::vector<queue_summary> items;
   bool more = false;
   instant now;
   bool wide = false; ///< the account has had a partitioned queue, so any shard may hold something of it
+  bool operator==(const queues_answer&) const = default;
 };
 struct tenant_summary {
   tenant_id name;
   std::uint64_t queues = 0, messages = 0, bytes = 0, subscriptions = 0, schedules = 0;
+  bool operator==(const tenant_summary&) const = default;
 };
 struct tenants_answer {
   std::vector<tenant_summary> items;
   bool more = false;
   bool wide = false; ///< of tenant_total: as in queues_answer
+  bool operator==(const tenants_answer&) const = default;
 };
 struct registry_answer {
   std::vector<std::pair<std::string, std::string>> items;
+  bool operator==(const registry_answer&) const = default;
 };
 
 struct settings_answer {
@@ -201,28 +231,34 @@ struct settings_answer {
   queue::layout layout{};
   bool blank = false; ///< of a partitioned queue: this partition has no message, and remembers no key, producer or id
   bool is_deleted = false; ///< it does not exist, and records/deleted_queues.hpp has its name. From version 8
+  bool operator==(const settings_answer&) const = default;
 };
 
 struct tasks_answer {
   std::vector<task_view> items;
+  bool operator==(const tasks_answer&) const = default;
 };
 struct task_answer {
   std::optional<task_view> item;
+  bool operator==(const task_answer&) const = default;
 };
 
 struct purges_answer {
   struct item {
     queue_ref queue;
     task_view task;
+    bool operator==(const item&) const = default;
   };
   std::vector<item> items; ///< at most purges_page_max; may be empty before the end
   std::string next;        ///< empty = this is the last page
+  bool operator==(const purges_answer&) const = default;
 };
 
 struct leaving_answer {
   std::vector<moved_message> items; ///< `what.body` is where the body lies here
   move_number done_below;           ///< for `arrive`
   bool more = false;
+  bool operator==(const leaving_answer&) const = default;
 };
 struct look_ahead_answer {
   bool runs = false;     ///< false: the task has no step to do
@@ -232,6 +268,7 @@ struct look_ahead_answer {
     std::string name;
     queue_ref to;
     shard_id shard;
+    bool operator==(const named&) const = default;
   };
   std::vector<named> ask; ///< at most limits::move_batch_messages_max
   /// The next step needs a part_report, which the response to this request gives.
@@ -239,12 +276,15 @@ struct look_ahead_answer {
     shard_id shard;
     std::optional<command> change; ///< nothing: send get_task for `part`
     task_id part;
+    bool operator==(const part_call&) const = default;
   };
   std::optional<part_call> call{}; ///< never forwarded: only the shard's own leader asks
+  bool operator==(const look_ahead_answer&) const = default;
 };
 struct names_answer {
   std::vector<bool> taken; ///< one for each name
   std::vector<shard_id> other_partitions{}; ///< they may have the names too (version_arrivals)
+  bool operator==(const names_answer&) const = default;
 };
 
 using answer = large_variant<std::variant<messages_answer, message_answer, stats_answer, look_answer, queues_answer,

@@ -107,11 +107,13 @@ struct list_schedules {
   std::string after{};
   std::uint32_t limit = schedules_page_max;
   bool with_messages = false;
+  bool operator==(const list_schedules&) const = default;
 };
 struct schedules_answer {
   std::vector<schedule> items{};
   bool more = false; ///< `items` is then not empty
   instant now{};
+  bool operator==(const schedules_answer&) const = default;
 };
 
 struct due_schedule {
@@ -119,15 +121,18 @@ struct due_schedule {
   std::string name{};
   instant at{};
   std::uint64_t revision = 0;
+  bool operator==(const due_schedule&) const = default;
 };
 /// A page of the shard's schedules that need the leader now, earliest first. Names no queue.
 struct list_due_schedules {
   instant after{}; ///< with `after_revision`: the last item of the previous page
   std::uint64_t after_revision = 0;
+  bool operator==(const list_due_schedules&) const = default;
 };
 struct due_schedules_answer {
   std::vector<due_schedule> items{}; ///< at most schedules_page_max
   bool more = false;                 ///< `items` is then not empty
+  bool operator==(const due_schedules_answer&) const = default;
 };
 
 [[nodiscard]] bool is_valid(const schedule_timing& timing);

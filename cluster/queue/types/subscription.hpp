@@ -197,22 +197,26 @@ struct subscription_reply {
   /// After a creation or change: as it is now. With subscription_exists: the one that has the target. When a retry is
   /// answered after the subscription was deleted, only its source and id are set.
   std::optional<subscription_view> item{};
+  bool operator==(const subscription_reply&) const = default;
 };
 
 /// The subscriptions of a queue, ordered by id. Expired ones are left out.
 struct list_subscriptions {
   std::string id{}; ///< only this one; empty = all
+  bool operator==(const list_subscriptions&) const = default;
 };
 /// A page of all subscriptions on a shard, ordered by tenant, source and id. Names no queue.
 struct list_shard_subscriptions {
   queue_ref after_source{}; ///< with `after_id`: the last item of the previous page; empty = from the start
   std::string after_id{};
+  bool operator==(const list_shard_subscriptions&) const = default;
 };
 struct subscriptions_answer {
   std::vector<subscription_view> items{}; ///< at most subscriptions_per_topic_max
   bool more = false;                      ///< of list_shard_subscriptions; `items` is then not empty
   instant now{};
   std::uint64_t topic_revision = 0; ///< of list_subscriptions: that of the settings if the queue is a topic, or else 0
+  bool operator==(const subscriptions_answer&) const = default;
 };
 
 [[nodiscard]] inline std::string delivery_queue_name(std::string_view source, std::string_view id) {

@@ -25,14 +25,27 @@ struct frames {
             duration{static_cast<std::int64_t>(chance.below(150'000))}};
   }
   /// As many as a command may index.
-  std::vector<shared_bytes> bodies() {
+  const std::vector<shared_bytes> bodies = [this] {
     std::vector<shared_bytes> out;
     for (int i = 0; i < 32; ++i) out.emplace_back(some_bytes(chance, 40));
     return out;
-  }
+  }();
+  /// Its items describe `bodies`, as they do after decoding.
   queue::command command() {
     commands.begin_entry();
-    return commands.next();
+    auto out = commands.next();
+    if (auto* const insert = std::get_if<queue::insert>(&out.what))
+      for (auto& item : insert->items) {
+        const bool has_body = item.refused == errc::ok;
+        item.body_size = has_body ? static_cast<std::uint32_t>(bodies.at(item.body).size()) : 0;
+        item.body_hash = has_body ? hash_of(bodies.at(item.body).view()) : hash128{};
+      }
+    if (auto* const arrive = std::get_if<queue::arrive>(&out.what))
+      for (auto& item : arrive->items) {
+        const auto body = bodies.at(item.what.body.n).view();
+        item.what.body = {{}, item.what.body.n, static_cast<std::uint32_t>(body.size()), hash_of(body)};
+      }
+    return out;
   }
   /// Nothing if the command is none of a client's.
   std::optional<operation> an_operation() {
@@ -48,13 +61,14 @@ struct frames {
     if (chance.chance(600)) {
       const auto c = command();
       out.queue = c.queue;
+      out.retry_id = c.request;
       std::visit(adopt, c.what);
     } else {
       const auto q = some_query(chance);
       out.queue = q.queue;
       std::visit(adopt, q.what);
     }
-    out.bodies = bodies();
+    out.bodies = bodies;
     out.want_bodies = chance.chance(500);
     out.wait = duration{static_cast<std::int64_t>(chance.below(120'000))};
     out.by_ref_above = static_cast<std::uint32_t>(chance.below(3) * 512);
@@ -65,15 +79,16 @@ struct frames {
     if (chance.chance(300)) out.layout_revision = chance.between(1, 1000), out.from_zone = "zone-b";
     return fits ? std::optional(out) : std::nullopt;
   }
-  std::string ask() {
+  asked ask() {
     switch (chance.below(8)) {
-    case 0: return encode_ask(head(), asked_withdraw{});
-    case 1: return encode_ask(head(), proposal{{}, command(), bodies(), chance.chance(500)});
-    case 2: case 3: return encode_ask(head(), question{{}, some_query(chance), chance.chance(500)});
-    default: const auto made = an_operation(); return made ? encode_ask(head(), *made) : ask();
+    case 0: return {head(), asked_withdraw{}};
+    case 1: return {head(), proposal{{}, command(), bodies, chance.chance(500)}};
+    case 2:
+    case 3: return {head(), question{{}, some_query(chance), chance.chance(500)}};
+    default: const auto made = an_operation(); return made ? asked{head(), std::make_shared<operation>(*made)} : ask();
     }
   }
-  std::string tell() {
+  told tell() {
     const auto port = static_cast<std::uint32_t>(chance.between(1, 0xFFFFFFFF));
     const result_head head{port, chance.next(), {chance.next()}, "z"};
     const bool fails = chance.chance(200);
@@ -82,12 +97,12 @@ struct frames {
     case 0: {
       reply_effect out{{}, some_reply(chance), some_bodies(chance, 3)};
       if (fails) out.outcome = why;
-      return encode_result(head, out);
+      return {head, out};
     }
     case 1: {
       answer_effect out{{}, some_answer(chance), some_bodies(chance, 3)};
       if (fails) out.outcome = why;
-      return encode_result(head, out);
+      return {head, out};
     }
     default: {
       operation_result out{why, some_bodies(chance, 3), chance.below(9)};
@@ -98,13 +113,14 @@ struct frames {
       else if (!fails) std::visit(adopt, some_answer(chance));
       if (chance.chance(300)) out.claimed_before.push_back({{7}, {{1}, {2}}, "key", 2});
       out.step = static_cast<std::uint32_t>(chance.below(4));
-      return encode_result(head, out);
+      out.is_polled = chance.chance(500);
+      return {head, std::make_shared<operation_result>(out)};
     }
     }
   }
 };
 
-std::string encode_again(const asked& a) {
+std::string encode_frame(const asked& a) {
   return std::visit(
     [&]<class T>(const T& what) {
       if constexpr (std::is_same_v<T, std::shared_ptr<operation>>) return encode_ask(a.head, *what);
@@ -112,13 +128,59 @@ std::string encode_again(const asked& a) {
     },
     a.what);
 }
-std::string encode_again(const told& t) {
+std::string encode_frame(const told& t) {
   return std::visit(
     [&]<class T>(const T& what) {
       if constexpr (std::is_same_v<T, std::shared_ptr<operation_result>>) return encode_result(t.head, *what);
       else return encode_result(t.head, what);
     },
     t.what);
+}
+
+// These compare the members that are forwarded.
+
+template <class T>
+bool same_on_wire(const T& a, const T& b) {
+  if constexpr (std::equality_comparable<T>)
+    return a == b;
+  else
+    return std::is_empty_v<T>;
+}
+bool same_on_wire(const error& a, const error& b) {
+  return std::tie(a.code, a.cause, a.context) == std::tie(b.code, b.cause, b.context);
+}
+bool same_on_wire(const proposal& a, const proposal& b) {
+  return std::tie(a.what, a.bodies, a.want_bodies) == std::tie(b.what, b.bodies, b.want_bodies);
+}
+bool same_on_wire(const question& a, const question& b) { return a.what == b.what && a.want_bodies == b.want_bodies; }
+template <queue::one_of<reply_effect, answer_effect> T>
+bool same_on_wire(const T& a, const T& b) {
+  if (a.bodies != b.bodies || a.outcome.ok() != b.outcome.ok()) return false;
+  return a.outcome ? *a.outcome == *b.outcome : same_on_wire(a.outcome.error(), b.outcome.error());
+}
+
+template <class Variant>
+bool same_alternative(const Variant& a, const Variant& b);
+
+bool same_on_wire(const std::shared_ptr<operation>& a, const std::shared_ptr<operation>& b) {
+  const auto members = [](const operation& x) {
+    return std::tuple(x.queue, x.retry_id, x.bodies, x.want_bodies, x.wait, x.in_steps, x.steps_limit,
+                      x.known_revisions, x.waiter_slot != nullptr, x.by_ref_above, x.shard, x.layout_revision,
+                      x.from_zone);
+  };
+  return members(*a) == members(*b) && same_alternative(a->what, b->what);
+}
+bool same_on_wire(const std::shared_ptr<operation_result>& a, const std::shared_ptr<operation_result>& b) {
+  const auto members = [](const operation_result& x) {
+    return std::tie(x.bodies, x.waiters, x.claimed_before, x.step, x.is_polled);
+  };
+  return members(*a) == members(*b) && same_alternative(a->what, b->what);
+}
+
+template <class Variant>
+bool same_alternative(const Variant& a, const Variant& b) {
+  const auto equals_b = [&]<class T>(const T& value) { return same_on_wire(value, std::get<T>(b)); };
+  return a.index() == b.index() && std::visit(equals_b, a);
 }
 
 errc refused(const operation& what) {
@@ -132,17 +194,21 @@ TEST_CASE("random questions and outcomes of every kind survive the wire") {
   frames f(4711);
   std::array<std::size_t, 4> kinds{};
   for (int i = 0; i < 4000; ++i) {
-    const auto bytes = f.ask();
+    const auto request = f.ask();
+    const auto bytes = encode_frame(request);
     CHECK_FALSE(port_told(bytes));
     const auto got = decode_ask(bytes);
     REQUIRE_MESSAGE(got.ok(), "question " << i << ": " << got.error().context);
-    CHECK(encode_again(*got) == bytes);
+    CHECK(got->head == request.head);
+    CHECK(same_alternative(got->what, request.what));
     CHECK(asked_by(bytes) == got->head);
     ++kinds[got->what.index()];
-    const auto answer = f.tell();
+    const auto response = f.tell();
+    const auto answer = encode_frame(response);
     const auto told = decode_result(answer);
     REQUIRE_MESSAGE(told.ok(), "outcome " << i << ": " << told.error().context);
-    CHECK(encode_again(*told) == answer);
+    CHECK(told->head == response.head);
+    CHECK(same_alternative(told->what, response.what));
     CHECK(port_told(answer) == told->head.port);
     CHECK_FALSE(decode_ask(answer).ok());
     CHECK_FALSE(decode_result(bytes).ok());
@@ -153,14 +219,14 @@ TEST_CASE("random questions and outcomes of every kind survive the wire") {
 TEST_CASE("a cut or changed frame is refused or is another sound one, and nothing crashes") {
   frames f(7);
   for (int i = 0; i < 4000; ++i) {
-    auto bytes = f.chance.chance(500) ? f.ask() : f.tell();
+    auto bytes = f.chance.chance(500) ? encode_frame(f.ask()) : encode_frame(f.tell());
     for (auto n = f.chance.between(1, 3); n > 0 && !bytes.empty(); --n) {
       if (f.chance.chance(300)) bytes.resize(f.chance.below(bytes.size()));
       else bytes[f.chance.below(bytes.size())] = static_cast<char>(f.chance.next());
     }
     (void)port_told(bytes);
-    if (const auto got = decode_ask(bytes)) CHECK(decode_ask(encode_again(*got)).ok());
-    if (const auto got = decode_result(bytes)) CHECK(decode_result(encode_again(*got)).ok());
+    if (const auto got = decode_ask(bytes)) CHECK(decode_ask(encode_frame(*got)).ok());
+    if (const auto got = decode_result(bytes)) CHECK(decode_result(encode_frame(*got)).ok());
   }
 }
 

@@ -31,6 +31,9 @@ struct drawing {
     out.traceparent = text();
     out.tracestate = text();
     if (yes()) out.persistent = yes();
+    out.original_id = text();
+    out.copy_hops = digit();
+    if (yes()) out.topic = topic_origin{"news", {number(), number()}, {number(), number()}, text(), digit()};
     return out;
   }
   message a_message() {
@@ -40,6 +43,8 @@ struct drawing {
     out.name = text();
     out.body = {{number()}, small(), static_cast<std::uint32_t>(chance.below(1 << 20)), {chance.next(), chance.next()}};
     out.attributes = attributes();
+    out.attributes.trailer_bytes = out.body.size / 2;
+    out.expired_claims = digit();
     out.created = time();
     out.expires = time();
     out.hidden_until = time();
@@ -76,6 +81,7 @@ struct drawing {
     });
     if (yes()) out.rules.dead_letter = dead_letter_rule{"dead", shard(), 3, yes(), yes(), yes(), 17};
     if (yes()) out.labels.emplace("team", "blue");
+    if (yes()) out.properties.emplace("policy", text());
     if (yes()) out.zone = "b";
     return out;
   }
@@ -85,12 +91,17 @@ struct drawing {
     if (yes()) out.to = text();
     return out;
   }
+  delivery_health health() { return {time(), time(), digit(), 503, yes()}; }
   queue_summary summary() {
     queue_summary out{text(), number(), number(), number(), number(), number(),
                       time(), time(),   yes(),    number(), yes(),    small()};
     if (yes()) return out;
     out.discards.by_reason.at(small() % discard_reason_names.size()) = out.discards.unexpected = {7, time()};
     out.next_expiry = {time(), time()};
+    out.delivery = health();
+    out.rate_due = time();
+    out.schedules = small();
+    if (yes()) out.topic = topic_counts{number(), number(), number()};
     out.partition = digit();
     out.partitions = 12;
     out.keyed = 3;
@@ -100,7 +111,7 @@ struct drawing {
   layout a_layout() {
     if (yes()) return {};
     if (yes()) return {.shards = {shard()}, .revision = 1 + number()};
-    return {{shard(), {300}, {1024}}, 2, 1 + number(), yes(), number(), number(), duration{small()}};
+    return {{shard(), {300}, {1024}}, 2, 1 + number(), yes(), number(), number(), duration{small()}, yes() ? 4U : 0U};
   }
   layout_mismatch mismatch() { return {yes() ? errc::moved : errc::behind, a_layout()}; }
   subscription_view a_subscription() {
@@ -109,7 +120,23 @@ struct drawing {
     if (yes()) options.post_data = text();
     subscription record{text(), options, time(), duration{small()}, time(), yes(), text(), text(), time(), {}};
     if (yes()) record.last_attempt = delivery_attempt{time(), 503, text()};
-    return {{text(), text()}, record, number(), yes(), yes(), number(), number(), number()};
+    if (yes()) record.recent_attempts.push_back({time(), 200, text(), small(), small(), text()});
+    return {{text(), text()}, record,   number(), yes(),       yes(),   number(),
+            number(),         number(), small(),  1 + small(), health()};
+  }
+  schedule a_schedule() {
+    schedule out{{text(), text()}, text(), number(), {.every_s = 60}, yes(),   yes(),
+                 time(),           time(), time(),   time(),          number()};
+    if (yes()) out.timing = {"0 * * * *", "UTC"};
+    if (yes()) out.last = schedule_attempt{time(), time(), text()};
+    if (yes()) out.message = schedule_message{text(), small(), attributes()};
+    out.is_held = yes();
+    out.is_bulk_hold = yes();
+    return out;
+  }
+  stats_answer stats() {
+    const activity minute{number(), number(), number(), number(), number(), number(), number(), number(), number()};
+    return {summary(), minute, yes(), time(), number(), duration{small()}};
   }
   position from() {
     position out;
@@ -129,7 +156,12 @@ struct drawing {
     kept.dead_letter = m.dead_letter;
     kept.redriven = m.redriven;
     kept.ttl_from = m.ttl_from, kept.ttl_restarted = m.ttl_restarted, kept.first_claimed = m.first_claimed;
+    kept.last_error = m.last_error;
+    kept.due_date = time();
     m = kept;
+    out.delayed_until = time();
+    out.is_copy = yes();
+    if (yes()) out.route = {shard(), 1 + number(), time()};
     out.keeps_ttl_start = yes();
     out.needs_queue = yes();
     if (yes()) out.ttl = duration{static_cast<std::int64_t>(small())};
@@ -156,7 +188,7 @@ query some_query(random& chance) {
   drawing d{chance};
   query out{{"t" + d.text(), "q" + d.text()}, queue_stats{}, d.yes() ? d.number() : 0};
   const auto limit = static_cast<std::uint32_t>(chance.below(257));
-  switch (chance.below(18)) {
+  switch (chance.below(20)) {
   case 0: {
     list_messages list;
     list.limit = limit;
@@ -189,6 +221,8 @@ query some_query(random& chance) {
   case 14: out.what = list_subscriptions{d.text()}; break;
   case 15: out.what = list_shard_subscriptions{{d.text(), d.text()}, d.text()}; break;
   case 16: out.what = list_purges{{d.text(), d.text()}, d.text()}; break;
+  case 17: out.what = list_schedules{d.text(), d.text(), limit, d.yes()}; break;
+  case 18: out.what = list_due_schedules{d.time(), d.number()}; break;
   default: out.what = names_taken{{d.text(), d.text()}};
   }
   return out;
@@ -196,39 +230,51 @@ query some_query(random& chance) {
 
 reply some_reply(random& chance) {
   drawing d{chance};
-  switch (chance.below(10)) {
+  switch (chance.below(11)) {
   case 0: {
     insert_reply out{{}, d.problem(), d.yes(), d.number()};
     for (auto n = chance.below(4); n > 0; --n)
-      out.items.push_back({static_cast<insert_status>(chance.below(4)), d.problem(), {chance.next(), chance.next()},
-                           d.text(), {d.number()}, d.number(), d.time(),
-                           duration{static_cast<std::int64_t>(d.small())}});
+      out.items.push_back({static_cast<insert_status>(chance.below(4)),
+                           d.problem(),
+                           {chance.next(), chance.next()},
+                           d.text(),
+                           {d.number()},
+                           d.number(),
+                           d.time(),
+                           duration{static_cast<std::int64_t>(d.small())},
+                           d.digit()});
     return out;
   }
   case 1:
-    return take_reply{d.messages(), d.number(), {d.number()}, d.yes(), {d.number()}, d.yes(), d.yes(), d.digit(),
-                      d.yes(), d.yes(), d.yes(), d.number(), d.problem(), d.time(), d.moves()};
+    return take_reply{d.messages(), d.number(), {d.number()}, d.yes(),
+                      {d.number()}, d.yes(),    d.yes(),      d.digit(),
+                      d.yes(),      d.yes(),    d.yes(),      d.number(),
+                      d.problem(),  d.time(),   d.moves(),    static_cast<group_mode>(chance.below(3)),
+                      {},           d.digit()};
   case 2: {
     targets_reply out{{}, d.yes(), d.yes(), d.time(), d.moves()};
     for (auto n = chance.below(4); n > 0; --n) {
-      out.items.push_back({d.problem(), std::nullopt});
+      out.items.push_back(
+          {d.problem(), {}, static_cast<settled_state>(chance.below(5)), duration{d.small()}, {}, d.digit()});
       if (d.yes()) out.items.back().item = d.a_message();
     }
     return out;
   }
   case 3: return purge_reply{d.number()};
   case 4: return done_reply{d.problem(), d.yes(), d.text(100)};
-  case 5: return settings_reply{d.problem(), d.yes(), d.a_setting(), d.number(), d.a_layout()};
-  case 6: return task_reply{d.problem(), d.task()};
+  case 5: return settings_reply{d.problem(), d.yes(), d.a_setting(), d.number(), d.a_layout(), d.yes()};
+  case 6: return task_reply{d.problem(), d.task(), d.yes()};
   case 7: return subscription_reply{d.problem(), d.yes() ? std::optional(d.a_subscription()) : std::nullopt};
   case 8: return d.mismatch();
-  default: return arrive_reply{{d.problem(), errc::moved}, {}, {{{1, 2}, {{3}, 4, {5}}}}};
+  case 9: return refused_reply{d.problem()};
+  default:
+    return arrive_reply{{d.problem(), errc::moved}, move_number{d.number(), d.number()}, {{{1, 2}, {{3}, 4, {5}}}}};
   }
 }
 
 answer some_answer(random& chance) {
   drawing d{chance};
-  switch (chance.below(16)) {
+  switch (chance.below(18)) {
   case 0: {
     messages_answer out{d.messages(), {d.number()}, d.yes(), d.yes(), std::nullopt, d.time(), d.yes(), d.yes(),
                         d.digit(), d.problem(), d.yes()};
@@ -241,13 +287,13 @@ answer some_answer(random& chance) {
     if (d.yes()) out.item = d.a_message();
     return out;
   }
-  case 2:
-    return stats_answer{d.summary(), {d.number(), d.number(), d.number(), d.number(), d.number()}, d.yes(), d.time()};
-  case 3: return look_answer{d.yes(), d.yes(), d.time(), d.yes()};
+  case 2: return d.stats();
+  case 3: return look_answer{d.yes(), d.yes(), d.time(), d.yes(), d.yes()};
   case 4: return queues_answer{{d.summary(), d.summary()}, d.yes(), d.time(), d.yes()};
-  case 5: return tenants_answer{{{d.text(), d.number(), d.number(), d.number()}}, d.yes(), d.yes()};
+  case 5:
+    return tenants_answer{{{d.text(), d.number(), d.number(), d.number(), d.number(), d.number()}}, d.yes(), d.yes()};
   case 6: return registry_answer{{{d.text(), d.text(100)}, {d.text(), d.text()}}};
-  case 7: return settings_answer{d.a_setting(), d.number(), d.a_layout(), d.yes()};
+  case 7: return settings_answer{d.a_setting(), d.number(), d.a_layout(), d.yes(), d.yes()};
   case 8: return tasks_answer{{d.task(), d.task()}};
   case 9: {
     task_answer out;
@@ -257,13 +303,15 @@ answer some_answer(random& chance) {
   case 10: return leaving_answer{{d.moved(), d.moved()}, {d.number(), d.number()}, d.yes()};
   case 11:
     return look_ahead_answer{d.yes(), d.number(), {{{d.number()}, d.text(), {d.text(), d.text()}, d.shard()}}};
-  case 12: return subscriptions_answer{{d.a_subscription(), d.a_subscription()}, d.yes(), d.time()};
+  case 12: return subscriptions_answer{{d.a_subscription(), d.a_subscription()}, d.yes(), d.time(), d.number()};
   case 13: return d.mismatch();
   case 14: {
     auto purge = d.task();
     purge.older_than = duration{chance.below(1000)};
     return purges_answer{{{{d.text(), d.text()}, purge}}, d.text()};
   }
+  case 15: return schedules_answer{{d.a_schedule(), d.a_schedule()}, d.yes(), d.time()};
+  case 16: return due_schedules_answer{{{{d.text(), d.text()}, d.text(), d.time(), d.number()}}, d.yes()};
   default: return names_answer{{d.yes(), d.yes(), d.yes()}, {{2}, {7}}};
   }
 }
