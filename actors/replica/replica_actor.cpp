@@ -2,6 +2,7 @@
 
 #include "actors/common/node_limits.hpp"
 #include "actors/replica/replica_shell.hpp"
+#include "cluster/queue/types/replies.hpp"
 #include "actors/replica/shared_insert_allowance.hpp"
 #include "cluster/queue/types/operation_traits.hpp"
 
@@ -150,6 +151,8 @@ errc replica_shell::refused() const {
 void replica_shell::take_in(const clock_reading& at, const shard_work& with, proposal& p) {
   auto why = refused();
   if (why == errc::ok && disk_.stop) why = errc::no_space;
+  if (why == errc::no_space && std::holds_alternative<queue::insert>(p.what.what))
+    core_->note_refusal(at, p.what.queue, queue::room_limit::disk);
   if (why == errc::ok && writer_.busy) why = errc::busy;
   // A retry may already be stored, so it needs its real result.
   if (why == errc::ok && writer_.under_pressure && !p.what.request.again && adds_bodies(p.what.what) &&
@@ -256,7 +259,10 @@ void replica_shell::propose(const clock_reading& at, const caf::actor& from,
     // The message that it would replace may be in another partition.
     if (auto noop = fruitless(at, p); noop && std::holds_alternative<queue::layout_mismatch>(*noop))
       return answer(std::move(*noop));
-    return answer(maker ? refused_maker(what, refused) : queue::reply{refused_reply(*insert)});
+    if (maker) return answer(refused_maker(what, refused));
+    queue::reply refusal = refused_reply(*insert);
+    if (queue::lacked_room(refusal)) core_->note_refusal(at, p.what.queue, queue::room_limit::account);
+    return answer(std::move(refusal));
   }
   if (maker) set_bounds(what, maker->fallback);
   p.from = callers_.add({from, p.from, account, *share});

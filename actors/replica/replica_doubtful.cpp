@@ -61,7 +61,11 @@ void replica_shell::decide(doubtful_proposal& d, const answer_effect& read) {
   auto& replies = callers_.results_for(d.from).replies;
   if (!read.outcome) return replies.push_back({d.what.from, read.outcome.error(), {}});
   const auto at = now();
-  if (auto made = fruitless(at, d.what)) return replies.push_back({d.what.from, std::move(*made), {}});
+  if (auto made = fruitless(at, d.what)) {
+    if (const auto* const inserted = std::get_if<queue::insert_reply>(&*made))
+      core_->note_refusal(at, d.what.what.queue, inserted->refused_by);
+    return replies.push_back({d.what.from, std::move(*made), {}});
+  }
   propose(at, d.from, d.account, d.queue_exists, d.what);
   flush_later();
 }

@@ -18,6 +18,7 @@ struct replica_status {
   term in;
   log_index last, committed, applied, first; ///< of the log
   std::uint64_t entries_applied = 0, commands_applied = 0, applies_abandoned = 0;
+  std::uint64_t inserts_refused = 0; ///< for lack of room, while it led
   std::size_t waiting_proposals = 0, inflight_commands = 0, inflight_bytes = 0, overlay_bytes = 0;
   std::uint64_t moving = 0, moves_left = 0, arrivals_resent = 0; ///< move_counts
   instant shard_time;

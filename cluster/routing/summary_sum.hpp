@@ -31,6 +31,7 @@ inline void add_stats(queue::stats_answer& total, const queue::stats_answer& mor
   add_summary(total.summary, more.summary);
   total.last_minute += more.last_minute;
   total.retrying += more.retrying;
+  total.setbacks += more.setbacks;
   total.uncounted = std::max(total.uncounted, more.uncounted);
   total.queue_exists = total.queue_exists || more.queue_exists;
   total.now = std::max(total.now, more.now);

@@ -204,7 +204,8 @@ queue::insert read(reader& r, const proto::insert& in) {
 }
 
 void write(proto::reply& out, const queue::insert_reply& in) {
-  const auto& [items, problem, replayed, dropped] = in;
+  const auto& [items, problem, replayed, dropped, refused_by] = in;
+  stays_local(refused_by); // the leader has counted it
   auto& encoded = *out.mutable_insert();
   for (const auto& one : items) {
     const auto& [status, item_problem, id, name, position, revision, expires, ttl, caveats] = one;

@@ -99,6 +99,18 @@ queue::queue_summary read(reader& r, const proto::queue_summary& in) {
   return out;
 }
 
+void write(proto::setback_counts& out, const queue::setback_counts& in) {
+  const auto& [failed, failed_twice, released, released_for] = in;
+  out.set_failed(failed);
+  out.set_failed_twice(failed_twice);
+  out.set_released(released);
+  out.set_released_for_ms(ms(released_for));
+}
+
+queue::setback_counts read(reader& r, const proto::setback_counts& in) {
+  return {in.failed(), in.failed_twice(), in.released(), r.time(in.released_for_ms())};
+}
+
 } // namespace
 
 void write(proto::query& out, const queue::queue_stats&) {
@@ -107,10 +119,11 @@ void write(proto::query& out, const queue::queue_stats&) {
 }
 
 void write(proto::answer& out, const queue::stats_answer& in) {
-  const auto& [summary, last_minute, queue_exists, now, retrying, uncounted] = in;
+  const auto& [summary, last_minute, queue_exists, now, retrying, uncounted, setbacks] = in;
   auto& encoded = *out.mutable_stats();
   write(*encoded.mutable_summary(), summary);
-  const auto& [inserted, claimed, deleted, expired, dead, retried, rejected, finished, failed] = last_minute;
+  const auto& [inserted, claimed, deleted, expired, dead, retried, rejected, finished, failed, abandoned, refused_by] =
+      last_minute;
   encoded.set_inserted(inserted);
   encoded.set_claimed(claimed);
   encoded.set_deleted(deleted);
@@ -120,6 +133,9 @@ void write(proto::answer& out, const queue::stats_answer& in) {
   encoded.set_rejected(rejected);
   encoded.set_finished(finished);
   encoded.set_failed(failed);
+  encoded.set_abandoned(abandoned);
+  encoded.set_refused_by(refused_by);
+  write(*encoded.mutable_setbacks(), setbacks);
   encoded.set_retrying(retrying);
   encoded.set_uncounted_ms(static_cast<std::uint32_t>(uncounted.count()));
   encoded.set_queue_exists(queue_exists);
@@ -130,13 +146,16 @@ queue::stats_answer read(reader& r, const proto::stats_answer& in) {
   // A leader of 0.4.0 does not count attempts. Its nearest counts lack only the claims that ended without an outcome.
   const std::uint64_t finished = in.has_finished() ? in.finished() : in.deleted();
   const std::uint64_t failed = in.has_failed() ? in.failed() : in.retried() + in.rejected();
+  // A leader of 0.5.0 knows only the jobs that wait to retry.
+  const auto setbacks = in.has_setbacks() ? read(r, in.setbacks()) : queue::setback_counts{.failed = in.retrying()};
   return {read(r, in.summary()),
           {in.inserted(), in.claimed(), in.deleted(), in.expired(), in.dead(), in.retried(), in.rejected(), finished,
-           failed},
+           failed, in.abandoned(), static_cast<std::uint8_t>(in.refused_by())},
           in.queue_exists(),
           {in.now_ms()},
           in.retrying(),
-          duration{in.uncounted_ms()}};
+          duration{in.uncounted_ms()},
+          setbacks};
 }
 
 void write(proto::query& out, const queue::list_queues& in) {

@@ -261,13 +261,7 @@ insert_reply put_scheduled(work& txn, queue_state& queue, const insert& command,
   return out;
 }
 
-} // namespace
-
-void not_stored(work& w, const insert_item& item) {
-  if (item.refused == errc::ok) w.body_gone(body_of(w, item));
-}
-
-insert_reply run(work& w, queue_state& q, const insert& what) {
+insert_reply put_request(work& w, queue_state& q, const insert& what) {
   if (const errc problem = check_audience(w, q, what); problem != errc::ok || !w.ok()) {
     insert_reply refused;
     refuse(w, what, problem, refused);
@@ -306,6 +300,27 @@ insert_reply run(work& w, queue_state& q, const insert& what) {
     remember(w, q, key, what.request_hash, to_remember(out));
   else
     release(w, q, key);
+  return out;
+}
+
+/// The room_limit behind the problem of an item, or 0. `queue` is as the command has left it.
+std::uint8_t limit_behind(errc problem, const queue_record& queue, const insert& command) {
+  if (problem == errc::quota_exceeded) return room_limit::account;
+  if (problem == errc::dedupe_full) return room_limit::deduplication;
+  if (problem != errc::queue_full) return 0;
+  const std::uint64_t needed = queue.messages() + (command.atomic ? command.items.size() : 1);
+  return needed > size_limits_of(queue, command.fallback).messages ? room_limit::max_messages : room_limit::max_bytes;
+}
+
+} // namespace
+
+void not_stored(work& w, const insert_item& item) {
+  if (item.refused == errc::ok) w.body_gone(body_of(w, item));
+}
+
+insert_reply run(work& txn, queue_state& queue, const insert& command) {
+  insert_reply out = put_request(txn, queue, command);
+  for (const auto& item : out.items) out.refused_by |= limit_behind(item.problem, queue.record, command);
   return out;
 }
 

@@ -12,6 +12,7 @@
 #include "cluster/queue/commands/sweep.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/commands/takes/named_claims.hpp"
+#include "cluster/queue/commands/takes/attempts.hpp"
 #include "cluster/queue/commands/walk.hpp"
 #include "cluster/queue/records/deleted_queues.hpp"
 #include "cluster/queue/records/discards.hpp"
@@ -207,6 +208,7 @@ answer read_queue(work& w, queue_state& q, const queue_stats&) {
   }
   if (const duration wait = rate_wait(q.record, w.now()); wait.count() > 0) a.summary.rate_due = w.now() + wait;
   a.retrying = q.record.retrying;
+  a.setbacks = setbacks_of(w, q);
   a.queue_exists = q.exists();
   return a;
 }

@@ -6,6 +6,7 @@
 #include "cluster/queue/commands/size_limits.hpp"
 #include "cluster/queue/commands/subscriptions/upkeep.hpp"
 #include "cluster/queue/commands/sweep.hpp"
+#include "cluster/queue/commands/takes/attempts.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/commands/takes/named_claims.hpp"
 #include "cluster/queue/commands/takes/outcomes.hpp"
@@ -101,7 +102,11 @@ targets_reply run(work& w, queue_state& q, const change& what) {
 targets_reply run(work& w, queue_state& q, const remove& what) {
   const auto reason = what.gives_up ? removal_reason::given_up : removal_reason::deleted;
   return each(w, q, what, errc::ok, [&](held& h, const target& one, targets_reply&) {
-    if (!what.is_purge && (h.item().claimed || one.guard.receipt)) ++(what.gives_up ? q.did.failed : q.did.finished);
+    const bool ends_attempt = !what.is_purge && (h.item().claimed || one.guard.receipt);
+    if (ends_attempt && what.gives_up)
+      note_failed(w, q, h.item());
+    else if (ends_attempt)
+      note_finished(q);
     // A receipt acknowledges only the body that was claimed.
     if (is_replaced(h.item()) && one.guard.receipt)
       rerun(w, q, h);

@@ -257,6 +257,7 @@ void erase_message(work& txn, queue_state& queue, const held& loaded) {
   unindex_name(txn, queue, loaded.now);
   if (has_foreign_id(item)) txn.state().erase(key::id(record.number, item.id), encode_place(item.place));
   count_message(record, loaded.now, -1);
+  record.setbacks.erase(item.place);
   txn.state().erase(key::message(record.number, item.place), loaded.stored);
   queue.changed = true;
 }

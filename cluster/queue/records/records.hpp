@@ -30,6 +30,7 @@
 // Numbers are big endian. Names have no byte below 0x20, so 0x00 sorts before all of them.
 #pragma once
 
+#include "cluster/queue/records/setbacks.hpp"
 #include "cluster/queue/types/discard_counts.hpp"
 #include "cluster/queue/types/layout.hpp"
 #include "cluster/queue/types/message.hpp"
@@ -238,6 +239,7 @@ struct queue_record {
   queue_discards discards;
   queue_rate rate;
   queue_schedules schedules;
+  queue_setbacks setbacks;
   bool operator==(const queue_record&) const = default;
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] bool has_settings() const { return settings_revision != 0; }

@@ -9,7 +9,7 @@ namespace {
 /// A layout, discards, a rate and a part in subscriptions are optional. The last starts with a role, which is never a
 /// marker.
 constexpr std::uint8_t layout_marker = 0x80, discards_marker = 0x81, rate_marker = 0x82, schedules_marker = 0x83,
-                       retrying_marker = 0x84, topic_marker = 0x85;
+                       retrying_marker = 0x84, topic_marker = 0x85, setbacks_marker = 0x86;
 /// Replaces discards_marker if the section has the count of `subscription_deleted`, from machine version 7.
 constexpr std::uint8_t discards_7_marker = 0x8e;
 constexpr std::uint8_t layout_ends = 1, layout_has_spreads = 2;
@@ -192,6 +192,16 @@ bool read_accounting_fields(byte_reader& in, queue_record& record) {
   return spares_delays <= (record.retention.is_running() ? 2 : 0) && has_accounting_fields(record);
 }
 
+void write_setbacks(byte_writer& out, const queue_setbacks& setbacks) {
+  out.u8(setbacks_marker);
+  setbacks.write(out);
+}
+
+bool read_setbacks(byte_reader& in, queue_setbacks& setbacks) {
+  static_cast<void>(in.u8());
+  return setbacks.read(in);
+}
+
 } // namespace
 
 void write_version_5_fields(byte_writer& out, const queue_record& x) {
@@ -211,6 +221,7 @@ void write_version_5_fields(byte_writer& out, const queue_record& x) {
   if (x.incarnation.topic != topic_counts{}) write_topic_counts(out, x.incarnation.topic);
   if (has_plain_upkeep(x)) write_plain_upkeep(out, x.fanout.upkeep);
   if (x.retention.began != no_instant) write_ttl_raise(out, x.retention);
+  if (!x.setbacks.empty()) write_setbacks(out, x.setbacks);
   if (x.fanout.is_used()) write_fanout(out, x.fanout);
 }
 
@@ -226,6 +237,7 @@ bool read_version_5_fields(byte_reader& in, queue_record& x) {
   if (is_next(in, topic_marker) && !read_topic_counts(in, x.incarnation.topic)) return false;
   if (is_next(in, upkeep_marker) && !read_plain_upkeep(in, x.fanout.upkeep)) return false;
   if (is_next(in, ttl_raise_marker) && !read_ttl_raise(in, x.retention)) return false;
+  if (is_next(in, setbacks_marker) && !read_setbacks(in, x.setbacks)) return false;
   return !in.ok() || in.left() == 0 || read_fanout(in, x.fanout);
 }
 

@@ -1,4 +1,4 @@
-// The end of a queue's record: the fields that machine versions 5 to 7 added. Private to records.cpp.
+// The end of a queue's record: the fields that machine version 5 and later ones added. Private to records.cpp.
 #pragma once
 
 #include "cluster/queue/records/records.hpp"
@@ -17,7 +17,7 @@ namespace burrow::queue {
 [[nodiscard]] inline bool has_version_5_fields(const queue_record& x) {
   return x.retention != retention_change{} || x.incarnation != queue_incarnation{} || x.fanout.is_used() ||
          x.partition.has_layout() || has_accounting_fields(x) || x.discards != queue_discards{} || x.rate.debt != 0 ||
-         x.retrying > 0 || x.schedules.count > 0 || has_plain_upkeep(x);
+         x.retrying > 0 || x.schedules.count > 0 || has_plain_upkeep(x) || !x.setbacks.empty();
 }
 void write_version_5_fields(byte_writer& out, const queue_record& x);
 [[nodiscard]] bool read_version_5_fields(byte_reader& in, queue_record& x);

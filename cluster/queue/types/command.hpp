@@ -431,6 +431,7 @@ struct insert_reply {
   errc problem = errc::ok; ///< of the request as a whole (batch_rejected, dedupe_full, ...)
   bool replayed = false;   ///< answered from the idempotency key
   std::uint64_t dropped = 0; ///< older messages that made room (overflow)
+  std::uint8_t refused_by = 0; ///< bits of room_limit, for the leader. Neither kept nor forwarded
   bool operator==(const insert_reply&) const = default;
 };
 

@@ -3,6 +3,7 @@
 
 #include "cluster/base/ids.hpp"
 #include "cluster/queue/types/discard_counts.hpp"
+#include "cluster/queue/types/progress.hpp"
 
 #include <cstdint>
 #include <variant>
@@ -48,6 +49,9 @@ struct activity {
   std::uint64_t retried = 0, rejected = 0; ///< outcomes that workers reported
   /// Attempts that ended, in any API. An attempt fails by an outcome, or when its claim expires or is cut to 0 s.
   std::uint64_t finished = 0, failed = 0;
+  /// Among `failed`: first attempts that ended without an outcome. Someone may only have looked at the message.
+  std::uint64_t abandoned = 0;
+  std::uint8_t refused_by = 0; ///< bits of room_limit. The leader adds them, because few refusals have an entry
   bool operator==(const activity&) const = default;
   activity& operator+=(const activity& more) {
     inserted += more.inserted;
@@ -59,6 +63,8 @@ struct activity {
     rejected += more.rejected;
     finished += more.finished;
     failed += more.failed;
+    abandoned += more.abandoned;
+    refused_by |= more.refused_by;
     return *this;
   }
 };

@@ -188,6 +188,7 @@ struct stats_answer {
   instant now;
   std::uint64_t retrying = 0; ///< delayed messages that have a last error
   duration uncounted{0};      ///< the part of the last minute before this leader began to count
+  setback_counts setbacks{};
   bool operator==(const stats_answer&) const = default;
 };
 struct look_answer {

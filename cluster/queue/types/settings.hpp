@@ -53,6 +53,7 @@ enum class setting : std::uint8_t {
   rate_period = 24,
   rate_burst = 25,
   topic = 26,
+  expected_wait = 27,
 };
 /// A set of settings. It is stored and logged as a varint, so its width is not part of a format.
 using setting_bits = std::uint64_t;
@@ -76,6 +77,7 @@ struct queue_rules {
   std::optional<std::uint32_t> retry_delay_s, retry_delay_max_s; ///< back_off.hpp; a retry_delay_s of 0 = off
   std::optional<std::uint32_t> rate, rate_period_s, rate_burst;  ///< records/rate_limit.hpp; a rate of 0 = no limit
   std::optional<bool> topic;                                     ///< topic.hpp; the machine stores false as unset
+  std::optional<std::uint32_t> expected_wait_s;                  ///< only the verdict and the alerts use it
   bool operator==(const queue_rules&) const = default;
 
   [[nodiscard]] bool is_topic() const { return topic.value_or(false); }

@@ -67,6 +67,9 @@ struct setting_row {
   setting_form form{};
 
   [[nodiscard]] constexpr bool is_scalar() const { return field.index() != 0; }
+  /// Whether the plain JSON omits it while it is unset. The ETags then stay the same in an upgrade, and a client can
+  /// write what it has read to a node of the previous release.
+  [[nodiscard]] constexpr bool is_optional() const { return version >= version_0_6; }
   /// Whether it is a field of a row of type `flags`.
   [[nodiscard]] constexpr bool is_nested() const { return name.find('.') != std::string_view::npos; }
   /// The name of its field in `parent`; empty if it does not belong to `parent`.
@@ -173,6 +176,11 @@ inline constexpr std::array setting_rows = {
                 .unset_means = "the messages of a tenth of a second", .version = version_jobs,
                 .description = "Number of messages that can be taken at once after a pause, if the queue has a rate.",
                 .form = {"Burst", setting_group::workers}},
+    setting_row{.number = setting::expected_wait, .name = "expected_wait", .type = setting_type::seconds,
+                .field = &queue_rules::expected_wait_s, .range = {1, limits::ttl_s_max}, .default_value = 1,
+                .unset_means = "workers run all the time", .version = version_0_6,
+                .description = "How long a message may wait for a worker before the verdict and the alerts report it.",
+                .form = {"Messages may wait for", setting_group::workers}},
     setting_row{.number = setting::dedupe_window, .name = "dedupe_window", .type = setting_type::seconds,
                 .field = &queue_rules::dedupe_window_s, .range = {0, limits::dedupe_window_s_max},
                 .default_value = limits::dedupe_window_default_s,

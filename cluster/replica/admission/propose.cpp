@@ -75,7 +75,10 @@ void replica::impl::propose(proposal what) {
   const auto& command = what.what.what;
   const bool grows = queue::grows_store(command);
   // Deletions go on from the reserve; what would fill a majority's disks is refused.
-  if ((grows || is_tenant_restore(command)) && (disk_is_low || reports.most_are_low())) return refuse(errc::no_space);
+  if ((grows || is_tenant_restore(command)) && (disk_is_low || reports.most_are_low())) {
+    if (std::holds_alternative<queue::insert>(command)) note_refusal(what.what.queue, queue::room_limit::disk);
+    return refuse(errc::no_space);
+  }
   if (auto fine = check(what); !fine) return refuse(fine.error());
   if (const auto needed = queue::version_needed(what.what);
       needed > queue::version_first && version.in_force < needed) {

@@ -30,6 +30,8 @@ void rate_table::add(duration now, const queue_ref& queue, const queue::activity
   add_to(s.rejected, did.rejected);
   add_to(s.finished, did.finished);
   add_to(s.failed, did.failed);
+  add_to(s.abandoned, did.abandoned);
+  s.refused_by |= did.refused_by;
   if (lines_.size() > queues_max_) forget_front();
 }
 
@@ -49,6 +51,8 @@ queue::activity rate_table::of(duration now, const queue_ref& queue) const {
     out.rejected += s.rejected;
     out.finished += s.finished;
     out.failed += s.failed;
+    out.abandoned += s.abandoned;
+    out.refused_by |= s.refused_by;
   }
   return out;
 }

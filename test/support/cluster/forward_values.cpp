@@ -135,8 +135,10 @@ struct drawing {
     return out;
   }
   stats_answer stats() {
-    const activity minute{number(), number(), number(), number(), number(), number(), number(), number(), number()};
-    return {summary(), minute, yes(), time(), number(), duration{small()}};
+    const activity minute{number(), number(), number(), number(), number(), number(),
+                          number(), number(), number(), number(), digit()};
+    const setback_counts setbacks{number(), number(), number(), duration{small()}};
+    return {summary(), minute, yes(), time(), number(), duration{small()}, setbacks};
   }
   position from() {
     position out;

@@ -11,11 +11,11 @@ using namespace queue;
 
 /// By number (queue::setting).
 constexpr const char* setting_names[] = {
-    "default_ttl",   "default_hide",      "max_ttl",    "max_body",    "max_messages",    "max_bytes",
-    "max_claimed",   "overflow",          "durability", "lifo",        "priorities",      "require_receipt",
-    "dedupe_window", "pause_insert",      "pause_take", "zone",        "labels",          "dead_letter",
-    "groups",        "max_group_claimed", "partitions", "retry_delay", "retry_delay_max", "rate",
-    "rate_period",   "rate_burst",        "topic"};
+    "default_ttl",   "default_hide",      "max_ttl",    "max_body",     "max_messages",    "max_bytes",
+    "max_claimed",   "overflow",          "durability", "lifo",         "priorities",      "require_receipt",
+    "dedupe_window", "pause_insert",      "pause_take", "zone",         "labels",          "dead_letter",
+    "groups",        "max_group_claimed", "partitions", "retry_delay",  "retry_delay_max", "rate",
+    "rate_period",   "rate_burst",        "topic",      "expected_wait"};
 constexpr const char* settled_state_names[] = {"", " deleted", " delayed", " visible", " dead"};
 
 std::string left(instant deadline, instant now) {

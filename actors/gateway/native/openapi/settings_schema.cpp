@@ -61,7 +61,7 @@ void write_setting_fields(json_writer& json, const queue::setting_row* parent) {
   json.member("type", "object");
   json.begin_array("required");
   for (const auto& row : queue::setting_rows)
-    if (const auto name = setting_field_name(row, parent); !name.empty()) json.value(name);
+    if (const auto name = setting_field_name(row, parent); !name.empty() && !row.is_optional()) json.value(name);
   json.end_array();
   json.begin_object("properties");
   for (const auto& row : queue::setting_rows)

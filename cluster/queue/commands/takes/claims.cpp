@@ -1,5 +1,7 @@
 #include "cluster/queue/commands/takes/claims.hpp"
 
+#include "cluster/queue/commands/takes/attempts.hpp"
+
 #include <algorithm>
 
 namespace burrow::queue {
@@ -96,7 +98,7 @@ void discount_abandoned_claim(work& w, const queue_state& q, held& h) {
 void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide) {
   discount_abandoned_claim(w, q, h);
   message& m = h.item();
-  if (m.claimed && m.hidden_until <= w.now()) ++q.did.failed; // no sweep has ended the expired claim
+  if (m.claimed && m.hidden_until <= w.now()) note_abandoned(w, q, m); // no sweep has ended the expired claim
   if (is_replaced(m)) reset_claims(m);                        // this is the first claim of the new body
   if (w.version() >= version_job_progress) {
     // Only a claim that has run out, or is taken over, leaves its number behind.
@@ -120,7 +122,7 @@ std::optional<move_key> change_attributes(work& w, queue_state& q, held& h, cons
   if (ttl) set_own_ttl(w, q, h, *ttl);
   if (hide) {
     const duration left = bounded_hide(hide, {});
-    if (left.count() == 0 && m.claimed) ++q.did.failed;
+    if (left.count() == 0 && m.claimed) note_abandoned(w, q, m);
     if (left.count() == 0 && is_replaced(m)) {
       rerun(w, q, h);
       return std::nullopt;

@@ -1,6 +1,7 @@
 #include "cluster/queue/commands/takes/outcomes.hpp"
 
 #include "cluster/queue/commands/moves/moving.hpp"
+#include "cluster/queue/commands/takes/attempts.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/types/back_off.hpp"
 
@@ -24,6 +25,7 @@ class claim_ending {
       , result_(result) {}
 
   void release(duration delay) {
+    note_released(txn_, queue_, item_);
     if (item_.claims > 0) --item_.claims;
     restart_default_ttl(delay);
     if (delay > duration{0}) item_.expired_claims = 0;        // it has run, and its worker has survived
@@ -37,7 +39,7 @@ class claim_ending {
   void fail(const settle_target& report, bool is_last) {
     const bool rejects = report.outcome == job_outcome::reject;
     ++(rejects ? queue_.did.rejected : queue_.did.retried);
-    if (item_.claimed) ++queue_.did.failed; // otherwise it was counted when its claim expired
+    if (item_.claimed) note_failed(txn_, queue_, item_); // otherwise it was counted when its claim expired
     if (!report.error.empty()) set_last_error(queue_, loaded_, {report.error, txn_.now()});
     item_.expired_claims = 0;
     if (is_last) {
@@ -119,15 +121,17 @@ class claim_ending {
 errc apply_outcome(work& txn, queue_state& queue, held& loaded, const settle_target& report, target_result& result) {
   message& item = loaded.item();
   if (is_replaced(item) && report.guard.receipt) { // the outcome is that of the previous body
-    if (report.outcome != job_outcome::release)
-      ++(report.outcome == job_outcome::done ? queue.did.finished : queue.did.failed);
+    if (report.outcome == job_outcome::done)
+      note_finished(queue);
+    else if (report.outcome != job_outcome::release)
+      note_failed(txn, queue, item);
     rerun(txn, queue, loaded);
     report_delay(item, txn.now(), result);
     return errc::ok;
   }
   switch (report.outcome) {
   case job_outcome::done:
-    if (item.claimed || report.guard.receipt) ++queue.did.finished;
+    if (item.claimed || report.guard.receipt) note_finished(queue);
     remove_message(txn, queue, loaded, removal_reason::deleted);
     result.state = settled_state::deleted;
     break;
@@ -149,7 +153,7 @@ errc apply_outcome(work& txn, queue_state& queue, held& loaded, const settle_tar
 }
 
 void end_hide(work& txn, queue_state& queue, held& loaded) {
-  if (loaded.item().claimed) ++queue.did.failed;
+  if (loaded.item().claimed) note_abandoned(txn, queue, loaded.item());
   if (is_replaced(loaded.item())) return rerun(txn, queue, loaded);
   const instant claim_end = loaded.item().hidden_until, due = visible_from(queue.record, loaded.item());
   discount_abandoned_claim(txn, queue, loaded);

@@ -5,6 +5,7 @@
 #include "cluster/queue/commands/commands.hpp"
 #include "cluster/queue/commands/moves/moving.hpp"
 #include "cluster/queue/commands/quota.hpp"
+#include "cluster/queue/commands/takes/attempts.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/commands/takes/named_claims.hpp"
 #include "cluster/queue/commands/walk.hpp"
@@ -59,7 +60,7 @@ struct taking {
   }
   void act(held& h) {
     if (what.action == take_action::remove) {
-      if (!what.match_hidden) ++q.did.finished;
+      if (!what.match_hidden) note_finished(q);
       remove_message(w, q, h, removal_reason::deleted);
     } else if (claims) {
       if (claim.value == 0) claim = {w.number()};

@@ -1,0 +1,41 @@
+#include "cluster/queue/commands/takes/attempts.hpp"
+
+namespace burrow::queue {
+namespace {
+
+/// A delivery queue has its delivery_health instead.
+bool keeps_setbacks(work& txn, const queue_state& queue) {
+  return txn.version() >= version_0_6 && !queue.record.fanout.is_delivery;
+}
+
+/// A dead letter of SQS keeps the count that it had in its source.
+bool is_first_attempt(const message& job) {
+  return job.claims <= 1 || (job.dead_letter && job.claims == job.dead_letter->claims + 1);
+}
+
+} // namespace
+
+void note_finished(queue_state& queue) {
+  ++queue.did.finished;
+  if (!queue.record.setbacks.empty()) queue.record.setbacks = {};
+}
+
+void note_failed(work& txn, queue_state& queue, const message& job) {
+  ++queue.did.failed;
+  if (keeps_setbacks(txn, queue)) queue.record.setbacks.add_failure(job.place);
+}
+
+void note_abandoned(work& txn, queue_state& queue, const message& job) {
+  note_failed(txn, queue, job);
+  if (is_first_attempt(job)) ++queue.did.abandoned;
+}
+
+void note_released(work& txn, queue_state& queue, const message& job) {
+  if (keeps_setbacks(txn, queue)) queue.record.setbacks.add_release(job.place, txn.now());
+}
+
+setback_counts setbacks_of(work& txn, const queue_state& queue) {
+  return keeps_setbacks(txn, queue) ? queue.record.setbacks.counts() : setback_counts{.failed = queue.record.retrying};
+}
+
+} // namespace burrow::queue

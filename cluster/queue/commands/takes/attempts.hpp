@@ -1,0 +1,18 @@
+// Records the end of an attempt, in the counts of the entry and in the queue's setbacks (records/setbacks.hpp). Call
+// these while the message is still in the queue, and then save or remove it.
+#pragma once
+
+#include "cluster/queue/records/work.hpp"
+
+namespace burrow::queue {
+
+void note_finished(queue_state& queue);
+void note_failed(work& txn, queue_state& queue, const message& job);
+/// A failure that no worker has reported: the claim has expired, or was cut to 0 s.
+void note_abandoned(work& txn, queue_state& queue, const message& job);
+void note_released(work& txn, queue_state& queue, const message& job);
+
+/// If the queue keeps no setbacks, the jobs that wait to retry after an error count as its failed ones.
+[[nodiscard]] setback_counts setbacks_of(work& txn, const queue_state& queue);
+
+} // namespace burrow::queue
