@@ -223,8 +223,8 @@ foreach(corner ${corners})
   endforeach()
   burrow_test(sns:${corner} PART ${conformance_part} COST 10 COMMAND test/conformance/sns/run --matrix ${corner})
   burrow_test(zaqar:${corner} PART ${conformance_part} COST 20 COMMAND test/conformance/zaqar/run --matrix ${corner})
-  # scenarios/all runs every scenario in the plain corner.
-  if(NOT corner STREQUAL "plain")
+  # scenarios/all runs every scenario in the plain corner, and each of them forwards requests.
+  if(NOT corner MATCHES "^(plain|forwarded)$")
     burrow_test(chaos:${corner} PART ${chaos_part} COST 100 ALONE
       COMMAND test/python test/chaos/run.py --short --seconds 2 --seed 1 --matrix ${corner})
   endif()

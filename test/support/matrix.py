@@ -1,5 +1,5 @@
 #!/usr/bin/env test/python
-"""How the clients of a suite reach their nodes: one of 16 corners, chosen with `--matrix`.
+"""How the clients of a suite reach their nodes: a corner, chosen with `--matrix`.
 
   tls    HTTPS on every hop
   close  one connection per request on every hop; our clients reset it as soon as they have the response
@@ -7,8 +7,11 @@
   keys   auth = keys
 
 `--matrix plain` is none of them, and the default; `--matrix tls,close,nginx,keys` is the opposite corner. As a program
-this prints the six corners that test/check.sh runs, in which any two axes occur in every combination. A suite takes
+this prints the corners that test/check.sh runs, in which any two of these axes occur in every combination. A suite takes
 Node, Cluster, Client and connect() from here, and need not know the corner.
+
+The corner `forwarded` is for the conformance suites. Their shared node is then a drained member of three, so every
+request and result crosses the wire between nodes. Checks that start their own node still get a single one.
 
 Behind nginx, and so in the corner closest to production, a node runs four threads of each kind on any machine.
 """
@@ -27,10 +30,12 @@ import tempfile
 import threading
 
 from support import burrow_cluster, burrow_node
+from support.cli_run import cli
 from support.nginx import Nginx
 from support.ports import free_ports
 
-AXES = ('tls', 'close', 'nginx', 'keys')
+CLIENT_AXES = ('tls', 'close', 'nginx', 'keys')
+AXES = (*CLIENT_AXES, 'forwarded')
 HOST = '127.0.0.1'
 
 
@@ -40,6 +45,7 @@ class Corner:
     close: bool = False
     nginx: bool = False
     keys: bool = False
+    forwarded: bool = False
 
     def __str__(self):
         return ','.join(axis for axis in AXES if getattr(self, axis)) or 'plain'
@@ -243,6 +249,7 @@ def _with_corner(arguments):
 
 class Node(burrow_node.Node):
     """`http`, and `sqs` and `zaqar` if asked for, are the ports for clients. The admin listener is plain and direct."""
+    leader_zones = {'a'}
 
     def __init__(self, arguments=(), sqs=False, zaqar=False):
         super().__init__(arguments=_with_corner(arguments), https=certificates() if corner.tls else None)
@@ -282,6 +289,48 @@ class Node(burrow_node.Node):
         super().__exit__(*error)
 
 
+class DrainedNode(Node):
+    """The first of three nodes, which leads no shard."""
+    leader_zones = {'b', 'c'}
+
+    def __init__(self, arguments=(), **listeners_wanted):
+        self.others = burrow_cluster.Cluster()
+        self.address = self.others.members.pop(0).address
+        common = [*arguments, '--secret-key-file', certificates() + '/secret-keys']
+        for member in self.others.members:
+            member.arguments = _with_corner(common)
+        super().__init__([*common, '--cluster', self.address], **listeners_wanted)
+
+    def start(self, ready_seconds=30):
+        is_new = self.process is None
+        seconds = super().start(ready_seconds)
+        if is_new:
+            for member in self.others.members:
+                member.start('--join', self.address)
+            self.others.wait(lambda: all(len(shard['voters']) == 3 for shard in self._shards()), 120, 'three voters')
+            self.others.wait(lambda: cli(self, 'node', 'drain', 'n1').returncode == 0, 120, 'the drain')
+            self.others.wait(lambda: self._admin('POST', 'cluster', {'action': 'rebalance', 'dry_run': True}).get('leaders') == [],
+                             120, 'the leaders to stay')
+        self.others.wait(lambda: {shard['leader'] for shard in self._shards()} == {'n2', 'n3'}, 60, 'the others to lead')
+        return seconds
+
+    def _admin(self, method, path, body=None):
+        client = burrow_node.Client(self.admin, token=burrow_node.operator_token(self.data))
+        return client.call(method, '/admin/v1/' + path, body).json()
+
+    def _shards(self):
+        return self._admin('GET', 'shards')['shards']
+
+    def __exit__(self, *error):
+        self.others.__exit__(*error)
+        super().__exit__(*error)
+
+
+def shared_node(*arguments, **options):
+    """The node on which a conformance suite runs most of its checks."""
+    return (DrainedNode if corner.forwarded else Node)(*arguments, **options)
+
+
 class Cluster(burrow_cluster.Cluster):
     """Three nodes on loopback. Each member's `front` is its port for clients, and `zaqar` that of the Zaqar API."""
 
@@ -311,5 +360,5 @@ class Cluster(burrow_cluster.Cluster):
 
 
 if __name__ == '__main__':
-    for axes in ((), *zip(AXES, AXES[1:] + AXES[:1]), AXES):
+    for axes in ((), *zip(CLIENT_AXES, CLIENT_AXES[1:] + CLIENT_AXES[:1]), CLIENT_AXES, ('forwarded',)):
         print(Corner(**dict.fromkeys(axes, True)))

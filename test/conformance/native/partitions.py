@@ -71,7 +71,7 @@ def counted(t):
     eq([got[name] for name in ('partitions', 'keyed_partitions', 'visible', 'delayed', 'claimed')],
        [COUNT, COUNT, 40 - claimed, 1, claimed])
     parts = got['by_partition']
-    eq((len({one['shard'] for one in parts}), {one['leader_zone'] for one in parts}), (COUNT, {'a'}))
+    eq((len({one['shard'] for one in parts}), {one['leader_zone'] for one in parts} - t.node.leader_zones), (COUNT, set()))
     for name in ('visible', 'delayed', 'claimed', 'bytes'):
         eq(sum(one[name] for one in parts), got[name], name)
     row, = want(t.get(t.a + '?detail=full'), 200).json()

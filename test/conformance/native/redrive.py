@@ -247,6 +247,13 @@ def wakes(t):
     that(seconds < 10, f'{seconds:.1f} s')
 
 
+@check('a repeated ~redrive says that it was replayed')
+def replayed(t):
+    t.put_all('abc')
+    answers = [want(t.post(t.q + '/~redrive', {'to': 'other'}, {'Idempotency-Key': 'r'}), 202) for _ in range(2)]
+    eq([answer.headers.get('idempotency-replayed') for answer in answers], [None, 'true'])
+
+
 @check('a key on ~redrive: one task however often it is sent, after it has ended and after a restart too', where='own')
 def repeated(_):
     from conformance.native.restart import fresh, reborn  # above, the checks of that file would count as those of this one

@@ -21,7 +21,8 @@ def empty(t):
     eq(set(stats), MEMBERS)
     eq(stats['per_second'], {'insert': 0, 'claim': 0, 'delete': 0, 'expire': 0, 'retry': 0, 'reject': 0, 'dead': 0,
                              'finish': 0, 'fail': 0})
-    eq([stats[m] for m in (*COUNTS, 'bytes', 'waiters', 'leader_zone', 'partitions')], [0, 0, 0, 0, 0, 0, 'a', 1])
+    eq([stats[m] for m in (*COUNTS, 'bytes', 'waiters', 'partitions')], [0, 0, 0, 0, 0, 0, 1])
+    that(stats['leader_zone'] in t.node.leader_zones, stats)
     want(t.get(t.a), 404)
 
 

@@ -89,7 +89,7 @@ def events(t):
     t.put_all('ab')
     with Stream(t, t.q) as s:
         that(s.headers['content-type'].startswith('text/event-stream'), s.headers)
-        that(s.headers['x-request-id'] and s.headers['burrow-zone'] == 'a' and 'content-length' not in s.headers, s.headers)
+        that(s.headers['x-request-id'] and s.headers['burrow-zone'] in t.node.leader_zones and 'content-length' not in s.headers, s.headers)
         eq(s.headers['cache-control'], 'no-store')
         first = s.next()
         eq(first[1], {'id': 'a', 'ttl': 0, 'hide': 0, 'body': 'a'})

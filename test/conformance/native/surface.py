@@ -141,10 +141,10 @@ def compat(_):
 def zone(t):
     for path in ('/', '/openapi.json', '/problems/internal'):  # with keys, open pages tell nothing about the node
         eq(t.get(path).headers.get('burrow-zone'), None if t.node.keys else 'a', path)
-    for path in ('/nothing', t.a + '?limit=0', t.q + '/~stats'):
+    for path in ('/nothing', t.a + '?limit=0'):
         eq(t.get(path).headers.get('burrow-zone'), 'a', path)
-    eq(t.put(t.q + '/m').headers.get('burrow-zone'), 'a')
-    eq(t.get(t.q).headers.get('burrow-zone'), 'a')
+    for answer in (t.get(t.q + '/~stats'), t.put(t.q + '/m'), t.get(t.q)):
+        that(answer.headers.get('burrow-zone') in t.node.leader_zones, answer.headers)
 
 
 @check('Expect: 100-continue is honoured')
