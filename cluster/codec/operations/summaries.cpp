@@ -199,7 +199,8 @@ queue::queues_answer read(reader& r, const proto::queues_answer& in) {
 }
 
 void write(proto::query& out, const queue::list_tenants& in) {
-  const auto& [after, prefix, limit, include_empty, include_discards] = in;
+  const auto& [after, prefix, limit, include_empty, include_discards, failing_queues_max] = in;
+  stays_local(failing_queues_max); // a scrape reads only the shards that its node leads
   auto& encoded = *out.mutable_list_tenants();
   encoded.set_after(after);
   encoded.set_prefix(prefix);
@@ -221,7 +222,8 @@ void write(proto::query& out, const queue::tenant_total& in) {
 queue::tenant_total read(reader& r, const proto::tenant_total& in) { return {read_name(r, in.tenant())}; }
 
 void write(proto::answer& out, const queue::tenants_answer& in) {
-  const auto& [items, more, wide] = in;
+  const auto& [items, more, wide, failing_queues] = in;
+  stays_local(failing_queues);
   auto& encoded = *out.mutable_tenants();
   for (const auto& one : items) {
     const auto& [name, queues, messages, bytes, subscriptions, schedules] = one;

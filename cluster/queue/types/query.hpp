@@ -74,6 +74,7 @@ struct list_tenants {
   std::uint32_t limit = 1000;
   bool include_empty = false;    ///< also tenants whose queues have only settings
   bool include_discards = false; ///< also tenants with counts of discarded messages
+  std::size_t failing_queues_max = 0; ///< for tenants_answer::failing_queues. Never forwarded
   bool operator==(const list_tenants&) const = default;
 };
 /// What one tenant holds on this shard, as its record says: one item, or none.
@@ -219,6 +220,8 @@ struct tenants_answer {
   std::vector<tenant_summary> items;
   bool more = false;
   bool wide = false; ///< of tenant_total: as in queues_answer
+  /// Queues with failed attempts or refused inserts in the last minute, even if they are empty. Never forwarded.
+  std::vector<queue_ref> failing_queues{};
   bool operator==(const tenants_answer&) const = default;
 };
 struct registry_answer {
