@@ -10,7 +10,7 @@
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/machine.hpp"
 #include "cluster/queue/records/rate_limit.hpp"
-#include "cluster/queue/types/settings_guard.hpp"
+#include "cluster/queue/types/compat/settings_guard.hpp"
 
 #include <algorithm>
 

@@ -12,7 +12,7 @@
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
 #include "cluster/queue/commands/sweep.hpp"
 #include "cluster/queue/types/operation_traits.hpp"
-#include "cluster/queue/types/settings_guard.hpp"
+#include "cluster/queue/types/compat/settings_guard.hpp"
 #include "cluster/queue/types/shares.hpp"
 #include "cluster/queue/types/version.hpp"
 

@@ -1,6 +1,6 @@
 #include "cluster/routing/topics/split_batch.hpp"
 
-#include "cluster/queue/types/settings_guard.hpp"
+#include "cluster/queue/types/compat/settings_guard.hpp"
 #include "cluster/routing/inserts/keys.hpp"
 
 #include <utility>

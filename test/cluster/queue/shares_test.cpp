@@ -1,7 +1,7 @@
 // Commands of one entry keep their shares of the work bound; delayed messages; the guard on settings.
 #include "cluster/queue/types/shares.hpp"
 
-#include "cluster/queue/types/settings_guard.hpp"
+#include "cluster/queue/types/compat/settings_guard.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 
 #include <algorithm>

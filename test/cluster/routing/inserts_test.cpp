@@ -1,4 +1,4 @@
-#include "cluster/queue/types/settings_guard.hpp"
+#include "cluster/queue/types/compat/settings_guard.hpp"
 #include "cluster/routing/inserts/free_choice.hpp"
 #include "test/cluster/routing/routed_queue.hpp"
 

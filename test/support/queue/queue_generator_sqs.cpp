@@ -1,6 +1,6 @@
 #include "test/support/queue/queue_generator_sqs.hpp"
 
-#include "cluster/queue/types/settings_guard.hpp"
+#include "cluster/queue/types/compat/settings_guard.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "test/support/queue/queue_generator.hpp"
 

@@ -1,5 +1,5 @@
 // What version 5 adds to the model for SQS: retention, queues that have to exist, and dead-lettering by the next claim.
-#include "cluster/queue/types/settings_guard.hpp"
+#include "cluster/queue/types/compat/settings_guard.hpp"
 #include "test/support/queue/queue_model_turn.hpp"
 
 #include <utility>

@@ -2,7 +2,7 @@
 #include "cluster/queue/types/version.hpp"
 #include "test/support/gateway/gateway_sqs.hpp"
 
-#include "cluster/queue/types/settings_guard.hpp"
+#include "cluster/queue/types/compat/settings_guard.hpp"
 
 namespace burrow::sqs {
 namespace {

@@ -1,7 +1,7 @@
 // SNS: what the conformance suite cannot bring about at will, such as lost races and failed operations.
 #include "actors/gateway/aws/common/envelope.hpp"
 #include "actors/gateway/aws/sns/parameters.hpp"
-#include "cluster/queue/types/settings_guard.hpp"
+#include "cluster/queue/types/compat/settings_guard.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "test/support/gateway/gateway_sqs.hpp"
 

@@ -4,7 +4,7 @@
 #include "actors/gateway/zaqar/dialect_zaqar.hpp"
 #include "actors/gateway/zaqar/signed_url.hpp"
 #include "actors/gateway/zaqar/subscription_json.hpp"
-#include "cluster/queue/types/settings_guard.hpp"
+#include "cluster/queue/types/compat/settings_guard.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/queue/types/version_needed.hpp"
 

@@ -1,5 +1,5 @@
 // Dead letters under an SQS rule, and moves into queues that have been deleted.
-#include "cluster/queue/types/settings_guard.hpp"
+#include "cluster/queue/types/compat/settings_guard.hpp"
 #include "test/cluster/queue/moves/sqs_fixture.hpp"
 
 namespace burrow::queue {

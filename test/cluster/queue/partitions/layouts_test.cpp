@@ -1,5 +1,5 @@
 // The revision check, copies, and what a partitioned queue refuses.
-#include "cluster/queue/types/settings_guard.hpp"
+#include "cluster/queue/types/compat/settings_guard.hpp"
 #include "cluster/queue/types/version_needed.hpp"
 #include "test/cluster/queue/partitions/partitions_fixture.hpp"
 

@@ -1,7 +1,7 @@
 // Topics with more subscriptions than a queue: the publisher, the log's encoding and the machine together.
 #include "cluster/base/random.hpp"
 #include "cluster/codec/log_codec.hpp"
-#include "cluster/queue/types/settings_guard.hpp"
+#include "cluster/queue/types/compat/settings_guard.hpp"
 #include "cluster/queue/types/version_needed.hpp"
 #include "cluster/routing/job.hpp"
 #include "cluster/routing/topics/publisher.hpp"
