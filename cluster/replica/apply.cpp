@@ -131,8 +131,8 @@ void replica::impl::finish_entry(const local_entry& local, queue::outcome& out) 
   for (std::size_t i = 0; i < local.origins.size(); ++i) {
     const bool repeated = next_repeated != out.repeated.end() && *next_repeated == i;
     next_repeated += repeated ? 1 : 0;
-    if (const auto* const inserted = std::get_if<queue::insert_reply>(&out.replies[i]))
-      note_refusal(commands[i].queue, inserted->refused_by);
+    if (const auto* const inserted = std::get_if<queue::insert_reply>(&out.replies[i]); inserted != nullptr && leads)
+      rates.add_refusal(now.steady, commands[i].queue, inserted->refused_by);
     to_dates(out.replies[i], applied.offsets.date);
     moves.expect(local.origins[i].from, out.replies[i]);
     reply_effect reply{local.origins[i].from, std::move(out.replies[i]), {}, repeated};

@@ -48,7 +48,6 @@ struct replica::impl : replica_context {
   [[nodiscard]] bool apply_command(const raft::entry& e);
   void note_applied(const raft::entry& e, instant at, queue::delta changes);
   void finish_entry(const local_entry& local, queue::outcome& out);
-  void note_refusal(const queue_ref& name, std::uint8_t refused_by);
   void finish_own(const queue::command& what);
 
   // responses.cpp

@@ -246,6 +246,7 @@ replica_status replica::status() const {
   auto out = r.counted;
   const auto core = r.core.status();
   out.leads = r.serves;
+  out.inserts_refused = r.rates.refusals();
   out.damaged = r.damaged && !r.quarantined;
   out.quarantined = r.quarantined;
   out.in = core.term;

@@ -59,15 +59,9 @@ std::optional<queue::reply> replica::fruitless(clock_reading now, const queue::c
   return state.failure() ? std::nullopt : std::move(out);
 }
 
-void replica::impl::note_refusal(const queue_ref& name, std::uint8_t refused_by) {
-  if (refused_by == 0 || !leads) return;
-  ++counted.inserts_refused;
-  rates.add(now.steady, name, {.refused_by = refused_by});
-}
-
 void replica::note_refusal(clock_reading now, const queue_ref& name, std::uint8_t refused_by) {
   impl_->advance_time(now);
-  impl_->note_refusal(name, refused_by);
+  if (impl_->leads) impl_->rates.add_refusal(impl_->now.steady, name, refused_by);
 }
 
 std::optional<std::size_t> replica::count_subscriptions(const queue_ref& source) {

@@ -1,7 +1,7 @@
 // A request that builds an insert or a take from the settings of its queue. It starts with this node's cached settings
 // (server/recent_settings.hpp), which may be out of date. The command therefore carries their revision
-// (cluster/queue/types/compat/settings_guard.hpp), and the leader's settings are read only if the shard refuses that revision
-// or the request itself is refused.
+// (cluster/queue/types/compat/settings_guard.hpp), and the leader's settings are read only if the shard refuses that
+// revision or the request itself is refused.
 #pragma once
 
 #include "actors/gateway/api/step.hpp"

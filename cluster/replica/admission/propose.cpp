@@ -76,7 +76,8 @@ void replica::impl::propose(proposal what) {
   const bool grows = queue::grows_store(command);
   // Deletions go on from the reserve; what would fill a majority's disks is refused.
   if ((grows || is_tenant_restore(command)) && (disk_is_low || reports.most_are_low())) {
-    if (std::holds_alternative<queue::insert>(command)) note_refusal(what.what.queue, queue::room_limit::disk);
+    if (std::holds_alternative<queue::insert>(command))
+      rates.add_refusal(now.steady, what.what.queue, queue::room_limit::disk);
     return refuse(errc::no_space);
   }
   if (auto fine = check(what); !fine) return refuse(fine.error());

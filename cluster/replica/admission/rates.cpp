@@ -35,6 +35,12 @@ void rate_table::add(duration now, const queue_ref& queue, const queue::activity
   if (lines_.size() > queues_max_) forget_front();
 }
 
+void rate_table::add_refusal(duration now, const queue_ref& queue, std::uint8_t refused_by) {
+  if (refused_by == 0) return;
+  ++refusals_;
+  add(now, queue, {.refused_by = refused_by});
+}
+
 queue::activity rate_table::of(duration now, const queue_ref& queue) const {
   queue::activity out;
   const auto found = lines_.find(queue);

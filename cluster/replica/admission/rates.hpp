@@ -30,6 +30,10 @@ public:
   [[nodiscard]] duration uncounted(duration now) const { return now < complete_at_ ? complete_at_ - now : duration{0}; }
   /// Times are steady and never go back. O(1), amortised.
   void add(duration now, const queue_ref& queue, const queue::activity& did);
+  /// `refused_by` has bits of queue::room_limit. Without any, this does nothing.
+  void add_refusal(duration now, const queue_ref& queue, std::uint8_t refused_by);
+  /// Of all queues and leaderships.
+  [[nodiscard]] std::uint64_t refusals() const { return refusals_; }
   /// The sum of the last 60 s.
   [[nodiscard]] queue::activity of(duration now, const queue_ref& queue) const;
   /// Lets go of queues that were quiet for the whole window.
@@ -56,6 +60,7 @@ private:
   void forget_front();
 
   std::size_t queues_max_;
+  std::uint64_t refusals_ = 0;
   duration complete_at_{0};
   /// Small pieces that live for a minute between others that live for a moment would keep six times their size from
   /// the kernel.
