@@ -39,6 +39,15 @@ TEST_CASE("the survey adds up the partitions of a queue") {
   CHECK(joined[1].stats.summary.name == "b");
 }
 
+TEST_CASE("a queue waits for its rate only while every partition with a backlog does") {
+  queue_list parts{surveyed_partition("a", 0, 2), surveyed_partition("a", 1, 2)};
+  parts[0].stats.summary.visible = 1;
+  parts[0].stats.summary.rate_due = {5000};
+  CHECK(join_partitions(parts)[0].summary().rate_due == instant{5000});
+  parts[1].stats.summary.visible = 1;
+  CHECK(join_partitions(parts)[0].summary().rate_due == no_instant);
+}
+
 TEST_CASE("a position has one number per partition") {
   for (const std::string text : {"0", "17", "5.0.18446744073709551615"})
     CHECK(text_of_position(parse_position(text).value()) == text);

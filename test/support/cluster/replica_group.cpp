@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 
 replica_group::replica_group(std::size_t nodes, std::size_t voters, replica_options options)
     : options_(std::move(options)), voters_(voters) {
-  options_.shard = {1};
+  if (options_.shard == shard_id{}) options_.shard = {1};
   for (std::uint64_t n = 1; n <= nodes; ++n) {
     nodes_.push_back(std::make_unique<node>());
     start(n);
