@@ -7,9 +7,10 @@ import subprocess
 import sys
 import time
 
+from support.backup_drills import call
 from support.burrow_cluster import Cluster
 from support.burrow_node import TIMING, Checks, Client, Node
-from support.waiting import wait
+from support.waiting import eventually, wait
 from support.zone_cluster import metric
 
 checks = Checks()
@@ -67,6 +68,21 @@ def limits(node):
                  and metric(node, 'burrow_account_refused_total', account='many', reason='limit') == 1)
 
 
+def rejected_jobs(worker, nodes):
+    """No scrape runs while the queue has a message."""
+    def is_reported():
+        call(worker, 'POST', 'shop/mail/~messages', {'messages': [{'body': 'x'}] * 3})
+        jobs = call(worker, 'POST', 'shop/mail?limit=10&hide=600&detail=full').json()
+        call(worker, 'POST', 'shop/mail/~ack',
+             {'messages': [{'id': job['id'], 'receipt': job['receipt'], 'outcome': 'reject'} for job in jobs]})
+        return sum(metric(node, 'burrow_queue_health', queue='mail', state='failing') for node in nodes) == 1
+
+    for queue in ('idle', 'mail'):
+        call(worker, 'PUT', f'shop/{queue}/~settings', {'dead_letter': {'queue': 'mail-dead', 'max_claims': 5}})
+    checks.check('an empty queue whose jobs are all rejected is failing', eventually(is_reported, 30, 0.5))
+    checks.check('an idle empty queue has no series', all('queue="idle"' not in page(node.admin) for node in nodes))
+
+
 def process(node):
     checks.check('process and version', abs(metric(node, 'process_start_time_seconds') - time.time()) < 600
                  and metric(node, 'process_resident_memory_bytes') > 1e6 and metric(node, 'burrow_build_info') == 1
@@ -96,6 +112,7 @@ def cluster():
         becomes('the new leaders report the queues of a killed node',
                 lambda: (total('burrow_queue_messages'), total('burrow_nodes', state='down'),
                          total('burrow_shards_under_replicated'), total('burrow_shards_without_leader')), (24, 2, 18, 0))
+        rejected_jobs(c[0], [c[0], c[1]])
         c[1].kill()
         becomes('with two nodes dead, no shard has a leader',
                 lambda: (total('burrow_shards_without_leader'), total('burrow_nodes', state='down')), (9, 2))

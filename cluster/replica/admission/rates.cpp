@@ -1,5 +1,8 @@
 #include "cluster/replica/admission/rates.hpp"
 
+#include <algorithm>
+#include <tuple>
+
 namespace burrow {
 namespace {
 
@@ -61,6 +64,27 @@ queue::activity rate_table::of(duration now, const queue_ref& queue) const {
     out.refused_by |= s.refused_by;
   }
   return out;
+}
+
+std::vector<queue_ref> rate_table::failing(duration now, std::size_t limit) const {
+  struct candidate {
+    const queue_ref* name;
+    std::uint64_t failed;
+    std::size_t rank = 0; ///< within its account
+  };
+  std::vector<candidate> found;
+  for (const entry* const one : turns_)
+    if (const auto minute = of(now, one->first); minute.failed > 0 || minute.refused_by != 0)
+      found.push_back({&one->first, minute.failed});
+  std::ranges::sort(found, [](const candidate& a, const candidate& b) {
+    return std::tie(a.name->tenant, b.failed, a.name->queue) < std::tie(b.name->tenant, a.failed, b.name->queue);
+  });
+  for (std::size_t i = 1; i < found.size(); ++i)
+    if (found[i].name->tenant == found[i - 1].name->tenant) found[i].rank = found[i - 1].rank + 1;
+  std::ranges::stable_sort(found, {}, &candidate::rank);
+  std::vector<queue_ref> names;
+  for (std::size_t i = 0; i < std::min(found.size(), limit); ++i) names.push_back(*found[i].name);
+  return names;
 }
 
 void rate_table::forget_quiet(duration now) {

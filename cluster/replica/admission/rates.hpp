@@ -36,6 +36,9 @@ public:
   [[nodiscard]] std::uint64_t refusals() const { return refusals_; }
   /// The sum of the last 60 s.
   [[nodiscard]] queue::activity of(duration now, const queue_ref& queue) const;
+  /// At most `limit` queues with a failed attempt or a refused insert in the last 60 s. Accounts take turns, each
+  /// starting with its most failures, so that one cannot hide the others.
+  [[nodiscard]] std::vector<queue_ref> failing(duration now, std::size_t limit) const;
   /// Lets go of queues that were quiet for the whole window.
   void forget_quiet(duration now);
   /// When forget_quiet() next has something to do.

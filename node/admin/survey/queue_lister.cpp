@@ -171,6 +171,8 @@ void queue_lister::list_shards(pass& current) {
   queue::list_tenants all_accounts;
   all_accounts.limit = listed_accounts_per_page;
   all_accounts.include_empty = all_accounts.include_discards = true;
+  // A scrape does not list empty queues, of which there may be many. The leader knows the few that have a problem.
+  all_accounts.failing_queues_max = is_local() ? options_.limit : 0;
   for (const auto& [shard, listing] : current.listings) current.cursor.add(shard, all_accounts);
   read_pages(current);
   if (!is_local()) list_unnamed_accounts(current);
@@ -222,6 +224,7 @@ void queue_lister::request(pass& current, shard_id shard, const tenant_id& accou
 
 void queue_lister::read_pages(pass& current) {
   const auto on_accounts = [&](shard_id shard, const queue::tenants_answer& page) {
+    current.listings.at(shard).failing.insert(page.failing_queues.begin(), page.failing_queues.end());
     for (const auto& account : page.items) {
       current.queue_count += account.queues;
       request(current, shard, account.name);

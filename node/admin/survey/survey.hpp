@@ -47,7 +47,7 @@ struct surveyed_queue {
 
   // Only for lister_scope::led_shards.
   bool is_sampled = false;   ///< it is within the limit, and gets series
-  bool has_failures = false; ///< its leader reported failed attempts in the last minute
+  bool has_failures = false; ///< its leader reported failed attempts or refused inserts in the last minute
   duration kept_until{0};    ///< until this steady time it can be sampled even if it is empty
 
   [[nodiscard]] const queue::queue_summary& summary() const { return stats.summary; }

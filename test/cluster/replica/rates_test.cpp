@@ -56,3 +56,14 @@ TEST_CASE("over the bound the queue that was quiet for longest is forgotten") {
   CHECK(rates.of(4s, jobs).inserted == 120);
   CHECK(rates.of(4s, other).inserted == 60);
 }
+
+TEST_CASE("the failing queues of one account do not hide those of another") {
+  rate_table rates(10);
+  rates.add(100s, {"acme", "fine"}, {.finished = 50});
+  rates.add(100s, jobs, {.failed = 5});
+  rates.add(100s, mail, {.failed = 9});
+  rates.add(130s, other, {.refused_by = 1});
+  CHECK(rates.failing(130s, 10) == std::vector{mail, other, jobs});
+  CHECK(rates.failing(130s, 2) == std::vector{mail, other});
+  CHECK(rates.failing(160s, 10) == std::vector{other});
+}

@@ -161,6 +161,25 @@ TEST_CASE_FIXTURE(listed_node, "lister: an emptied queue keeps its series for te
   CHECK(sampled().empty());
 }
 
+TEST_CASE_FIXTURE(listed_node, "lister: a queue whose jobs are all rejected has series, unlike idle ones") {
+  for (const char* const idle : {"a", "b", "c", "d"}) {
+    shards.configure({"shop", idle}, {});
+    shards.put({"shop", idle}, {"a"});
+    pass_of(for_metrics);
+    shards.work({"shop", idle}, queue::job_outcome::done);
+  }
+  const queue_ref name = name_on(1, "rejecting");
+  queue::queue_rules rules;
+  rules.dead_letter = queue::dead_letter_rule{.queue = name_on(1, "lost").queue, .shard = {1}};
+  shards.configure(name, rules);
+  shards.put(name, {"a", "b", "c"});
+  shards.work(name, queue::job_outcome::reject);
+  CHECK(listed_state(name) == "failing");
+  CHECK(exports(
+      fmt::format(R"(burrow_queue_health{{account="shop",queue="{}",state="failing",severity="bad"}} 1)", name.queue)));
+  CHECK(exports("burrow_queues_omitted 0"));
+}
+
 TEST_CASE("lister: after any changes, a pass agrees with that of a new lister") {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     CAPTURE(seed);
