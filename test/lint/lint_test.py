@@ -29,6 +29,7 @@ CASES = [  # lint, file, content, what must be printed (None: nothing may be)
     ('layers', 'cluster/storage/rocks/rocks_store.cpp', '#include <rocksdb/db.h>\n', None),
     ('layers', 'node/a.cpp', '#include "proto/log.pb.h"\n', 'generated protobuf'),
     ('layers', 'actors/gateway/native/dialect_native.cpp', '#include <caf/all.hpp>\n', 'a dialect knows neither'),
+    ('layers', 'node/admin/survey/a.cpp', 'caf::actor router;\n', 'a view may not use CAF'),
     ('layers', 'cluster/queue/a.cpp', '#include <thread>\n', 'no threads in cluster/'),
     ('layers', 'actors/common/a.cpp', '#include "gone.hpp"\n', 'is not a file'),
     ('layers', 'actors/replica/a.cpp', '#include "actors/gateway/x.hpp"\n', 'actors/replica is below actors/gateway'),

@@ -3,6 +3,7 @@
 #include "node/admin/metrics/queue_metrics.hpp"
 #include "node/admin/queues/queue_lists.hpp"
 #include "node/admin/survey/queue_details.hpp"
+#include "node/admin/survey/queue_selection.hpp"
 #include "test/node/admin/memory_shards.hpp"
 
 #include <fmt/format.h>
@@ -178,6 +179,27 @@ TEST_CASE_FIXTURE(listed_node, "lister: a queue whose jobs are all rejected has 
   CHECK(exports(
       fmt::format(R"(burrow_queue_health{{account="shop",queue="{}",state="failing",severity="bad"}} 1)", name.queue)));
   CHECK(exports("burrow_queues_omitted 0"));
+}
+
+TEST_CASE("lister: discards that raise an alert get series first, of each account in turn") {
+  constexpr instant now{1'900'000'000'000};
+  const auto discarded = [&](const tenant_id& account, duration age) {
+    surveyed_queue record{.account = account};
+    auto& counts = record.stats.summary.discards;
+    counts.by_reason[0] = counts.unexpected = {1, now - age};
+    return record;
+  };
+  const queue_list all{discarded("big", 2min),
+                       discarded("big", 1min),
+                       discarded("quiet", 2h),
+                       discarded("small", 9min),
+                       {.account = "clean"}};
+  std::vector<const surveyed_queue*> chosen;
+  for (const auto& record : all) chosen.push_back(&record);
+  choose_discarding(chosen, 5, now);
+  CHECK(chosen.size() == 4);
+  choose_discarding(chosen, 3, now);
+  CHECK(chosen == std::vector{&all[1], &all[3], &all[0]});
 }
 
 TEST_CASE("lister: after any changes, a pass agrees with that of a new lister") {
