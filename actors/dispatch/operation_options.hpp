@@ -9,8 +9,8 @@
 
 namespace burrow {
 
-/// Fields of a dead-letter rule, as bits.
-enum rule_member : std::uint8_t { rule_queue = 1, rule_max_claims = 2, rule_expired = 4 };
+/// Fields of a dead-letter rule, as bits. rule_behavior is those that only the API which created the rule sets.
+enum rule_member : std::uint8_t { rule_queue = 1, rule_max_claims = 2, rule_expired = 4, rule_behavior = 8 };
 
 struct operation_options {
   /// list_queues, list_tenants and their deletions: start from the beginning if the item in `after` does not exist.

@@ -190,10 +190,13 @@ step warn_of_unpublished(const request& r, const http_response& created) {
 }
 
 /// What follows a change that has succeeded.
-step finish_settings(const request& r, const queue::configure& change, bool is_new, http_response response) {
+step finish_settings(const request& r, const queue::configure& change, const queue::settings_reply& reply,
+                     http_response response) {
   const queue::queue_rules& rules = change.to.values.rules;
-  if (is_new && rules.is_topic()) return warn_of_unpublished(r, response);
-  if (!queue::dead_letter_behavior_of(rules, queue::version_0_5).needs_target) return response;
+  if (reply.created && rules.is_topic()) return warn_of_unpublished(r, response);
+  const bool names_target = rules.dead_letter && !rules.dead_letter->queue.empty();
+  if (!names_target || !queue::dead_letter_behavior_of(reply.value.rules, queue::version_0_5).needs_target)
+    return response;
   return register_queues(
       {r.queue.tenant, {rules.dead_letter.value().queue}, registration_scope::all, r.with.options.defaults},
       std::move(response));
@@ -211,7 +214,7 @@ step respond_to_settings(const request& r, const queue::configure& change, const
     response.status = change.action == queue::configure_action::replace && reply.created ? 201 : 200;
     add_settings(response, r, reply.value, reply.revision);
   }
-  return finish_settings(r, change, reply.created, with_durability(std::move(response)));
+  return finish_settings(r, change, reply, with_durability(std::move(response)));
 }
 
 /// Whether a PUT that expected no settings has found only those of a registration.
@@ -256,6 +259,8 @@ step store_settings(const request& r, queue::configure_action action) {
     hold_pauses(change.to.values);
   step next = submit_settings(r, change);
   next.options.rule_kept = body.rule_kept;
+  if (action == queue::configure_action::merge && change.to.values.rules.dead_letter)
+    next.options.rule_kept |= rule_behavior;
   return on_failure(std::move(next), [omitted = body.rule_kept](const error& why) {
     return why.code == errc::invalid_settings && omitted != 0 ? incomplete_rule(omitted) : problem_from(why);
   });

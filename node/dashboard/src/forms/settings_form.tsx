@@ -7,7 +7,19 @@ import { Control, controlGroup, type Schema } from "./controls";
 
 type Setting = Schema & { "x-burrow-group": string; properties?: Record<string, Schema> };
 type Fields = Record<string, unknown>;
-const settings: Record<string, Setting> = properties;
+/** SQS keeps this attribute in a label, or in a property if the queue has too many labels. */
+const visibilityLabel = "sqs.VisibilityTimeout",
+  visibilityDefault = 30;
+const settings: Record<string, Setting> = {
+  ...properties,
+  VisibilityTimeout: {
+    "x-burrow-title": "Visibility timeout",
+    "x-burrow-group": "Workers",
+    "x-burrow-unit": "seconds",
+    description: "How long an SQS client holds a message that it has received.",
+    maximum: 43_200,
+  },
+};
 const maxClaimsDefault = 5; // as for `queue create --dead-letter`
 
 /** The fields of a setting that is an object. */
@@ -66,10 +78,14 @@ export class SettingsForm {
   }
 
   load(sources: native.SettingsSources): void {
-    this.labels = sources.labels.value as Fields;
+    const { [visibilityLabel]: label, ...labels } = sources.labels.value as Fields;
+    const stored = sources.dialect_data?.value as { properties?: Fields } | undefined;
+    const timeout = stored?.properties?.[visibilityLabel] ?? label;
+    const visibility = { value: Number(timeout ?? visibilityDefault), from: timeout ? "queue" : "shipped" };
+    this.labels = labels;
     for (const control of this.controls) {
       const [name, part] = control.name.split(".");
-      const { value, from } = sources[name];
+      const { value, from } = name === "VisibilityTimeout" ? visibility : sources[name];
       if (name === "labels") control.load(Object.entries(this.labels).map(labelLine).join("\n"));
       else if (part) control.load(((value ?? { max_claims: maxClaimsDefault }) as Fields)[part], from !== "queue");
       else control.load(value, from !== "queue");
@@ -79,9 +95,11 @@ export class SettingsForm {
   /** The edits as a merge patch. Throws a Refusal that names a field. */
   patch(): native.SettingsChange {
     const patch: Fields = {};
+    const addLabels = (labels: Fields): Fields => (patch.labels = { ...(patch.labels as Fields), ...labels });
     for (const control of this.changes()) {
       const [name, part] = control.name.split(".");
-      if (name === "labels") patch.labels = this.labelChanges(control);
+      if (name === "labels") addLabels(this.labelChanges(control));
+      else if (name === "VisibilityTimeout") addLabels({ [visibilityLabel]: control.value()?.toString() ?? null });
       else if (name === "dead_letter") patch.dead_letter = this.deadLetterRule();
       else patch[name] = part ? { ...(patch[name] as Fields), [part]: control.value() } : control.value();
     }

@@ -131,7 +131,7 @@ TEST_CASE("a rule in part for a queue that has none is refused with what is miss
   CHECK(answer.body.find("/dead_letter/max_claims") != std::string::npos);
   CHECK(answer.body.find("/dead_letter/queue") == std::string::npos);
   const auto made = n.begin("PATCH", "/v1.0/a/q/~settings", {}, R"({"dead_letter": {"queue": "x"}})");
-  CHECK(made.options.rule_kept == (rule_max_claims | rule_expired));
+  CHECK(made.options.rule_kept == (rule_max_claims | rule_expired | rule_behavior));
   CHECK(std::get<queue::configure>(made.operation->what).to.values.rules.dead_letter->fallback_ttl_s == 345600);
   const auto loop = n.answer("PUT", "/v1.0/a/q/~settings", {error{errc::dead_letter_loop, "q -> x -> q"}, {}, 0}, {},
                              R"({"dead_letter": {"queue": "x", "max_claims": 1}})");
