@@ -5,6 +5,8 @@ Each command of the table runs once against a cluster, through a stand-in that r
 for each of its requests and each fault. The stand-in replays the recording, so that a change can be repeated, but fails
 that request and all its repetitions.
 
+The commands that concern one account also run for an owner, on the client port and with bare names.
+
 usage: cli_failures_test.py [--full | COMMAND]
 By default the requests get the faults in rotation. With --full, or for one COMMAND such as `queue show`, each gets all.
 """
@@ -24,6 +26,7 @@ from support.burrow_node import Checks, operator_token
 from support.cli_help import commands
 from support.cli_run import cli, command_line
 from support.stand_in import StandIn
+from support.waiting import eventually
 from support.webhook_receiver import ALLOW_RECEIVER, Receiver
 
 Request = tuple[str, str]  # method and target
@@ -142,6 +145,9 @@ CASES = [
     Case('node decommission n4'),
     Case('node leave', key='local', node=3),
 ]
+ACCOUNT_COMMANDS = ('queue ', 'topic ', 'subscription ', 'schedule ', 'work ', 'export', 'tenant usage', 'tenant revoke-urls')
+# The first argument of these is an account or a queue. Each has a queue for which it finds something.
+SCOPED_COMMANDS = {'queue dead': 'dead', 'subscription list': 'events', 'schedule list': 'jobs'}
 
 
 class Recorder(StandIn):
@@ -265,6 +271,27 @@ def record(checks: Checks, case: Case, node: Member, values: dict[str, str]) -> 
                     if names[max(index - 1, 0):index + 2] != [exchange[0]] * 3]
 
 
+def sweep_as_owner(checks: Checks, node: Member, values: dict[str, str]) -> None:
+    cli(node, 'tenant', 'create', 'farm').check_returncode()
+    for role in 'owner', 'producer':
+        cli(node, 'key', 'create', 'farm', '--role', role, '--out', f'{values["directory"]}/farm-{role}').check_returncode()
+
+    def listed(line: str) -> int:
+        outcome = execute(Case(line + ' --output json', key='farm-owner'), node, values, Recorder(node.http, []))
+        return len(json.loads(outcome.out or '[]'))
+
+    for case in CASES:
+        if not case.line.startswith(ACCOUNT_COMMANDS):
+            continue
+        line = case.line.replace('shop/', '').replace('shop', 'farm')
+        record(checks, dataclasses.replace(case, line=line, key='farm-owner'), node, values)
+        command = ' '.join(line.split()[:2])
+        for scope in ('', 'farm', SCOPED_COMMANDS[command]) if command in SCOPED_COMMANDS else ():
+            checks.check(f"an owner's {command} {scope} has the item", eventually(lambda: listed(f'{command} {scope}') == 1))
+    sent, _ = record(checks, Case('queue put jobs hello', key='farm-producer'), node, values)
+    checks.equal('a key that may not look for a topic gets no warning', sent.err, '')
+
+
 def main() -> int:
     checks, selected = Checks(), ' '.join(word for word in sys.argv[1:] if word != '--full')
     rotation, faults_per_request = itertools.cycle(FAULTS), len(FAULTS) if sys.argv[1:] else 1
@@ -274,6 +301,8 @@ def main() -> int:
     last = max(index for index, case in enumerate(CASES) if case.line.startswith(selected))
     with Cluster(4, ['--shards', '2', '--auth', 'keys', '--leaders-follow=false', *ALLOW_RECEIVER]) as cluster, Receiver() as receiver:
         values = prepare(cluster, receiver)
+        if not selected:
+            sweep_as_owner(checks, cluster[0], dict(values))
         recorded = [(case, *record(checks, case, cluster[case.node], values)) for case in CASES[:last + 1]]
         with concurrent.futures.ThreadPoolExecutor(16) as pool:
             runs = [(case, [pool.submit(inject, case, cluster[0], values, normal, recording, failing, fault)

@@ -125,13 +125,13 @@ class Cell:
 
     def check_output(self, output: str) -> None:
         unknown = f'no queue {self.account}/{self.name} is known'
-        expected = {'misspelt': f'{unknown}; did you mean {self.account}/orders?', 'deleted': unknown,
+        expected = {'misspelt': f'{unknown}; did you mean {self.account}/orders?', 'deleted': f'{self.meant} will be created',
                     'topic': f'{self.account}/orders is the SNS topic' if self.is_source else unknown + '; an SNS topic'}
         lines = [line for line in output.splitlines() if self.account in line or 'cannot read' in line]
         if self.state in expected:
             check(f'{self.account}: the user is told', expected[self.state] in output, lines)
         elif (self.entrance, self.state) != ('startup', 'empty'):  # no worker has polled a node that is starting
-            check(f'{self.account}: no warning', unknown not in output, lines)
+            check(f'{self.account}: no warning', expected['deleted'] not in output and unknown not in output, lines)
 
     def send(self, client: Client) -> str:
         """Returns the queue that must get the message. Even a misspelt one keeps it."""
@@ -211,6 +211,10 @@ def mistaken_names(node: Node) -> None:
     for line in 'topic create twin/news --sns', 'topic create twin/alerts --sns', 'queue put twin/news x':
         run(node, *line.split())
     equal('settings create a queue without a warning', run(node, 'queue', 'settings', 'twin/mail', 'labels.a=b'), '')
+    equal('--quiet omits that a queue will be created',
+          run(node, 'subscription', 'create', 'twin/mail', '--queue', 'bookkeeping', '--quiet'), '')
+    for verb in 'put', 'import':
+        check(f'queue {verb} names the topic', 'write twin/news:topic' in run(node, 'queue', verb, 'twin/news', '-', stdin='{"body": "x"}'))
     for line, text in (('queue pause twin/news', 'write twin/news:topic'),
                        ('subscription list twin/news', 'write twin/news:topic'),
                        ('queue settings twin/alerts labels.a=b', 'an SNS topic has that name'),
@@ -219,6 +223,7 @@ def mistaken_names(node: Node) -> None:
                        ('subscription create twin/mail --queue arn:aws:lambda:r:1:function:x', 'not an ARN of SQS')):
         printed = run(node, *line.split())
         check(f'{line} warns', text in printed, printed)
+    equal('a twin with settings is intended', run(node, 'queue', 'put', 'twin/alerts', 'x'), '')
 
 
 def sns_targets(node: Node, port: int) -> None:

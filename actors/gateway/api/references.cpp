@@ -42,14 +42,14 @@ std::optional<std::string> name_in_queue_url(std::string_view url) {
   return percent_decoded(segments.back());
 }
 
-const char* unknown_reference_prefix(reference_role role) {
+std::string reference_subject(reference_role role) {
   switch (role) {
-  case reference_role::target: return "the target is new or misspelt: ";
-  case reference_role::dead_letter: return "the dead-letter queue is new or misspelt: ";
+  case reference_role::target: return "the target";
+  case reference_role::dead_letter: return "the dead-letter queue";
   case reference_role::source:
   case reference_role::queue: break;
   }
-  return "the name is new or misspelt: ";
+  return "the queue";
 }
 
 } // namespace
@@ -80,6 +80,13 @@ std::string republish_advice(std::string_view account, std::string_view topic) {
   const auto name = advice_argument(std::string{account}.append("/").append(topic));
   return "burrow queue export " + name + " --out held.jsonl && burrow queue import " + name +
          " held.jsonl && burrow queue purge " + name;
+}
+
+std::string missing_topic_advice(const std::string& full_name) {
+  const bool is_sns = full_name.ends_with(stored_topic_suffix);
+  const auto name = without_topic_suffix(full_name);
+  return "declare the topic under queues as {queue: " + name + (is_sns ? ", sns: {}}" : ", settings: {topic: true}}") +
+         ", or run burrow topic create " + advice_argument(name) + (is_sns ? " --sns" : "");
 }
 
 name_catalog::name_catalog(std::string account)
@@ -166,10 +173,20 @@ resolution name_catalog::resolve(const reference& wanted) const {
   if (wanted.role == reference_role::source && name == wanted.written && has_sns_topic(name))
     return resolve_sns_source(name);
   if (contains(name)) return {.name = name};
-  return {.name = name,
-          .warning = unknown_reference_prefix(wanted.role) + unknown_text(name, false),
-          .nearest = has_sns_topic(name) ? stored_sns_name(name) : nearest_name(name, false),
-          .is_unknown = true};
+  return resolve_unknown(name, wanted.role);
+}
+
+resolution name_catalog::resolve_unknown(const std::string& name, reference_role role) const {
+  resolution unknown{.name = name,
+                     .nearest = has_sns_topic(name) ? stored_sns_name(name) : nearest_name(name, false),
+                     .is_unknown = true};
+  if (role == reference_role::source && name.ends_with(stored_topic_suffix))
+    unknown.warning = unknown_text(name, true) + " (" + missing_topic_advice(qualified(name)) + ')';
+  else if (!unknown.nearest.empty())
+    unknown.warning = reference_subject(role) + " is new or misspelt: " + unknown_text(name, false);
+  else
+    unknown.note = reference_subject(role) + ' ' + qualified(name) + " will be created";
+  return unknown;
 }
 
 } // namespace burrow

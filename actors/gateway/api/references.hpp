@@ -46,6 +46,8 @@ struct resolution {
 [[nodiscard]] std::string advice_argument(const std::string& word);
 /// The commands that publish the messages that a topic holds.
 [[nodiscard]] std::string republish_advice(std::string_view account, std::string_view topic);
+/// How to create the topic that is stored as this ACCOUNT/NAME.
+[[nodiscard]] std::string missing_topic_advice(const std::string& full_name);
 
 struct catalog_entry {
   bool is_topic = false;
@@ -86,6 +88,7 @@ class name_catalog {
   [[nodiscard]] std::string nearest_name(const std::string& name, bool wants_topic) const;
   [[nodiscard]] std::string qualified(const std::string& name) const { return account_ + '/' + name; }
   [[nodiscard]] resolution resolve_sns_source(const std::string& name) const;
+  [[nodiscard]] resolution resolve_unknown(const std::string& name, reference_role role) const;
 
   std::string account_;
   std::map<std::string, catalog_entry> entries_;

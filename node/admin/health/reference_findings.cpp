@@ -73,7 +73,8 @@ class reference_diagnosis {
     if (is_known && catalog_.resolve(stored).warning.empty()) return;
     const severity level = is_known || must_exist ? severity::warn : severity::ok;
     if (!reserve(level)) return; // before the search for a similar name, which is the expensive part
-    add(level, owner, catalog_.resolve(stored).warning,
+    const auto warning = catalog_.resolve(stored).warning;
+    add(level, owner, warning.empty() ? catalog_.unknown_text(stored.written, false) : warning,
         is_known ? "choose an ordinary queue" : "correct the name, or create the queue with burrow queue create");
   }
 

@@ -40,6 +40,7 @@ class cli_client {
   void each_page(const std::string& target, json_shape shape, const std::function<bool(const cli_json&)>& visit);
 
   void retry(retries which) { retries_ = which; }
+  void set_timeout(double seconds) { timeout_s_ = seconds; }
   [[nodiscard]] const http_client& connection() const { return client_; }
   [[nodiscard]] bool has_reached_node() const { return reached_; }
 

@@ -1,6 +1,7 @@
 #include "node/cli/names/arguments.hpp"
 
 #include "node/base/text.hpp"
+#include "node/cli/client/cluster_reader.hpp"
 #include "node/cli/client/endpoints.hpp"
 #include "node/cli/client/keys.hpp"
 
@@ -13,6 +14,15 @@ std::string default_account(const cli_context& context, cli_client::retries retr
   cli_client client(context);
   client.retry(retries);
   return account_of_key(client);
+}
+
+/// For a name that could mean an account or a queue. An operator may use every account, and a person several.
+bool may_use_account(const cli_context& context, const std::string& name) {
+  cli_client client(context);
+  client.retry(cli_client::retries::refusals);
+  const auto own = account_of_key(client);
+  if (own.empty() || own == name) return true;
+  return client.send("GET", with_query("/admin/v1/endpoints", {{"account", name}}), {.expected = {403}}).status != 403;
 }
 
 } // namespace
@@ -29,10 +39,14 @@ void resolve_target(argument_kind kind, cli_context& context, cli_client::retrie
   case argument_kind::scope:
     if (has_slash || context.words.size() > 1) break;
     if (word.empty()) throw cli_failure(exit_usage, "ACCOUNT is empty");
+    if (!may_use_account(context, word)) break;
     [[fallthrough]];
   case argument_kind::account:
   case argument_kind::tenant: context.target.account = word; return;
-  case argument_kind::queue_filter: context.target = named_queue::split(word); return;
+  case argument_kind::queue_filter:
+    if (!has_slash && !word.empty() && !may_use_account(context, word)) break;
+    context.target = named_queue::split(word);
+    return;
   default: return;
   }
   if (!has_slash && !word.empty())
@@ -48,6 +62,11 @@ std::string account_of_key(cli_client& client) {
   const auto reply = client.send("GET", "/admin/v1/endpoints", {.expected = {403, 404}});
   const auto account = reply.status == 200 ? json_of(reply, "urls").value("account", cli_json()) : cli_json();
   return account.is_string() ? account.get<std::string>() : std::string{};
+}
+
+std::vector<std::string> accounts_in_scope(const cli_context& context, cli_client& client) {
+  const auto account = context.words.empty() ? account_of_key(client) : context.target.account;
+  return account.empty() ? read_account_names(client) : std::vector{account};
 }
 
 } // namespace burrow

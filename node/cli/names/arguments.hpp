@@ -12,8 +12,8 @@ enum class argument_kind : std::uint8_t {
   tenant,       ///< an account that is registered
   queue,        ///< ACCOUNT/QUEUE, or QUEUE in the account of the context or the key
   topic,        ///< written like a queue
-  scope,        ///< ACCOUNT or ACCOUNT/QUEUE; always a queue if another argument follows
-  queue_filter, ///< ACCOUNT or ACCOUNT/QUEUE, where an empty part matches everything
+  scope,        ///< an ACCOUNT that the key may use, or else a queue; always a queue if another argument follows
+  queue_filter, ///< the same, but an empty part matches everything
   shard_or_queue,
   shard,
   subscription,
@@ -64,5 +64,7 @@ inline constexpr cli_argument settings = text("NAME=VALUE").optional().up_to(63)
 void resolve_target(argument_kind kind, cli_context& context, cli_client::retries retries);
 /// Empty for an operator, without a key, and if the endpoint does not tell.
 [[nodiscard]] std::string account_of_key(cli_client& client);
+/// The account of the first argument, or else that of the key, or else all accounts.
+[[nodiscard]] std::vector<std::string> accounts_in_scope(const cli_context& context, cli_client& client);
 
 } // namespace burrow

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace burrow {
 namespace {
 
@@ -13,6 +15,15 @@ optional_read queues_with_prefix(optional_reads& reads, const std::string& accou
   const auto list =
       fmt::format("/v1.0/{}?include_empty=true&detail=full&on_empty=200&limit={}", url_segment(account), limit);
   return reads.get("the account's queues", with_query(list, {{"prefix", prefix}}), json_array);
+}
+
+bool is_twin_queue(optional_reads& reads, const named_queue& target) {
+  const named_queue topic{target.account, target.name + sns_topic_suffix()};
+  const auto stats = reads.get("whether an SNS topic has this name", topic.path() + "/~stats", "visible").value;
+  if (!stats.contains("topic")) return false;
+  const auto first = queues_with_prefix(reads, target.account, target.name, 1).value;
+  if (!first.is_array()) return false;
+  return first.empty() || text_of(first.front(), "id") != target.name || !first.front().value("has_settings", false);
 }
 
 } // namespace
@@ -63,6 +74,19 @@ bool note_unknown_queue(const cli_context& context, optional_reads& reads) {
     if (rate.get<double>() > 0) return false;
   fmt::print(stderr, "note: {}\n", unknown_name_text(reads, target, "queue"));
   return true;
+}
+
+void warn_of_twin_queue(const cli_context& context, cli_client& client) {
+  if (is_sns_topic(context.target.name)) return;
+  // The topic would be on another shard, whose outage must not hold up the command.
+  constexpr double lookup_timeout_s = 2;
+  client.retry(cli_client::retries::none);
+  client.set_timeout(std::min(context.timeout_s, lookup_timeout_s));
+  if (optional_reads reads(client); is_twin_queue(reads, context.target))
+    fmt::print(stderr,
+               "warning: {0} is a queue, and the subscribers of the SNS topic with that name get nothing from it; to "
+               "publish, write {0}{1}\n",
+               context.target.shown(), sns_topic_suffix());
 }
 
 } // namespace burrow

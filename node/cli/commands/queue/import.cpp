@@ -7,6 +7,7 @@
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/client/partitions.hpp"
+#include "node/cli/names/names.hpp"
 #include "node/cli/output/progress.hpp"
 #include "node/cli/commands/queue/line_file.hpp"
 #include "node/cli/commands/queue/message_importer.hpp"
@@ -258,6 +259,7 @@ int import_messages(const cli_context& context) {
     throw with_import_advice(failure, importer.totals(), target, id);
   }
   warn();
+  if (!target.is_topic) warn_of_twin_queue(context, client);
   return print_import(context, importer.totals(), id, target.messages);
 }
 

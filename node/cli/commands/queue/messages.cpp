@@ -5,6 +5,7 @@
 #include "actors/gateway/api/http.hpp"
 #include "actors/gateway/api/trace_context.hpp"
 #include "actors/text/base64.hpp"
+#include "actors/text/uuid.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/commands/queue/search.hpp"
@@ -14,6 +15,7 @@
 #include "node/cli/client/cluster_reader.hpp"
 #include "node/cli/commands/queue/messages.hpp"
 #include "actors/text/json_document.hpp"
+#include "node/cli/names/names.hpp"
 
 #include <fmt/format.h>
 
@@ -152,6 +154,7 @@ int put(const cli_context& context) {
     if (status >= 400) throw cli_failure(exit_failed, one.dump());
     shown = one.value("id", "");
   }
+  warn_of_twin_queue(context, client);
   const bool duplicate = status == 208 || !reply.field("burrow-duplicate").empty();
   cli_json result{{"id", shown}, {"created", status == 201}};
   if (duplicate) result["duplicate"] = true;
@@ -223,6 +226,19 @@ int take(const cli_context& context) {
   throw cli_failure(exit_refused, "{} messages were not acknowledged: another consumer has claimed them", failed);
 }
 
+/// The id in this queue of the message with that MessageId. Nothing if the text is no MessageId.
+std::optional<std::string> id_for_message_uuid(const cli_context& context, cli_client& client,
+                                               const std::string& text) {
+  const auto generated = parse_message_uuid(text);
+  if (!generated) return std::nullopt;
+  // Only a lookup finds a message that its sender has named.
+  const auto lookup =
+      with_query("/admin/v1/why", {{"account", context.target.account}, {"queue", context.target.name}, {"id", text}});
+  const auto found = optional_reads(client).get("the message", lookup, "reasons").value;
+  const bool is_here = found.contains("queue") && text_of(found, "queue") == context.target.name;
+  return is_here ? text_of(found, "id") : generated->text26();
+}
+
 int settle(const cli_context& context) {
   const auto path = context.target.path();
   if (context.option("receipt").empty())
@@ -231,9 +247,17 @@ int settle(const cli_context& context) {
   if (context.has("after")) entry["after"] = context.seconds("after", 0, 0, limits::hide_s_max);
   if (context.has("error")) entry["error"] = context.option("error");
   cli_client client(context);
-  const auto reply = client.send("POST", path + "/~settle", {.json = {{"messages", cli_json::array({entry})}}});
-  const auto parsed = json_of(reply, "results");
-  const auto& result = parsed.at("results").at(0);
+  const auto send_entry = [&]() -> cli_json {
+    const auto reply = client.send("POST", path + "/~settle", {.json = {{"messages", cli_json::array({entry})}}});
+    return json_of(reply, "results").at("results").at(0);
+  };
+  auto result = send_entry();
+  const bool is_refused = count_in(result, "status") >= 400;
+  if (const auto id = is_refused ? id_for_message_uuid(context, client, context.words[1]) : std::nullopt;
+      id && *id != context.words[1]) {
+    entry["id"] = *id;
+    result = send_entry();
+  }
   if (const auto status = count_in(result, "status"); status >= 400) {
     const auto failure = failure_of({static_cast<int>(status), {}, result.at("problem").dump()});
     std::string text = failure.what();

@@ -135,7 +135,7 @@ std::vector<cli_json> schedules_in_scope(const cli_context& context, cli_client&
   if (!context.target.name.empty())
     return read_schedules(client, scheduled_source(context, cli_client::retries::refusals), false);
   std::vector<cli_json> all;
-  for (const auto& account : context.words.empty() ? read_account_names(client) : std::vector{context.target.account})
+  for (const auto& account : accounts_in_scope(context, client))
     each_queue(client, account, [&](const cli_json& item) {
       if (count_in(item, "schedules") == 0) return;
       std::ranges::move(read_schedules(client, {account, text_of(item, "id")}, false), std::back_inserter(all));

@@ -124,7 +124,7 @@ cli_json subscription_fields(const cli_context& context) {
 /// The subscriptions of the queue or account that the arguments name, or else of all accounts.
 std::vector<cli_json> subscriptions_in_scope(const cli_context& context, cli_client& client) {
   if (!context.target.name.empty()) return read_subscriptions(client, context.target);
-  const auto accounts = context.words.empty() ? read_account_names(client) : std::vector{context.target.account};
+  const auto accounts = accounts_in_scope(context, client);
   std::vector<cli_json> all;
   progress_bar bar("reading subscriptions", !context.quiet && accounts.size() > 1, "accounts");
   std::uint64_t done = 0;

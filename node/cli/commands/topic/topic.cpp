@@ -95,10 +95,8 @@ int list_topics_command(const cli_context& context) {
   if (!context.words.empty() && (context.words[0].empty() || context.words[0].find('/') != std::string::npos))
     throw cli_failure(exit_usage, "ACCOUNT must be the name of an account; for one topic, use burrow topic show");
   cli_client client(context);
-  const auto own = context.words.empty() ? account_of_key(client) : context.target.account;
   auto topics = cli_json::array();
-  for (const auto& account : own.empty() ? read_account_names(client) : std::vector{own})
-    add_account_topics(client, account, topics);
+  for (const auto& account : accounts_in_scope(context, client)) add_account_topics(client, account, topics);
   if (print_json_list(context, topics)) return exit_done;
   std::vector<std::vector<std::string>> rows;
   for (const auto& topic : topics)

@@ -39,8 +39,8 @@ export function sourceNotice(at: Place): HTMLElement {
   at.keep(5, new Part(<i />), async () => {
     if (isKnown) return;
     const result = await resolveName(account, "source", name);
-    notice.hidden = isKnown = !result.warning;
-    notice.textContent = result.warning && `Warning: ${result.warning}`;
+    notice.textContent = result.warning ? `Warning: ${result.warning}` : result.note && `Note: ${result.note}`;
+    notice.hidden = isKnown = !notice.textContent;
     if (result.name === name || at.end.aborted) return;
     if (result.note) tell(result.note);
     location.replace(link(["queue", account, result.name, tab]));
