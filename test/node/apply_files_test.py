@@ -56,6 +56,27 @@ schedules: [{{queue: exact/jobs, name: s, every: 1h, message: {{body: {{id: {LAR
         fails(checks, 'gets an example that works', apply(node, done.stderr.split('\n', 1)[1], '--dry-run'), 0, 'create')
 
 
+def pasted_templates() -> None:
+    policy = '{RedrivePolicy: {deadLetterTargetArn: {"Fn::GetAtt": [Dead, Arn]}}}'
+    topic = 'queues: [{queue: shop/news, sns: {}}]\n'
+    subscription = 'subscriptions: [{source: shop/news, queue: jobs, sns: %s}]'
+    with Node(arguments=['--shards=1']) as node:
+        node.start()
+        for file, code, advice in (
+                (topic + subscription % policy, 2, 'deadLetterTargetArn: orders-dead'),
+                ('queues: [{queue: shop/jobs, sqs: %s}]' % policy, 2, 'deadLetterTargetArn: orders-dead'),
+                (topic + subscription % '{RedrivePolicy: {deadLetterTargetArn: !GetAtt Dead.Arn}}', 2, 'for a queue its name'),
+                ('queues: [{queue: shop/jobs, sqs: {Tags: [{Key: a, Value: b}]}}]', 2, 'settings: {labels:'),
+                ('queues: [{queue: shop/news, sns: {Tags: [{Key: a, Value: b}]}}]', 2, 'settings: {labels:'),
+                ('queues: [{queue: shop/jobs, sqs: {FifoQueue: true}}]', 2, 'ends in .fifo'),
+                (topic + subscription % '{Protocol: sqs}', 2, 'queue: NAME'),
+                (subscription % '{}', 2, '{queue: shop/news, sns: {}}')):
+            fails(checks, f'{file!r} gets advice', apply(node, HEAD + file), code, advice)
+        as_before = """{RedrivePolicy: {deadLetterTargetArn: '["Dead","Arn"]}'}}"""
+        apply(node, HEAD + topic + subscription % as_before).check_returncode()
+        fails(checks, 'a function that 0.5.0 has stored only warns', apply(node, HEAD + topic + subscription % policy), 0, 'Fn::GetAtt')
+
+
 def pauses(node: Node | Member) -> None:
     def operator(verb: str) -> None:
         as_operator(node, 'queue', verb, 'held/q', '--take')
@@ -278,4 +299,4 @@ def named_files() -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(run_drills(checks, [one_node, owners, named_files], [three_nodes]))
+    sys.exit(run_drills(checks, [one_node, owners, named_files, pasted_templates], [three_nodes]))

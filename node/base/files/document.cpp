@@ -374,7 +374,10 @@ class yaml_events final : public YAML::EventHandler {
     if (tag == "?" || tag == "!") return;
     for (const char* const type : {"str", "int", "float", "bool", "map", "seq", "timestamp"})
       if (tag == std::string{"tag:yaml.org,2002:"} + type) return;
-    builder_.fail(at, fmt::format("the tag {} is not supported; if it is text, put it in quotes", one_line(tag, 60)));
+    const bool is_function = tag == "!Ref" || tag == "!GetAtt" || tag == "!Sub" || tag == "!ImportValue";
+    const char* const advice =
+        is_function ? "write the value itself, and for a queue its name" : "if it is text, put it in quotes";
+    builder_.fail(at, fmt::format("the tag {} is not supported; {}", one_line(tag, 60), advice));
   }
 
   void open(document_value container, const std::string& tag, YAML::anchor_t anchor, text_position at) {

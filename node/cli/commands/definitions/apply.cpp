@@ -426,8 +426,8 @@ int apply_definitions(const cli_context& context) {
   change_own_key_last(context, plan);
   if (is_tenant && context.has("dry-run") && !plan.steps.empty())
     plan.notes.emplace_back("with a tenant's key, a dry run does not check the node's limits or webhooks.allow");
-  for (const auto* const notes : {&references.notes, &omitted})
-    plan.notes.insert(plan.notes.end(), notes->begin(), notes->end());
+  for (const auto& notes : {reference_notes(references, plan), omitted})
+    plan.notes.insert(plan.notes.end(), notes.begin(), notes.end());
   print_apply_plan(context, plan);
   for (const auto& warning : reference_warnings(references, plan))
     fmt::print(stderr, "warning: {}\n", one_line(warning, 1500));
@@ -474,13 +474,13 @@ result<void> apply_unattended(cli_client& client, definitions wanted, const std:
   const auto current = reader.read();
   const auto facts = reader.read_facts();
   const auto references = resolve_file_references(client, current, facts.queues, wanted);
-  for (const auto& note : references.notes) spdlog::info("definitions: {}", one_line(note, 1500));
   const std::int64_t planned_unix = std::time(nullptr);
   auto plan = plan_apply(current, wanted,
                          {false, !keys_to.empty(), planned_unix, facts.version >= identity::version_aliases,
                           facts.serves_zaqar, facts.queues});
   for (const auto& warning : reference_warnings(references, plan))
     spdlog::warn("definitions: {}", one_line(warning, 1500));
+  for (const auto& note : reference_notes(references, plan)) spdlog::info("definitions: {}", one_line(note, 1500));
   if (const auto refused = find_refused_step(current, facts, plan))
     return error{errc::config_invalid, refused_step_text(*refused)};
   for (const auto& warning : plan.warnings) spdlog::warn("definitions: {}", one_line(warning, 400));

@@ -1,5 +1,6 @@
 #include "node/cli/commands/definitions/apply_check.hpp"
 
+#include "actors/gateway/api/references.hpp"
 #include "actors/gateway/api/subscription_rules.hpp"
 #include "cluster/queue/types/settings.hpp"
 #include "cluster/queue/types/version.hpp"
@@ -178,7 +179,8 @@ class cluster_model {
     if (!options.needs_topic()) return std::nullopt;
     needing_topic_.emplace(step.name, step.source);
     if (rules_[step.source].is_topic()) return std::nullopt;
-    return refuse_step(exit_usage, subscription_rules_.refusal({errc::not_a_topic}).detail);
+    return refuse_step(exit_usage, subscription_rules_.refusal({errc::not_a_topic}).detail + " First " +
+                                       missing_topic_advice(step.source));
   }
 
   step_verdict check_partitions(const std::string& name, const queue::settings& wanted) {

@@ -3,6 +3,7 @@
 #include "actors/text/json_document.hpp"
 #include "node/base/files/document.hpp"
 #include "node/base/text.hpp"
+#include "node/cli/commands/definitions/template_advice.hpp"
 #include "node/server/dialects.hpp"
 
 #include <fmt/format.h>
@@ -93,7 +94,7 @@ std::string expand_aws_queue(aws_json& item) {
   for (const auto& field : item.at(api).items())
     attributes.emplace_back(field.key(), aws_attribute_text(field.key(), field.value()));
   const auto native = settings_of_aws_attributes(queue.substr(queue.find('/') + 1), is_topic, attributes);
-  if (!native) return api + ": " + one_line(native.error().context, 400);
+  if (!native) return api + ": " + with_template_advice(one_line(native.error().context, 400), item.at(api));
   item.erase(api);
   const auto conflict = merge_without_conflict(item["settings"], parse_json(*native));
   return conflict.empty() ? conflict : fmt::format("{} already sets {}; remove it from settings", api, conflict);
@@ -105,7 +106,7 @@ std::string expand_aws_subscription(aws_json& item) {
     auto fields = aws_json::object();
     for (const auto& field : item.at("sns").items())
       if (auto why = add_subscription_attribute(field.key(), aws_value_text(field.value()), fields); !why.empty())
-        return "sns: " + why;
+        return "sns: " + with_template_advice(why, item.at("sns"));
     item.erase("sns");
     use_topic_queue(item, "source");
     if (const auto conflict = merge_without_conflict(item, fields); !conflict.empty())

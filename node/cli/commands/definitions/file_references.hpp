@@ -20,17 +20,18 @@ struct invalid_reference {
                                                                     std::size_t index,
                                                                     std::vector<file_reference>& references);
 
-struct reference_warning {
+struct reference_remark {
   std::string queue; ///< ACCOUNT/QUEUE, if it is about one
   std::string text;
 };
 
 /// Each text starts with its line. None changes the exit code.
 struct reference_report {
-  std::vector<std::string> notes;
-  std::vector<reference_warning> warnings;
+  std::vector<reference_remark> notes, warnings;
 };
 
+/// The notes of the report, except those about a deleted receiver, which the plan does not create.
+[[nodiscard]] std::vector<std::string> reference_notes(const reference_report& report, const apply_plan& plan);
 /// The warnings of the report. For a deleted receiver, that of the resolver is replaced by one that names the remedy.
 [[nodiscard]] std::vector<std::string> reference_warnings(const reference_report& report, const apply_plan& plan);
 
