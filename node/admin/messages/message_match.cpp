@@ -5,9 +5,8 @@
 #include "actors/text/uuid.hpp"
 #include "cluster/queue/types/task.hpp"
 #include "node/admin/messages/error_summary.hpp"
+#include "node/admin/messages/text_layers.hpp"
 #include "node/base/text.hpp"
-
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cstring>
@@ -63,19 +62,12 @@ bool sought_id::names(const queue::message& message) const {
 
 text_search::text_search(std::string_view text)
     : id_(text)
-    , spellings_{lower_case(id_.text)} {
-  using nlohmann::ordered_json;
-  for (const bool is_ascii : {false, true}) {
-    const auto quoted = ordered_json(id_.text).dump(-1, ' ', is_ascii, ordered_json::error_handler_t::replace);
-    auto escaped = lower_case(quoted.substr(1, quoted.size() - 2));
-    if (escaped != spellings_.back()) spellings_.push_back(std::move(escaped));
-  }
-}
+    , lower_text_(lower_case(text)) {}
 
 bool text_search::occurs_in(std::string_view content) const {
-  const auto lower = lower_case(content);
-  return std::ranges::any_of(spellings_, [&](const std::string& spelling) {
-    return ::memmem(lower.data(), lower.size(), spelling.data(), spelling.size()) != nullptr;
+  return any_text_layer(content, [this](std::string_view layer) {
+    const auto lower = lower_case(layer);
+    return ::memmem(lower.data(), lower.size(), lower_text_.data(), lower_text_.size()) != nullptr;
   });
 }
 
@@ -92,7 +84,9 @@ bool text_search::matches(const queue::message& message, std::string_view stored
 
 bool message_criteria::matches(const queue::message& message, instant now, std::string_view stored_body) const {
   if (!state.empty() && message_state(message, now) != state) return false;
-  if (!id_prefix.empty() && !message.shown_id().starts_with(id_prefix)) return false;
+  if (!id_prefix.empty() && !message.shown_id().starts_with(id_prefix) && parse_message_uuid(id_prefix) != message.id)
+    return false;
+  if (!group.empty() && message.attributes.group != group) return false;
   if (!queue::task_filter{from, reason, {}}.selects(message)) return false;
   const bool is_in_group = error_group.empty() || error_group == dead_letter_group_id(message) ||
                            (waits_to_retry(message, now) && error_group == retry_group_id(message));

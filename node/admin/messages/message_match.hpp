@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace burrow {
 
@@ -33,7 +32,7 @@ struct sought_id {
   [[nodiscard]] bool names(const queue::message& message) const;
 };
 
-/// Searches bodies, metadata and errors, and ignores the case of ASCII letters. A whole id matches too.
+/// Searches bodies, metadata and errors, also decoded, and ignores the case of ASCII letters. A whole id matches too.
 class text_search {
  public:
   static constexpr std::size_t text_bytes_max = 256;
@@ -45,12 +44,13 @@ class text_search {
   [[nodiscard]] bool occurs_in(std::string_view content) const;
 
   sought_id id_;
-  std::vector<std::string> spellings_; ///< in lower case: as it was typed, and as JSON may escape it
+  std::string lower_text_;
 };
 
 /// A message must meet all criteria that are not empty.
 struct message_criteria {
-  std::string state{}, id_prefix{};
+  std::string state{}, group{};
+  std::string id_prefix{};      ///< or a whole MessageId
   std::string from{}, reason{}; ///< as in queue::task_filter
   std::string error_group{};
   std::optional<text_search> text{};

@@ -1,7 +1,9 @@
 // The pure rules for finding messages: error patterns, ids, text, and the shares of a scan.
+#include "actors/text/base64.hpp"
 #include "node/admin/messages/error_summary.hpp"
 #include "node/admin/messages/message_match.hpp"
 #include "node/admin/messages/message_scan.hpp"
+#include "node/admin/messages/text_layers.hpp"
 
 #include <doctest/doctest.h>
 
@@ -18,6 +20,49 @@ TEST_CASE("errors that differ only in an address or number have one pattern") {
   CHECK(error_pattern("Base64DecodeError") != error_pattern("Base64EncodeError"));
   CHECK(error_pattern("bad feed") != error_pattern("dead feed"));
   CHECK_FALSE(error_pattern("7").empty());
+}
+
+TEST_CASE("HTTP and exit statuses keep errors apart, and other numbers do not") {
+  const auto pattern_with = [](std::string text, const char* number) {
+    return error_pattern(text.replace(text.find('%'), 1, number));
+  };
+  for (const char* text : {"%", "HTTP %", "HTTP/1.1 %", "HTTP Error %: failed", "status_code=%", R"({"statusCode":%})",
+                           "<Response [%]>", "Request failed with status code %", "the API returned %.",
+                           "POST https://example.org/7 %", "HTTPError: % for url", "An error occurred (%)"}) {
+    CAPTURE(text);
+    CHECK(pattern_with(text, "404") != pattern_with(text, "503"));
+  }
+  for (const char* text : {"exit status %: failed", "exited with %", "returncode=%", "killed by signal %"}) {
+    CAPTURE(text);
+    CHECK(pattern_with(text, "1") != pattern_with(text, "9"));
+  }
+  for (const char* text : {"no customer %", "HTTP 500 for https://example.org/%", "exit status 1: order %",
+                           "timeout: %ms", "cannot decode % bytes"}) {
+    CAPTURE(text);
+    CHECK(pattern_with(text, "404") == pattern_with(text, "503"));
+  }
+  CHECK(shown_error_pattern("HTTP 503 from 10.0.0.1:80 after 2.5ms, for order-17 of ann@example.org.") ==
+        "HTTP 503 from * after *ms, for order-* of *@*.");
+}
+
+TEST_CASE("a search decodes JSON escapes and Base64, to a fixed depth") {
+  const queue::message plain;
+  const auto encoded = [](const std::string& text) {
+    std::string out;
+    base64_append(out, text);
+    return out;
+  };
+  const text_search invoice("2027/17");
+  CHECK(invoice.matches(plain, R"({"invoice":"2027\/17"})"));
+  CHECK(invoice.matches(plain, R"({"Message":"{\"invoice\":\"2027\\\/17\"}"})"));
+  CHECK(invoice.matches(plain, encoded(R"({"body": ")" + encoded(R"([["2027/17"], {}])") + "\"}")));
+  CHECK(text_search("\xF0\x9F\x98\x80 <").matches(plain, R"(C:\x \ud83d\ude00 \u003c \)"));
+  CHECK_FALSE(invoice.matches(plain, encoded("\xFF 2027/17")));
+  std::string body = "2027/17";
+  for (int depth = 1; depth <= text_layer_depth + 1; ++depth) {
+    body = encoded(body);
+    CHECK(invoice.matches(plain, body) == (depth <= text_layer_depth));
+  }
 }
 
 TEST_CASE("every queue gets a share of a scan") {

@@ -1,4 +1,5 @@
 import type { native } from "../api";
+import { decodedText } from "../decoded_text";
 import { h } from "../dom";
 import { parseExactly, type JsonNode } from "../exact_json";
 import { many, size } from "../text";
@@ -14,6 +15,8 @@ export function body(m: native.MessageFull) {
   const ways: [string, () => Node][] = [];
   if (parsed?.children) ways.push(["Tree", () => tree(parsed)]);
   if (!m.body_encoding) ways.push(["Text", () => <pre>{m.body}</pre>]);
+  const decoded = m.body_encoding ? m.body : decodedText(m.body);
+  if (decoded !== m.body) ways.push(["Decoded", () => <pre>{decoded}</pre>]);
   ways.push(["Hex", () => <pre>{hex(bytes)}</pre>]);
   const buttons = ways.map(([name, make], i) => (
     <button
