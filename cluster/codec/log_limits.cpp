@@ -3,6 +3,7 @@
 #include "cluster/codec/operations/operations.hpp"
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/queue/types/machine_limits.hpp"
+#include "cluster/queue/types/tasks/stamp.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -146,7 +147,7 @@ bool fits(const queue::task_plan& plan, const queue::redrive& c) {
 bool fits(const queue::redrive& c) {
   if (c.plan && !fits(*c.plan, c)) return false;
   for (const auto& id : c.ids) {
-    if (!fits(id, limits::name_bytes_max)) return false;
+    if (queue::chosen_id(id).id.size() > limits::name_bytes_max) return false;
   }
   return c.ids.size() <= limits::redrive_ids_max && (!c.to || fits(*c.to, limits::name_bytes_max)) &&
          c.max_per_second >= 1 && c.max_per_second <= limits::redrive_rate_max && fits(c.fallback) &&

@@ -235,16 +235,34 @@ def settings_form(b, client):
     client.call('DELETE', path)
 
 
+def sqs_settings(b, client):
+    path = '/v1.0/amazon/jobs/~settings'
+    client.call('PUT', path, {'dead_letter': {'queue': 'failed', 'max_claims': 3}, 'labels': {'sqs.VisibilityTimeout': '60'},
+                              'dialect_data': {'dead_letter': {'resets_ttl': False}}})
+    expected = client.call('GET', path + '?detail=full').json()
+    b.open('#queue/amazon/jobs/settings')
+    b.until(lambda: b.js('return document.querySelector("[name=VisibilityTimeout]")?.value') == '1 minute', 'the timeout')
+    fill_in(b, VisibilityTimeout='5 min', **{'dead_letter.max_claims': '7'})
+    b.click('Save 2 changes')
+    submit(b, 'Save 2 changes')
+    b.shows('Saved settings of amazon/jobs', '#said')
+    expected['dead_letter']['value']['max_claims'] = 7
+    expected['labels']['value']['sqs.VisibilityTimeout'] = '300'
+    checks.equal('the form changes only the edited fields of an SQS queue', client.call('GET', path + '?detail=full').json(), expected)
+    for name in 'jobs', 'failed':
+        client.call('DELETE', f'/v1.0/amazon/{name}/~settings')
+
+
 def dead_letters(b, client):
     """One of two groups that lie in one queue."""
     client.call('PUT', '/v1.0/shop/mail-dead/by-hand?ttl=0', b'x')
     b.open('#dead')
     check('dead letters are in groups', b.shows('too many claims', 'table') and '300' in b.text('table'), b.text('table'))
     b.tick('too many claims')
-    b.click('Redrive', '.bar')
-    check('a redrive has a preview', b.shows('300 messages selected', 'dialog'))
+    b.click('Redrive all from this source', '.bar')
+    check('a redrive has a preview', b.shows('300 messages now. New arrivals are included', 'dialog'))
     b.picture('redrive')
-    submit(b, 'Move 300 messages', max_per_second='20')
+    submit(b, 'Move all messages', max_per_second='20')
     b.shows('Moving', '.tasks')
     b.until(lambda: client.call('GET', '/v1.0/shop/mail/~stats').json()['visible'], 'the first message to be back')
     b.click('Stop', '.tasks')
@@ -462,7 +480,7 @@ def main():
             part(first_steps, b)
             fill(client)
             part(every_page, b)
-            for way in (queues, messages, put_and_purge, settings, settings_form, dead_letters, job_errors, search):
+            for way in (queues, messages, put_and_purge, settings, settings_form, sqs_settings, dead_letters, job_errors, search):
                 part(way, b, client)
             part(typed_input, b, check, client)
             part(subscriptions, b, check, client)

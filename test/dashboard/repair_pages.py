@@ -1,4 +1,5 @@
 """An owner without a terminal goes from a red queue to its error, finds one customer's job, and repairs a webhook."""
+import base64
 import json
 import sys
 
@@ -159,6 +160,31 @@ def redrive_group(b: Browser, check: Check, owner: Client) -> None:
     check('a group is redriven whole, although the page examined only a part', visible(owner, 'failed') == 0)
 
 
+def redrive_only_preview(b: Browser, check: Check, owner: Client) -> None:
+    owner.call('PUT', f'{SHOP}/bills/~settings', {'dead_letter': {'queue': 'failed', 'max_claims': 5}})
+    fail_jobs(owner, 'bills', 100, 'reject')
+    wait(lambda: visible(owner, 'failed') == 100, 'the dead letters')
+    b.until(lambda: b.again() or 'bills' in b.text('tbody'), 'their group', 60)
+    b.tick('no mailbox *@*')
+    b.click('Redrive', '.bar')
+    b.shows('100 messages selected', 'dialog')
+    fail_jobs(owner, 'bills', 100, 'reject')
+    wait(lambda: visible(owner, 'failed') == 200, 'more dead letters')
+    submit(b, 'Move 100 messages', max_per_second='10000')
+    check('dead letters that arrive after the preview stay', b.shows('Moved 100 messages', '#said') and visible(owner, 'failed') == 100)
+
+
+def decode_body(b: Browser, check: Check, owner: Client) -> None:
+    envelope = json.dumps({'body': base64.b64encode(rb'["<b>2027\/17"]').decode()})
+    send(owner, 'celery', [base64.b64encode(envelope.encode()).decode()])
+    b.open('#queue/shop/celery/messages')
+    search(b, '2027/17')
+    b.shows('Found 1 in', '.scan')
+    b.find('tbody button.link').click()
+    b.click('Decoded')
+    check('an encoded body is found, and can be read', b.shows('<b>2027/17', '.body'))
+
+
 def mark_unattended(b: Browser, check: Check) -> None:
     """A queue needs a minute to count as having no workers."""
     b.open('#queue/shop/archive')
@@ -176,6 +202,8 @@ def repair(b: Browser, check: Check) -> None:
         redrive_order(b, check, owner, receiver)
         clean_up(b, check, owner, invoice)
         redrive_group(b, check, owner)
+        redrive_only_preview(b, check, owner)
+        decode_body(b, check, owner)
         if IS_FULL:
             mark_unattended(b, check)
         errors = [line for line in b.complaints() if 'Failed to load resource' not in line]

@@ -4,13 +4,36 @@
 #include "actors/gateway/native/redrive_json.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
+#include "cluster/queue/types/tasks/stamp.hpp"
+#include "node/admin/messages/error_summary.hpp"
+#include "node/admin/messages/text_layers.hpp"
 
-#include <algorithm>
 #include <set>
+
+namespace {
+
+/// A redrive selects by body and by error. Decoded forms only shrink, and a shown pattern is still text.
+void check_as_message(const std::string& text) {
+  using namespace burrow;
+  std::size_t previous_size = text.size() + 1;
+  int layers = 0;
+  const bool matches = any_text_layer(text, [&](std::string_view layer) {
+    BURROW_ASSERT(layer.size() < previous_size);
+    previous_size = layer.size();
+    ++layers;
+    return false;
+  });
+  BURROW_ASSERT(!matches && layers <= 1 + 2 * text_layer_depth);
+  BURROW_ASSERT(error_pattern(text).empty() == text.empty());
+  BURROW_ASSERT(!utf8_is_valid(error_summary(text)) || utf8_is_valid(shown_error_pattern(text)));
+}
+
+} // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace burrow;
   const std::string text{reinterpret_cast<const char*>(data), size};
+  check_as_message(text);
   std::shared_ptr<partial_redrive> part;
   auto read = read_redrive(text, part);
   if (const auto* p = std::get_if<problem>(&read)) {
@@ -22,7 +45,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   BURROW_ASSERT(json_is_valid(text));
   BURROW_ASSERT(!what.to || name_problem(*what.to).empty());
   BURROW_ASSERT(what.ids.size() <= limits::redrive_ids_max);
-  BURROW_ASSERT(std::all_of(what.ids.begin(), what.ids.end(), [](const auto& id) { return name_problem(id).empty(); }));
+  for (const auto& id : what.ids) BURROW_ASSERT(name_problem(queue::chosen_id(id).id).empty());
   BURROW_ASSERT(std::set<std::string>(what.ids.begin(), what.ids.end()).size() == what.ids.size());
   BURROW_ASSERT(what.max_per_second >= 1 && what.max_per_second <= limits::redrive_rate_max);
   BURROW_ASSERT(!part || part->filter.from.empty() || (name_problem(part->filter.from).empty() && what.ids.empty()));

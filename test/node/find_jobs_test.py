@@ -151,7 +151,7 @@ def retries(node: Any) -> None:
     checks.equal('the commonest error is first', [(one['count'], one['error']) for one in groups],
                  [(2, 'timeout after 5 s'), (1, 'no template')])
     checks.equal('its jobs can be listed', owner.found('jobs --error-group ' + groups[0]['error_group']), ['b', 'c'])
-    checks.check('queue show has it', 'timeout after 5 s' in owner.queue('show jobs').stdout)
+    checks.check('queue show has it', 'timeout after * s' in owner.queue('show jobs').stdout)
     hidden = cli(node, 'queue', 'errors', 'retry/jobs').stdout
     checks.check('dashboard.bodies hides it', 'dashboard.bodies' in hidden and 'timeout' not in hidden, hidden)
 

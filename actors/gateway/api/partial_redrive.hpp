@@ -6,6 +6,7 @@
 #include "actors/gateway/api/node_hooks.hpp"
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -17,6 +18,9 @@ struct redrive_forecast {
   std::uint64_t messages = 0, skipped = 0, failed = 0;
   bool exact = true;
   std::string error; ///< why the redrive would be refused or would fail; empty = it would not
+  /// Some of the fifo groups in which a selected message is behind one that is not. Each has the number of its messages
+  /// up to the last selected one.
+  std::map<std::string, std::uint64_t> blocked_groups{};
 };
 
 /// Goes with redrive, list_tasks, get_task and cancel_task.

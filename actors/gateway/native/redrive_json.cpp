@@ -4,6 +4,7 @@
 #include "actors/text/json_write.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
+#include "cluster/queue/types/tasks/stamp.hpp"
 
 #include <unordered_set>
 
@@ -12,8 +13,8 @@ namespace {
 
 problem other_shape() {
   return {problem_type::invalid_json,
-          "The body must be valid JSON of the form {\"to\", \"ids\", \"from\", \"reason\", \"limit\", "
-          "\"max_per_second\", \"dry_run\"}.",
+          "The body must be valid JSON of the form {\"to\", \"ids\", \"stamps\", \"from\", \"reason\", "
+          "\"limit\", \"max_per_second\", \"dry_run\"}.",
           {}};
 }
 
@@ -23,12 +24,13 @@ problem refused_member(problem_type type, std::string_view member, std::string_v
 
 /// The raw values; of a name given twice the last counts.
 struct raw_redrive {
-  std::string_view to = "null", ids = "null", limit = "0", max_per_second = "100";
+  std::string_view to = "null", ids = "null", stamps = "null", limit = "0", max_per_second = "100";
   std::string_view from = "null", reason = "null", dry_run = "false";
 
   std::string_view* member(std::string_view name) {
     if (name == "to") return &to;
     if (name == "ids") return &ids;
+    if (name == "stamps") return &stamps;
     if (name == "limit") return &limit;
     if (name == "max_per_second") return &max_per_second;
     if (name == "from") return &from;
@@ -71,7 +73,6 @@ std::optional<problem> read_ids(std::string_view raw, std::vector<std::string>& 
   if (raw == "null") return std::nullopt;
   json_scan scan{raw};
   if (!scan.take('[')) return other_shape();
-  std::unordered_set<std::string> seen;
   std::size_t count = 0;
   while (scan.peek() == '"') {
     if (++count > limits::redrive_ids_max) break;
@@ -80,7 +81,7 @@ std::optional<problem> read_ids(std::string_view raw, std::vector<std::string>& 
     auto id = json_unquoted({from, static_cast<std::size_t>(scan.at() - from)});
     if (!name_problem(id).empty())
       return refused_member(problem_type::invalid_name, "ids", "contains an invalid message id.");
-    if (seen.insert(id).second) out.push_back(std::move(id));
+    out.push_back(std::move(id));
     if (!scan.take(',')) break;
   }
   if (count <= limits::redrive_ids_max && !scan.take(']')) return other_shape();
@@ -88,6 +89,24 @@ std::optional<problem> read_ids(std::string_view raw, std::vector<std::string>& 
   return refused_member(problem_type::invalid_parameter, "ids", "must be null or have 1 to 1000 entries.");
 }
 static_assert(limits::redrive_ids_max == 1000);
+
+/// Turns `ids` into stamped ids.
+std::optional<problem> read_stamps(std::string_view raw, std::vector<std::string>& ids) {
+  if (raw == "null") return std::nullopt;
+  const auto invalid = [] {
+    return refused_member(problem_type::invalid_parameter, "stamps", "must have a stamp for each entry of `ids`.");
+  };
+  json_scan scan{raw};
+  for (auto& id : ids) {
+    if (!scan.take(&id == &ids.front() ? '[' : ',') || scan.peek() != '"') return invalid();
+    const char* const start = scan.at();
+    const auto stamp = scan.string() ? json_unquoted({start, scan.at()}) : std::string{};
+    if (!queue::is_stamp(stamp)) return invalid();
+    id = queue::stamped_id(id, stamp);
+  }
+  if (!scan.take(']')) return invalid();
+  return std::nullopt;
+}
 
 std::optional<problem> read_number(std::string_view member, std::string_view raw, std::uint64_t low, std::uint64_t high,
                                    std::uint64_t& out) {
@@ -134,6 +153,9 @@ std::variant<queue::redrive, problem> read_redrive(std::string_view text, std::s
   std::uint64_t rate = 0;
   if (auto p = read_queue("to", raw.to, out.to)) return *p;
   if (auto p = read_ids(raw.ids, out.ids)) return *p;
+  if (auto p = read_stamps(raw.stamps, out.ids)) return *p;
+  std::unordered_set<std::string> seen;
+  std::erase_if(out.ids, [&](const std::string& id) { return !seen.insert(id).second; });
   if (auto p = read_number("limit", raw.limit, 0, most, out.limit)) return *p;
   if (auto p = read_number("max_per_second", raw.max_per_second, 1, limits::redrive_rate_max, rate)) return *p;
   out.max_per_second = static_cast<std::uint32_t>(rate);
@@ -164,6 +186,12 @@ std::string forecast_json(const redrive_forecast& forecast) {
   json.member("exact", forecast.exact);
   if (forecast.failed > 0) json.member("failed", forecast.failed);
   if (!forecast.error.empty()) json.member("error", forecast.error);
+  if (!forecast.blocked_groups.empty()) {
+    json.begin_array("blocked_groups");
+    for (const auto& [group, messages] : forecast.blocked_groups)
+      json.begin_object().member("group", group).member("messages", messages).end_object();
+    json.end_array();
+  }
   return json.end_object().take();
 }
 

@@ -2,6 +2,7 @@
 
 #include "cluster/queue/types/operation_traits.hpp"
 #include "cluster/queue/types/settings_table.hpp"
+#include "cluster/queue/types/tasks/stamp.hpp"
 
 #include <algorithm>
 
@@ -113,7 +114,11 @@ std::uint16_t version_of(const subscribe& command) {
                             command.resealed_previous_secret;
   return has_controls ? version_webhook_controls : version_subscriptions;
 }
-std::uint16_t version_of(const redrive& command) { return version_if(command.plan.has_value(), version_task_parts); }
+std::uint16_t version_of(const redrive& command) {
+  const auto is_stamped = [](const std::string& id) { return !chosen_id(id).stamp.empty(); };
+  if (std::ranges::any_of(command.ids, is_stamped)) return version_0_6;
+  return version_if(command.plan.has_value(), version_task_parts);
+}
 std::uint16_t version_of(const redrive_step& command) {
   return version_if(command.report.has_value(), version_task_parts);
 }

@@ -18,7 +18,7 @@ constexpr admin_parameter after_account{"after", any_string, "Start after this n
 
 constexpr admin_parameter by_state{"state", R"({"enum": ["visible", "delayed", "claimed"]})",
                                    "Only messages in this state"};
-constexpr admin_parameter by_id_prefix{"id", any_string, "Only ids with this prefix"};
+constexpr admin_parameter by_id_prefix{"id", any_string, "Only ids with this prefix, or this MessageId"};
 constexpr admin_parameter by_text{
     "text", any_string,
     "Only messages with this text in their body, metadata or last error, or with this id in any form. Up to 256 bytes; "
@@ -237,7 +237,7 @@ const admin_route admin_route_table[] = {
      .need = right::operate, .tenant_need = right::read,
      .summary = "List the ids of matching messages, to redrive or delete them",
      .parameters = {required_account, required_queue, by_state, by_id_prefix, by_text, by_source, of_reason,
-                    by_error_group, after_position},
+                    by_error_group, {"group", any_string, "Only messages of this message group"}, after_position},
      .success = {200, "Selection", "Up to 1000 ids, oldest first; a page may be empty before the last one"},
      .problems = {malformed, forbidden, no_leader}},
 

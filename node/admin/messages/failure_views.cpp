@@ -4,6 +4,7 @@
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/messages/error_summary.hpp"
 #include "node/admin/messages/message_views.hpp"
+#include "node/admin/messages/previewed_ids.hpp"
 
 #include <algorithm>
 #include <map>
@@ -23,7 +24,7 @@ struct failure_group {
   instant first, last;
   json sample;
   shard_id sample_shard;
-  std::vector<std::string> message_ids;
+  std::vector<std::string> message_ids; ///< stamped
 
   void add(const message_reader::item& item, const queue_partitions& holder, instant failed_at) {
     const auto& message = *item.message;
@@ -37,7 +38,7 @@ struct failure_group {
     error_varies = error_varies || summary != error;
     first = std::min(first, failed_at);
     last = std::max(last, failed_at);
-    message_ids.push_back(message.shown_id());
+    message_ids.push_back(queue::stamped_id(message));
   }
 
   void absorb(const failure_group& other) {
@@ -80,7 +81,10 @@ class failure_rows {
     } else {
       row["error_group"] = group.id;
       if (!group.error.empty()) row["error"] = group.error;
-      if (group.error_varies) row["error_varies"] = true;
+      if (group.error_varies) {
+        row["error_varies"] = true;
+        row["error_pattern"] = shown_error_pattern(group.error);
+      }
     }
     rows_.push_back(std::move(row));
     samples_.push_back({holder, group.sample_shard, nullptr});
@@ -121,7 +125,7 @@ std::optional<scan_result> add_dead_letters(const message_scanner& scanner, cons
       if (!holder.summary().next_expiry.empty()) row["oldest_expires"] = at_text(holder.summary().next_expiry.expires);
       if (options.newest_first) std::ranges::reverse(group.message_ids);
       group.message_ids.resize(std::min(group.message_ids.size(), limits::redrive_ids_max));
-      if (choice.with_ids) row["ids"] = group.message_ids;
+      if (choice.with_ids) previewed_ids{group.message_ids}.write(row, choice.access);
       rows.add(holder.ref(), group, std::move(row));
     }
   }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "node/admin/messages/message_scan.hpp"
+#include "node/admin/messages/previewed_ids.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -11,10 +12,15 @@ namespace burrow {
 
 struct message_deletion {
   queue_ref queue{};
-  std::set<std::string> ids{};
+  std::set<std::string> ids{}; ///< stamped, if the request has stamps
   /// A message that was sent or replaced later was not in the user's preview, and stays.
   std::optional<instant> newest{};
   bool dry_run = false;
+};
+
+struct deleted_messages {
+  std::size_t count = 0;
+  previewed_ids preview{}; ///< only of a dry run
 };
 
 /// Reads the schema MessageDeletion. `account` applies if the body names none. Returns nothing if it is invalid.
@@ -24,7 +30,7 @@ struct message_deletion {
 /// Returns how many were deleted, or would be. After an error some may be gone, and the request is safe to repeat.
 /// Blocks its caller. Errors: not_leader, if a shard did not respond; unavailable, if the queue has require_receipt
 /// and the machine `version` in force is too old to ignore that.
-[[nodiscard]] result<std::size_t> delete_chosen_messages(const message_scanner& scanner,
-                                                         const message_deletion& request, std::uint16_t version);
+[[nodiscard]] result<deleted_messages> delete_chosen_messages(const message_scanner& scanner,
+                                                              const message_deletion& request, std::uint16_t version);
 
 } // namespace burrow

@@ -5,6 +5,7 @@
 #include "cluster/routing/summary_sum.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/health/discard_views.hpp"
+#include "node/admin/messages/previewed_ids.hpp"
 
 #include <fmt/ranges.h>
 
@@ -30,6 +31,14 @@ json dead_letter_source_json(const queue::message& message) {
 
 json reason_json(std::string_view reason, json until = {}, json count = {}) {
   return {{"reason", reason}, {"until", std::move(until)}, {"count", std::move(count)}};
+}
+
+/// The size of its id and stamp in the JSON of a request.
+std::size_t selected_bytes(const queue::message& message) {
+  constexpr std::size_t punctuation = 8;
+  const auto id = message.shown_id();
+  const auto escapes = std::ranges::count_if(id, [](char c) { return c == '"' || c == '\\'; });
+  return id.size() + static_cast<std::size_t>(escapes) + queue::stamp_digits + punctuation;
 }
 
 } // namespace
@@ -97,10 +106,11 @@ result<message_page> message_views::scan_matches(const message_choice& choice, c
                              .newest_first = choice.newest_first,
                              .messages_max = scanner_.limit,
                              .bytes_max = choice.criteria.text ? choice.search_bytes_max : 0};
-  std::size_t matched = 0;
+  std::size_t matched = 0, selection_bytes = 0;
   const auto scanned = scanner_.scan(*partitions, options, choice.access, [&](const message_reader::item& item) {
     if (!choice.criteria.matches(*item.message, item.now, item.stored_body)) return true;
-    if (matched == choice.limit) return false;
+    selection_bytes += selected_bytes(*item.message);
+    if (matched == choice.limit || selection_bytes > choice.selection_bytes_max) return false;
     ++matched;
     add(*item.message, item.now, partitions->shards[item.partition]);
     return true;
@@ -117,6 +127,7 @@ result<message_page> message_views::messages(const message_choice& choice) const
   std::vector<previewed_message> previews;
   auto page = scan_matches(choice, [&](const queue::message& message, instant now, shard_id shard) {
     list.push_back(inspected_message_json(message, now));
+    if (choice.access.shows_stamps) list.back()["stamp"] = queue::stamp_of(message);
     previews.push_back({choice.queue, shard, nullptr});
   });
   if (!page) return page;
@@ -127,16 +138,17 @@ result<message_page> message_views::messages(const message_choice& choice) const
 }
 
 result<message_page> message_views::selection(const message_choice& choice) const {
-  json ids = json::array();
+  previewed_ids ids;
   std::size_t claimed = 0;
   std::int64_t newest_ms = 0;
   auto page = scan_matches(choice, [&](const queue::message& message, instant now, shard_id) {
-    ids.push_back(message.shown_id());
+    ids.add(message);
     claimed += message_state(message, now) == "claimed" ? 1 : 0;
     newest_ms = std::max(newest_ms, message.created.ms);
   });
   if (!page) return page;
-  page->body["ids"] = std::move(ids);
+  ids.write(page->body, choice.access);
+  if (!choice.criteria.group.empty()) page->body["group"] = choice.criteria.group;
   page->body["claimed"] = claimed;
   page->body["newest"] = newest_ms;
   return page;

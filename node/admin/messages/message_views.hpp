@@ -20,6 +20,7 @@ struct message_choice {
   read_position after{}; ///< only those behind it
   bool newest_first = false;
   std::uint64_t search_bytes_max = 1; ///< a search ends its page after this many bytes of bodies
+  std::size_t selection_bytes_max = SIZE_MAX; ///< of the ids and stamps of a page
 };
 
 struct message_page {

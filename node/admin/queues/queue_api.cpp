@@ -3,7 +3,9 @@
 #include "actors/common/cluster_version.hpp"
 #include "actors/gateway/access/gate.hpp"
 #include "actors/gateway/api/names.hpp"
+#include "actors/text/json_document.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/health/delivery_views.hpp"
 #include "node/admin/health/discard_views.hpp"
@@ -104,7 +106,10 @@ purge_requests::queue_test visible_to(const queue_api::viewer& of) {
 }
 
 message_access message_access_of(const queue_api::viewer& of, const queue_api_options& options) {
-  return of ? message_access{.patterns = of->queues} : message_access{.shows_content = options.operators_see_bodies};
+  auto access =
+      of ? message_access{.patterns = of->queues} : message_access{.shows_content = options.operators_see_bodies};
+  access.shows_stamps = options.version->in_force() >= queue::version_0_6;
+  return access;
 }
 
 /// A page uses only a part of a second's rate, because an account in debt has its other requests refused.
@@ -264,7 +269,9 @@ queue_api::answer queue_api::messages(std::string_view query, const viewer& of, 
 queue_api::answer queue_api::selection(std::string_view query, const viewer& of, search_meter& meter) {
   query_reader read(query, of);
   auto choice = read_message_choice(read, of, o_, meter);
+  choice.criteria.group = read.phrase("group");
   choice.limit = limits::redrive_ids_max;
+  choice.selection_bytes_max = json_request_limits.bytes - 4 * limits::kib; // a deletion must have room for the page
   if (const auto& mistake = read.mistake()) return *mistake;
   return metered_page(views_->selection(choice), meter);
 }
@@ -361,10 +368,11 @@ queue_api::answer queue_api::purge(const order& what) {
 queue_api::answer queue_api::delete_messages(const order& command) {
   const auto request = parse_message_deletion(command.body, command.of ? command.of->account : "");
   if (!request)
-    return problem{problem_type::malformed,
-                   "Send \"account\", \"queue\" and \"ids\" (1 to 1000), optionally with \"newest\" (from a selection) "
-                   "and \"dry_run\" (true or false).",
-                   {}};
+    return problem{
+        problem_type::malformed,
+        "Send \"account\", \"queue\" and \"ids\" (1 to 1000), optionally with \"stamps\" (one for each id) and "
+        "\"newest\" from a selection, and \"dry_run\" (true or false).",
+        {}};
   const auto& name = request->queue;
   if (command.of && !command.of->covers(name)) return not_theirs();
   const auto count = request->ids.size();
@@ -378,7 +386,9 @@ queue_api::answer queue_api::delete_messages(const order& command) {
   }
   const auto removed = delete_chosen_messages(views_->scanner(), *request, o_.version->in_force());
   if (!removed) return problem_from(removed.error());
-  return json{{"removed", *removed}, {"skipped", count - std::min(count, *removed)}};
+  json counts{{"removed", removed->count}, {"skipped", count - std::min(count, removed->count)}};
+  if (request->dry_run) removed->preview.write(counts, message_access_of(command.of, o_));
+  return counts;
 }
 
 } // namespace burrow

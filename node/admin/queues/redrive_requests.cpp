@@ -3,6 +3,7 @@
 #include "cluster/identity/credential.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "node/admin/legacy_tasks/redrive_steps.hpp"
+#include "node/admin/tasks/message_uuids.hpp"
 #include "node/admin/tasks/redrive_forecast.hpp"
 
 #include <algorithm>
@@ -66,6 +67,9 @@ queue::task_reply redrive_requests::prepare(const operation& request, partial_re
   const auto partitions = shards_.partitions_of(request.queue);
   if (!partitions) return {errc::not_leader, {}};
   const task_source source{shards_, *partitions};
+  auto ids = resolve_message_uuids(source, redrive.ids);
+  if (!ids) return {errc::not_leader, {}};
+  redrive.ids = std::move(*ids);
   if (part.dry_run) return {dry_run(source, redrive, part), {}};
   const bool hides_origins = !redrive.to && !part.filter.origins.empty();
   if (partitions->size() > 1 || part.filter.is_selective() || hides_origins) {

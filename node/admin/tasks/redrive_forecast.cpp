@@ -1,5 +1,7 @@
 #include "node/admin/tasks/redrive_forecast.hpp"
 
+#include "cluster/queue/types/tasks/stamp.hpp"
+
 #include <fmt/format.h>
 
 #include <map>
@@ -31,17 +33,23 @@ class forecaster {
 
   /// Finds the chosen messages of a fifo queue that follow one which is not chosen. Returns false as add() does.
   bool read_group_order() {
-    if (!is_fifo_ || request_.ids.empty()) return true;
-    const std::set<std::string> chosen(request_.ids.begin(), request_.ids.end());
+    if (!is_fifo_ || (request_.ids.empty() && !filter_.is_selective())) return true;
+    const std::set<std::string> ids(request_.ids.begin(), request_.ids.end());
+    const auto is_chosen = [&](const queue::message& message) {
+      if (ids.empty()) return filter_.selects(message);
+      return ids.contains(message.shown_id()) || ids.contains(queue::stamped_id(message));
+    };
     std::set<std::string> staying_groups;
+    std::map<std::string, std::uint64_t> group_sizes;
     const auto visit = [&](const queue::messages_answer& page) {
       for (const auto& message : page.items) {
         const auto& group = message.attributes.group;
         if (group.empty()) continue;
-        if (!chosen.contains(message.shown_id()))
+        const auto position = ++group_sizes[group];
+        if (!is_chosen(message))
           staying_groups.insert(group);
         else if (staying_groups.contains(group))
-          blocked_ids_.insert(message.shown_id());
+          note_blocked(message, position);
       }
       return std::optional<std::uint64_t>(0);
     };
@@ -53,6 +61,14 @@ class forecaster {
 
  private:
   using destination = std::pair<std::string, shard_id>;
+
+  void note_blocked(const queue::message& message, std::uint64_t position_in_group) {
+    constexpr std::size_t reported_groups_max = 10;
+    blocked_ids_.insert(queue::stamped_id(message));
+    auto& reported = result_.blocked_groups;
+    if (reported.size() < reported_groups_max || reported.contains(message.attributes.group))
+      reported[message.attributes.group] = position_in_group;
+  }
 
   [[nodiscard]] queue_ref ref_of(const destination& to) const { return {source_.partitions.name.tenant, to.first}; }
 
@@ -113,7 +129,7 @@ class forecaster {
     if (!filter_.selects(message)) return false;
     const auto to = destination_of(message, now);
     const bool is_blocked =
-        blocked_groups_.contains(message.attributes.group) || blocked_ids_.contains(message.shown_id());
+        blocked_groups_.contains(message.attributes.group) || blocked_ids_.contains(queue::stamped_id(message));
     if (!to || is_blocked || taken_names_.contains({to->first, message.name})) {
       ++result_.skipped;
       return false;

@@ -1,6 +1,7 @@
 #include "node/admin/tasks/task_survey.hpp"
 
 #include "cluster/queue/types/queue_limits.hpp"
+#include "cluster/queue/types/tasks/stamp.hpp"
 
 #include <algorithm>
 
@@ -10,13 +11,13 @@ namespace {
 /// Beyond this number, only one page of each partition is read.
 constexpr std::uint64_t surveyed_messages_max = 100'000;
 
-/// The messages with these ids, in the order of the ids, as one page. Only the ids that the partition lacks remain
-/// in `ids`.
+/// The messages with these ids, in the order of the ids, as one page. Their ids move to `found_ids`.
 std::optional<queue::messages_answer> page_of_ids(const task_source& source, std::size_t partition,
-                                                  std::vector<std::string>& ids) {
+                                                  std::vector<std::string>& ids, std::vector<std::string>& found_ids) {
   std::vector<shard_read> questions;
   questions.reserve(ids.size());
-  for (const auto& id : ids) questions.push_back(source.partitions.query(partition, queue::get_message{id}));
+  for (const auto& id : ids)
+    questions.push_back(source.partitions.query(partition, queue::get_message{std::string(queue::chosen_id(id).id)}));
   std::vector<std::optional<queue::message>> found(ids.size());
   queue::messages_answer page;
   const bool answered = source.shards.read(questions, [&](std::size_t i, answer_effect& reply) {
@@ -28,10 +29,12 @@ std::optional<queue::messages_answer> page_of_ids(const task_source& source, std
   if (!answered) return std::nullopt;
   std::vector<std::string> absent;
   for (std::size_t i = 0; i < found.size(); ++i) {
-    if (auto& one = found[i])
+    if (auto& one = found[i]; one && queue::chosen_id(ids[i]).accepts(*one)) {
       page.items.push_back(std::move(*one));
-    else
+      found_ids.push_back(std::move(ids[i]));
+    } else {
       absent.push_back(std::move(ids[i]));
+    }
   }
   ids = std::move(absent);
   return page;
@@ -66,7 +69,7 @@ struct surveyor {
   }
 
   bool read_ids(std::size_t partition) {
-    auto page = page_of_ids(source, partition, result.missing_ids);
+    auto page = page_of_ids(source, partition, result.missing_ids, result.partitions.back().ids);
     if (!page || !add_page(*page)) return false;
     result.partitions.back().named = std::move(page->items);
     return true;
@@ -108,7 +111,7 @@ void task_survey::plan(queue::redrive& request) const {
   std::vector<std::string> ids = missing_ids;
   for (const auto& partition : partitions) {
     const std::uint64_t first_id = ids.size();
-    for (const auto& message : partition.named) ids.push_back(message.shown_id());
+    ids.insert(ids.end(), partition.ids.begin(), partition.ids.end());
     if (&partition == &partitions.front() || !partition.may_match) continue;
     planned.parts.push_back(by_id ? queue::task_part{partition.shard, first_id, ids.size()}
                                   : queue::task_part{partition.shard, 0, partition.last.value + 1});

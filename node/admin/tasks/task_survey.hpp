@@ -12,6 +12,7 @@ struct partition_survey {
   instant now;                       ///< by the clock of its shard
   place last;                        ///< of its last message, so that new messages cannot keep a task running forever
   std::vector<queue::message> named; ///< those of the requested ids that it has, in the order of the ids
+  std::vector<std::string> ids;      ///< of `named`, with their stamps if the request has them
   bool may_match = false;            ///< it has a selected message, or was not read to its end
 };
 

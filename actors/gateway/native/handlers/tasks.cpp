@@ -3,7 +3,10 @@
 #include "actors/gateway/native/idempotency.hpp"
 #include "actors/gateway/native/redrive_json.hpp"
 #include "actors/text/json_write.hpp"
+#include "actors/text/uuid.hpp"
 #include "cluster/queue/types/version_needed.hpp"
+
+#include <algorithm>
 
 namespace burrow::native {
 namespace {
@@ -58,8 +61,12 @@ step start_redrive(request& r) {
   if (auto invalid = read_key(r.http, hash_of(r.http.body), command)) return *invalid;
   if (!command.idempotency_key.empty()) command.bounds = options.dedupe;
   if (for_node && !options.partial_redrives) return refusal(problem_type::not_implemented);
-  // The node checks that the subscription exists.
-  if (!for_node && command.needs_queue && options.partial_redrives) for_node = std::make_shared<partial_redrive>();
+  if (queue::version_of(command) == queue::version_0_6 && !r.with.runs_version(queue::version_0_6))
+    return queue::upgrade_required(queue::version_0_6);
+  // The node checks that the subscription exists, and looks up MessageIds.
+  const auto is_uuid = [](const std::string& id) { return parse_message_uuid(id).has_value(); };
+  const bool needs_node = command.needs_queue || std::ranges::any_of(command.ids, is_uuid);
+  if (!for_node && needs_node && options.partial_redrives) for_node = std::make_shared<partial_redrive>();
   const auto respond = [&r, for_node](const queue::task_reply& reply) -> step {
     if (reply.problem != errc::ok) return task_refusal(reply);
     if (for_node && for_node->dry_run) return uncached_json(200, forecast_json(for_node->forecast));

@@ -9,6 +9,7 @@
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/commands/walk.hpp"
 #include "cluster/queue/indexes/groups.hpp"
+#include "cluster/queue/types/tasks/stamp.hpp"
 
 #include <algorithm>
 
@@ -99,8 +100,10 @@ class task_walk {
       stopped_ = true;
       return std::nullopt;
     }
-    auto h = find(w_, q_, ids_[next_]);
+    const chosen_id chosen(ids_[next_]);
+    auto h = find(w_, q_, chosen.id);
     if (!w_.ok()) return std::nullopt;
+    if (h && !chosen.accepts(h->item())) h.reset();
     return found{next_++, std::move(h)};
   }
   [[nodiscard]] bool stopped() const { return stopped_ || messages_.stopped(); }

@@ -7,6 +7,7 @@
 #include "cluster/queue/commands/walk.hpp"
 #include "cluster/queue/types/retention.hpp"
 #include "cluster/queue/types/shares.hpp"
+#include "cluster/queue/types/tasks/stamp.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -36,7 +37,7 @@ errc check_origins(work& w, queue_state& q, const redrive& request) {
   if (request.ids.empty()) return q.record.moves.lettered > 0 ? errc::ok : errc::invalid_parameter;
   for (std::size_t n = 0; n < request.ids.size() && w.ok(); ++n) {
     if (!w.spend()) return errc::busy;
-    const auto found = find(w, q, request.ids[n]);
+    const auto found = find(w, q, chosen_id(request.ids[n]).id);
     if (found && found->item().dead_letter) return errc::ok;
   }
   return errc::invalid_parameter;

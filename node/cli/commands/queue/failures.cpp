@@ -20,7 +20,9 @@ std::string holder_name(const cli_json& row) { return text_of(row, "account") + 
 
 std::string group_error_text(const cli_json& group) {
   if (group.contains("other_errors")) return "(other errors)";
-  return one_line(text_of(group, "error"), 60) + (group.contains("error_varies") ? " (and similar)" : "");
+  constexpr std::size_t width = 120; // a status often comes last
+  if (group.contains("error_pattern")) return one_line(text_of(group, "error_pattern"), width);
+  return one_line(text_of(group, "error"), width) + (group.contains("error_varies") ? " (and similar)" : "");
 }
 
 std::string retry_error_text(const cli_json& page, const cli_json& group) {
@@ -120,7 +122,8 @@ std::vector<cli_command> failure_commands() {
   return {
       {"queue dead", "burrow queue dead [ACCOUNT[/QUEUE]]",
        "Summarize dead letters by queue, source, reason and error. Errors that differ only in an address or number "
-       "form one group. Pass its GROUP as --error-group to queue messages, redrive or purge.",
+       "form one group, unless that is an HTTP or exit status. Pass its GROUP as --error-group to queue messages, "
+       "redrive or purge.",
        "  burrow queue dead\n  burrow queue dead demo/jobs-dead --output json\n", no_flags,
        arg::list(arg::queue_filter.optional()), show_dead_letters},
       {"queue errors", "burrow queue errors ACCOUNT/QUEUE", "Show the commonest errors of the jobs that wait to retry.",

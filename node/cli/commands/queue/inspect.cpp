@@ -189,7 +189,7 @@ int history(const cli_context& context) {
 
 constexpr cli_flag messages_flags[] = {
     {"state", "STATE", "List only visible, claimed or delayed messages. Default: all."},
-    {"id", "PREFIX", "List only messages whose id starts with PREFIX. Default: all."},
+    {"id", "PREFIX", "List only messages whose id starts with PREFIX, or whose MessageId it is. Default: all."},
     search_text_flag,
     error_group_flag,
     {"after", "POSITION", "Continue where an earlier command with the same flags stopped. Default: the start."},

@@ -1,5 +1,6 @@
 // `burrow queue redrive, tasks, cancel`: messages of one queue on to another, or back to where they came from. The node
 // does it by itself; the command only starts it, looks and, if asked to, waits.
+#include "actors/gateway/api/references.hpp"
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/commands/queue/search.hpp"
@@ -68,12 +69,37 @@ cli_json request_of(const cli_context& context) {
   return out;
 }
 
+/// Prints the command that gets past each fifo group that the forecast names.
+void explain_blocked_groups(const cli_context& context, const cli_json& forecast) {
+  const auto destination = context.has("to") ? " --to " + advice_argument(context.option("to")) : "";
+  for (const auto& blocked : forecast.value("blocked_groups", cli_json::array()))
+    fmt::print(stderr,
+               "warning: the fifo group {0} has earlier messages that were not selected, and no message may overtake "
+               "them. Delete them first, or move them too: burrow queue redrive {1} --group={0} --limit {2}{3}\n",
+               advice_argument(text_of(blocked, "group")), advice_argument(context.target.shown()),
+               count_in(blocked, "messages"), destination);
+}
+
+/// A task only counts what it skips. A dry run of the same request finds out whether fifo groups were the cause.
+void explain_skipped(const cli_context& context, cli_client& client, cli_json request) {
+  request["dry_run"] = true;
+  try {
+    const auto reply = client.send("POST", context.target.path() + "/~redrive", {.json = request});
+    explain_blocked_groups(context, json_of(reply, "skipped"));
+  } catch (const cli_failure& failure) {
+    fmt::print(stderr, "warning: cannot find out whether messages are blocked: {}\n", failure.what());
+  }
+}
+
 int report_forecast(const cli_context& context, const cli_json& forecast) {
   const auto failures = count_of(forecast, "failed");
   if (!print_json_list(context, forecast))
     fmt::print("{}{} would move, {} would stay{}\n", forecast.value("exact", true) ? "" : "at least ",
                human_count(count_of(forecast, "messages")), human_count(count_of(forecast, "skipped")),
                failures > 0 ? fmt::format(", {} would fail", human_count(failures)) : "");
+  explain_blocked_groups(context, forecast);
+  if (!context.quiet && !has_search(context) && !context.has("id"))
+    fmt::print(stderr, "note: the redrive will include new arrivals up to its start\n");
   if (forecast.contains("error")) throw cli_failure(exit_failed, one_line(forecast.value("error", ""), 500));
   return exit_done;
 }
@@ -87,11 +113,13 @@ int report_outcome(const cli_json& task) {
   if (state != "done") return exit_done;
   if (skipped > 0)
     fmt::print(stderr,
-               "warning: {} skipped and still in the queue. A message is skipped if it is hidden, has no source queue, "
-               "has an id that is in use at the destination, or if an earlier message of its fifo group stays. "
-               "Redrive again later, or with --to.\n",
+               "warning: {} skipped and still in the queue. A message is skipped while it is hidden, its id is in use "
+               "at the destination, or an earlier message of its fifo group stays. One that has no source queue needs "
+               "--to.\n",
                human_count(skipped));
-  if (missing > 0) fmt::print(stderr, "warning: {} of the ids did not exist in the queue\n", human_count(missing));
+  if (missing > 0)
+    fmt::print(stderr, "warning: {} of the ids did not exist in the queue, or now belong to other messages\n",
+               human_count(missing));
   return exit_done; // as in earlier releases: scripts read the counts
 }
 
@@ -115,10 +143,16 @@ void add_redrive_counts(cli_json& total, const cli_json& part) {
     if (part.contains(name)) total[name] = part.at(name);
 }
 
+cli_json request_for_page(cli_json request, const cli_json& page) {
+  for (const char* list : {"ids", "stamps"})
+    if (page.contains(list)) request[list] = page.at(list);
+  return request;
+}
+
 /// Runs a task for each page of the selection, one after the other.
 int redrive_selected(const cli_context& context) {
   if (context.has("idempotency-key"))
-    throw cli_failure(exit_usage, "--idempotency-key cannot be combined with --text or --error-group");
+    throw cli_failure(exit_usage, "--idempotency-key cannot be combined with --text, --error-group or --group");
   const auto path = context.target.path();
   auto body = request_of(context);
   cli_client client(context);
@@ -126,13 +160,17 @@ int redrive_selected(const cli_context& context) {
   const auto selected = select_messages(context, client, count_of(body, "limit"));
   for (const char* applied : {"from", "reason", "limit"}) body.erase(applied);
   const auto send_page = [&](const cli_json& page) {
-    body["ids"] = page.at("ids");
-    return json_of(client.send("POST", path + "/~redrive", {.json = body}), "skipped");
+    return json_of(client.send("POST", path + "/~redrive", {.json = request_for_page(body, page)}), "skipped");
   };
   if (context.has("dry-run")) {
     cli_json forecast{{"messages", 0U}, {"skipped", 0U}, {"failed", 0U}, {"exact", true}};
-    for (const auto& page : selected.pages) add_redrive_counts(forecast, send_page(page));
     // A page does not know that the earlier pages clear the way in its fifo groups.
+    for (const auto& page : selected.pages) {
+      const auto part = send_page(page);
+      add_redrive_counts(forecast, part);
+      if (&page == &selected.pages.front() && part.contains("blocked_groups"))
+        forecast["blocked_groups"] = part.at("blocked_groups");
+    }
     if (selected.pages.size() > 1 && count_of(forecast, "skipped") > 0) forecast["exact"] = false;
     return report_forecast(context, forecast);
   }
@@ -140,9 +178,12 @@ int redrive_selected(const cli_context& context) {
   cli_json total{{"state", "done"}, {"moved", 0U}, {"skipped", 0U}, {"failed", 0U}};
   try {
     for (const auto& page : selected.pages) {
+      const bool is_explained = count_of(total, "skipped") > 0;
       const auto task = send_page(page);
       add_redrive_counts(total, await(context, client, path + "/~tasks/" + url_segment(text_of(task, "task")), task));
       if (text_of(total, "state") != "done") break;
+      if (!is_explained && count_of(total, "skipped") > 0)
+        explain_skipped(context, client, request_for_page(body, page));
     }
   } catch (const cli_failure& failure) {
     throw failure.followed_by(fmt::format("at least {}; repeat the command for the rest", summary(total)));
@@ -174,6 +215,9 @@ int redrive(const cli_context& context) {
   if (!context.has("wait") && !context.quiet && context.output == output_format::table)
     fmt::print(stderr, "{} remaining; watch with: burrow queue tasks {}\n", human_count(count_of(task, "remaining")),
                one_line(context.words[0], 60));
+  // Without --wait, this is the only chance to say that a chosen message will stay.
+  if (count_of(task, "skipped") > 0 || (state == "running" && context.has("id")))
+    explain_skipped(context, client, body);
   return report_outcome(task);
 }
 
@@ -219,6 +263,7 @@ constexpr cli_flag redrive_flags[] = {
      "Default: any reason."},
     search_text_flag,
     error_group_flag,
+    {"group", "NAME", "Move only messages of this message group. Default: all."},
     {"limit", "N", "Maximum number of messages to move. Default: 0, which means no limit."},
     {"rate", "N", "Maximum messages per second. Default: 100."},
     {"id", "ID", "Move only this message. Repeat for several. Default: all messages."},
@@ -248,10 +293,11 @@ std::vector<cli_command> redrive_commands() {
   return {
       {"queue redrive",
        "burrow queue redrive ACCOUNT/QUEUE [--to QUEUE] [--from QUEUE] [--reason REASON]\n"
-       "       [--text TEXT] [--error-group GROUP] [--yes]\n"
+       "       [--text TEXT] [--error-group GROUP] [--group NAME] [--yes]\n"
        "       [--limit N] [--rate N] [--id ID ...] [--dry-run] [--wait] [--idempotency-key K]",
        "Move messages to another queue, or return dead letters to their source. The command starts a task and prints "
-       "its id. With --text or --error-group, it shows the number of matches, asks for confirmation, and waits.",
+       "its id. With --text, --error-group or --group, it shows the number of matches, asks for confirmation, and "
+       "waits.",
        "  burrow queue redrive demo/jobs-dead --wait\n  burrow queue redrive demo/jobs-dead --to jobs-2 --limit 1000 "
        "--rate 50\n  burrow queue redrive demo/jobs-dead --from jobs --reason max_claims --dry-run\n",
        redrive_flags, arg::list(arg::queue), redrive},

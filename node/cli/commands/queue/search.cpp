@@ -18,25 +18,44 @@ std::string search_option(const cli_context& context, std::string_view name) {
 
 cli_json send_deletion(const cli_context& context, cli_client& client, const cli_json& page, bool dry_run) {
   cli_json body{{"account", context.target.account}, {"queue", context.target.name}, {"dry_run", dry_run}};
-  for (const char* field : {"ids", "newest"})
+  for (const char* field : {"ids", "stamps", "newest"})
     if (page.contains(field)) body[field] = page.at(field);
   return json_of(send_to_new_route(client, "POST", "/admin/v1/messages/delete", {.json = body}), "removed");
+}
+
+/// With their stamps, the ids of one request may no longer fit into one.
+std::vector<cli_json> stamped_pages(const cli_json& preview) {
+  constexpr std::size_t page_ids_max = 100;
+  std::vector<cli_json> pages;
+  for (std::size_t i = 0; i < preview.at("ids").size(); ++i) {
+    if (i % page_ids_max == 0) pages.emplace_back();
+    for (const char* list : {"ids", "stamps"}) pages.back()[list].push_back(preview.at(list).at(i));
+  }
+  return pages;
 }
 
 selected_messages select_by_ids(const cli_context& context, cli_client& client) {
   auto page = cli_json::object();
   for (const auto& [name, value] : context.options)
     if (name == "id") page["ids"].push_back(value);
-  selected_messages selected{.count = count_in(send_deletion(context, client, page, true), "removed")};
+  const auto preview = send_deletion(context, client, page, true);
+  selected_messages selected{.count = count_in(preview, "removed")};
+  if (selected.count > 0 && preview.contains("stamps")) {
+    selected.skipped = count_in(preview, "skipped");
+    selected.pages = stamped_pages(preview);
+  } else if (selected.count > 0) {
+    selected.pages.push_back(std::move(page));
+  }
   if (!context.quiet)
     fmt::print(stderr, "{} has {} with these ids.\n", context.target.shown(), human_count(selected.count, "message"));
-  if (selected.count > 0) selected.pages.push_back(std::move(page));
   return selected;
 }
 
 } // namespace
 
-bool has_search(const cli_context& context) { return context.has("text") || context.has("error-group"); }
+bool has_search(const cli_context& context) {
+  return context.has("text") || context.has("error-group") || context.has("group");
+}
 
 http_reply send_to_new_route(cli_client& client, std::string_view method, const std::string& target,
                              request_options options) {
@@ -76,15 +95,21 @@ cli_json message_search::next_page(const http_client::fields& parameters) {
 }
 
 selected_messages select_messages(const cli_context& context, cli_client& client, std::uint64_t limit) {
-  if (context.has("id")) throw cli_failure(exit_usage, "--id cannot be combined with --text or --error-group");
+  if (context.has("id")) throw cli_failure(exit_usage, "--id cannot be combined with --text, --error-group or --group");
   message_search search(context, client, "selection",
-                        {{"from", search_option(context, "from")}, {"reason", search_option(context, "reason")}});
+                        {{"from", search_option(context, "from")},
+                         {"reason", search_option(context, "reason")},
+                         {"group", search_option(context, "group")}});
   selected_messages selected;
   std::uint64_t claimed = 0;
   while (!search.at_end() && (limit == 0 || selected.count < limit)) {
     auto page = search.next_page();
+    // With compat.unknown_parameters, an earlier release would select every group.
+    if (context.has("group") && !page.contains("group"))
+      throw cli_failure(exit_failed, "the node cannot select a group, because it runs 0.5.0 or earlier; upgrade it");
     auto& ids = page.at("ids").get_ref<cli_json::array_t&>();
     if (limit > 0 && selected.count + ids.size() > limit) ids.resize(limit - selected.count);
+    if (page.contains("stamps")) page.at("stamps").get_ref<cli_json::array_t&>().resize(ids.size());
     selected.count += ids.size();
     claimed += count_in(page, "claimed");
     if (!ids.empty()) selected.pages.push_back(std::move(page));
@@ -108,7 +133,7 @@ int purge_selected(const cli_context& context) {
     return exit_done;
   }
   if (selected.count > 0) confirm(context, "They will be deleted permanently.");
-  std::uint64_t removed = 0, skipped = 0;
+  std::uint64_t removed = 0, skipped = selected.skipped;
   try {
     for (const auto& page : selected.pages) {
       const auto counts = send_deletion(context, client, page, false);

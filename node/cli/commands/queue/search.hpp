@@ -1,6 +1,6 @@
 // Finds messages by content or error for `queue messages`, `queue redrive` and `queue purge`. The node examines a
-// limited number per request, so the command pages through the queue. A change then applies to the ids that were
-// counted.
+// limited number per request, so the command pages through the queue. A change then applies to the messages that
+// were counted, by their ids and stamps.
 #pragma once
 
 #include "node/cli/commands/command.hpp"
@@ -16,7 +16,7 @@ inline constexpr cli_flag search_text_flag{
 inline constexpr cli_flag error_group_flag{
     "error-group", "GROUP", "Only the messages of a group that queue dead or queue errors shows. Default: all."};
 
-/// Whether one of these flags is set.
+/// Whether one of these flags is set, or the --group of a redrive.
 [[nodiscard]] bool has_search(const cli_context& context);
 
 /// Sends a request that 0.4.0 may not serve to this caller, and says so if its route is unknown.
@@ -50,6 +50,7 @@ class message_search {
 struct selected_messages {
   std::vector<cli_json> pages{}; ///< of /admin/v1/selection; none is empty
   std::uint64_t count = 0;
+  std::uint64_t skipped = 0; ///< ids of --id that the pages leave out
 };
 /// The oldest `limit` matches; 0 = all. Prints their number.
 [[nodiscard]] selected_messages select_messages(const cli_context& context, cli_client& client,

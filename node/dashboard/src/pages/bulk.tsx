@@ -1,5 +1,5 @@
-// Redrives or deletes many messages, after a preview with their number. The preview collects the ids, so a message
-// that arrives afterwards is left alone.
+// Redrives or deletes many messages, after a preview with their number. The preview collects the ids and their
+// stamps, so a message that arrives or is replaced afterwards is left alone.
 import { admin, again, ask, askWithinRate, queuePath, Refusal, sleep } from "../ask";
 import type { admin as api, native } from "../api";
 import { confirm } from "../dialog";
@@ -14,7 +14,8 @@ export interface Selection {
   account: string;
   queue: string;
   ids?: string[];
-  hasMore?: boolean; // than the ids
+  stamps?: string[];
+  hasMore?: boolean; // than the ids, or than taskSize
   filter?: Filter;
   /** Their number, if one redrive task can apply the filter by itself. Such a task needs no open page. */
   taskSize?: number;
@@ -22,9 +23,19 @@ export interface Selection {
 /** What one request handles. */
 type Batch = Selection & { size: number; claimed?: number; newest?: number };
 
-const batchMax = 1000, // ids in a request
+const batchMax = 100, // the longest ids fit into a request with their stamps
   previewMax = 100_000,
   pollMs = 300;
+
+const anySkipReason = "hidden, gone, replaced, without a source, behind others of a FIFO group, or their id is in use";
+
+/** A task only counts what it skips. A dry run of the same request finds out whether FIFO groups were the cause. */
+async function explainSkipped(path: string, body: object): Promise<string> {
+  const request = { method: "POST", body: { ...body, dry_run: true } } as const;
+  const forecast = await askWithinRate<native.RedriveForecast>(`${path}/~redrive`, request).catch(() => undefined);
+  const groups = forecast?.blocked_groups?.map(blocked => blocked.group).join(", ");
+  return groups ? `earlier messages of the FIFO group ${groups} must be moved too, or deleted` : anySkipReason;
+}
 
 class BulkAction {
   readonly status = (<p role="status">Counting…</p>);
@@ -36,17 +47,17 @@ class BulkAction {
 
   /** Returns the text of the button. */
   async preview(verb: "Move" | "Delete", selections: Selection[]): Promise<string> {
+    if (verb === "Move" && selections[0].taskSize) return this.previewTask(selections[0]);
     let isComplete = true;
     for (const selection of selections) {
-      const { ids, taskSize } = selection;
+      const { ids, stamps } = selection;
       if (selection.hasMore) isComplete = false;
       if (ids) {
         for (let at = 0; at < ids.length; at += batchMax) {
           const part = ids.slice(at, at + batchMax);
-          this.add({ ...selection, ids: part, size: part.length });
+          this.add({ ...selection, ids: part, stamps: stamps?.slice(at, at + batchMax), size: part.length });
         }
-      } else if (verb === "Move" && taskSize) this.add({ ...selection, size: taskSize });
-      else if (!(await this.scan(selection))) isComplete = false;
+      } else if (!(await this.scan(selection))) isComplete = false;
     }
     const claimed = this.batches.reduce((sum, batch) => sum + (batch.claimed ?? 0), 0);
     say(
@@ -59,8 +70,8 @@ class BulkAction {
   }
 
   async remove(): Promise<string> {
-    await this.eachBatch("Deleted", async ({ account, queue, ids, newest }) => {
-      const request = { method: "POST", body: { account, queue, ids, newest } } as const;
+    await this.eachBatch("Deleted", async ({ account, queue, ids, stamps, newest }) => {
+      const request = { method: "POST", body: { account, queue, ids, stamps, newest } } as const;
       const result = await askWithinRate<api.MessagesDeleted>(admin("messages/delete"), request);
       this.done += result.removed;
       this.skipped += result.skipped;
@@ -70,15 +81,26 @@ class BulkAction {
 
   async move(target: string, max_per_second: number): Promise<string> {
     const needsNoPage = this.batches.length === 1 && !this.batches[0].ids;
-    await this.eachBatch("Moved", async ({ account, queue, ids, filter }) => {
+    let skipReasons = anySkipReason;
+    await this.eachBatch("Moved", async ({ account, queue, ids, stamps, filter }) => {
       const path = queuePath(account, queue),
         to = target ? (await resolveName(account, "target", target)).name : null,
-        body = { ...(ids ? { ids } : filter), to, max_per_second };
+        body = { ...(ids ? { ids, stamps } : filter), to, max_per_second };
       const task = await askWithinRate<native.Task>(`${path}/~redrive`, { method: "POST", body });
-      if (!needsNoPage) await this.follow(`${path}/~tasks/${task.task}`, task);
+      if (needsNoPage) return;
+      const isExplained = this.skipped > 0;
+      await this.follow(`${path}/~tasks/${task.task}`, task);
+      if (this.skipped && !isExplained) skipReasons = await explainSkipped(path, body);
     });
-    if (needsNoPage) return `Moving ${many(this.total, "message")}`;
-    return this.summary("Moved", "hidden, gone, without a source, or their id is in use");
+    if (needsNoPage) return "Moving the messages";
+    return this.summary("Moved", skipReasons);
+  }
+
+  private previewTask(selection: Selection): string {
+    this.add({ ...selection, size: selection.taskSize! });
+    const size = `${selection.hasMore ? "At least " : ""}${many(this.total, "message")}`;
+    say(this.status, `${size} now. New arrivals are included, up to the start of the redrive.`);
+    return "Move all messages";
   }
 
   private add(batch: Batch): void {

@@ -17,6 +17,8 @@ type Group = api.DeadLetters["groups"][0];
 const route = (g: Group) => `${queueName(g)} from ${g.from ?? "no queue"}, ${g.reason ?? "sent directly"}`;
 const key = (g: Group) => `${route(g)}, ${g.error_group ?? "other errors"}`;
 const sizeOf = (groups: Group[]): number => groups.reduce((sum, g) => sum + g.count, 0);
+const isPartial = (g: Group, view: api.DeadLetters): boolean =>
+  view.partial.some(other => queueName(other) === queueName(g));
 const messagesLink = (g: { account: string; queue: string }): string => link(["queue", g.account, g.queue, "messages"]);
 const sourceText = ({ from }: Group): string =>
   !from ? "sent directly" : sourceName(from) === from ? from : `${topicName(sourceName(from))} (subscription)`;
@@ -40,24 +42,20 @@ const columns: Column<Group>[] = [
   { name: "Sample", text: true, part: 2, show: g => preview(g.sample), wide: true },
 ];
 
-/** A task can select by source and reason. That fits if all errors of these are known and chosen. */
-async function selectionsOf(chosen: Group[], view: api.DeadLetters): Promise<Selection[]> {
-  const selections = new Map<string, Selection>();
-  for (const group of chosen) {
-    const { account, queue, from, reason, error_group } = group;
-    const siblings = view.groups.filter(other => route(other) === route(group));
-    const isPartial = view.partial.some(other => queueName(other) === queueName(group));
-    if (from && reason && !isPartial && siblings.every(other => chosen.includes(other))) {
-      selections.set(route(group), { account, queue, filter: { from, reason }, taskSize: sizeOf(siblings) });
-    } else if (error_group) {
-      selections.set(key(group), { account, queue, filter: { error_group } });
-    } else {
-      const { groups } = await ask<api.DeadLetters>(admin("dead", { account, queue, ids: "true" }));
-      const ids = groups.find(other => key(other) === key(group))?.ids ?? [];
-      selections.set(key(group), { account, queue, ids, hasMore: isPartial || ids.length < group.count });
-    }
-  }
-  return [...selections.values()];
+/** The dialog collects the messages of the group, and touches no others. */
+async function selectGroup(group: Group, view: api.DeadLetters): Promise<Selection> {
+  const { account, queue, error_group } = group;
+  if (error_group) return { account, queue, filter: { error_group } };
+  const { groups } = await ask<api.DeadLetters>(admin("dead", { account, queue, ids: "true" }));
+  const { ids = [], stamps } = groups.find(other => key(other) === key(group)) ?? {};
+  return { account, queue, ids, stamps, hasMore: isPartial(group, view) || ids.length < group.count };
+}
+
+/** One task of the server moves all dead letters with the group's source and reason, whatever their error. */
+function selectSource(group: Group, view: api.DeadLetters): Selection {
+  const { account, queue, from, reason } = group;
+  const taskSize = sizeOf(view.groups.filter(other => route(other) === route(group)));
+  return { account, queue, filter: { from: from!, reason: reason! }, taskSize, hasMore: isPartial(group, view) };
 }
 
 /** When the oldest dead letter of a queue expires, and how much of the queue the groups cover. */
@@ -94,9 +92,16 @@ export function dead(at: Place): HTMLElement {
   const act = (dialog: typeof redriveDialog) => async (): Promise<void> => {
     const groups = chosen();
     for (const group of groups) redriven.add(queueName(group));
-    if (await dialog(`${many(groups.length, "group")} of dead letters`, await selectionsOf(groups, view)))
-      table.clear();
+    const selections: Selection[] = [];
+    for (const group of groups) selections.push(await selectGroup(group, view));
+    if (await dialog(`${many(groups.length, "group")} of dead letters`, selections)) table.clear();
   };
+  async function redriveSource(): Promise<void> {
+    const [group] = chosen();
+    redriven.add(queueName(group));
+    if (await redriveDialog(`all of ${route(group)}`, [selectSource(group, view)])) table.clear();
+  }
+  const sourceButton = h("button", { type: "button", onClick: redriveSource }, "Redrive all from this source…");
   const selected = <span />,
     total = <span class="soft" />,
     notes = noteList();
@@ -104,11 +109,13 @@ export function dead(at: Place): HTMLElement {
     <div class="bar" hidden={true}>
       {selected}
       {may("manage") && h("button", { type: "button", class: "main", onClick: act(redriveDialog) }, "Redrive…")}
+      {may("manage") && sourceButton}
       {h("button", { type: "button", class: "danger", onClick: act(deleteDialog) }, "Delete…")}
     </div>
   );
   function updateBar(): void {
     bar.hidden = !chosen().length;
+    sourceButton.hidden = new Set(chosen().map(route)).size !== 1 || !chosen()[0].from;
     say(selected, `${many(chosen().length, "group")} selected`);
   }
   const hint = <p class="soft">Open a queue or an error to search its messages.</p>;

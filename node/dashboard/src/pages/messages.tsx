@@ -30,6 +30,8 @@ export const preview = (m: Seen) =>
       ? `(binary) ${m.preview}`
       : m.preview.replace(/\s+/g, " ");
 const pageSize = 100;
+/** Several partitions can have one id, and a replaced message must not inherit a tick. */
+const rowKey = (m: Seen): string => `${m.id} ${m.stamp ?? ""}`;
 
 const columns: Column<Seen>[] = [
   {
@@ -52,6 +54,7 @@ const button = (text: string, onClick: () => void, style = ""): HTMLButtonElemen
 
 class MessagesTab {
   private list: Seen[] = [];
+  private ticked: Seen[] = []; // also on other pages
   private total = 0;
   private next: string | null = null;
   private earlierPages: string[] = []; // their cursors
@@ -60,7 +63,7 @@ class MessagesTab {
   private table: Table<Seen> = new Table<Seen>(
     "Messages",
     [{ name: "Id", text: true, part: 2.8, show: m => this.shortId(m.id), title: m => m.id }, ...columns],
-    { key: m => m.id, open: m => this.open(m.id), pick: may("take") ? () => this.updateActions() : undefined },
+    { key: rowKey, open: m => this.open(m.id), pick: may("take") ? () => this.updateActions() : undefined },
     this.at.end,
   );
   private search = new MessageSearch(matches => this.show(matches));
@@ -217,6 +220,8 @@ class MessagesTab {
   }
 
   private updateActions(): void {
+    const known = new Map([...this.ticked, ...this.list].map(m => [rowKey(m), m]));
+    this.ticked = [...this.table.chosen].flatMap(key => known.get(key) ?? []);
     const scope = this.scope();
     say(this.redrive, `Redrive ${scope}…`);
     say(this.remove, `Delete ${scope}…`);
@@ -227,8 +232,9 @@ class MessagesTab {
   private async act(dialog: typeof redriveDialog): Promise<void> {
     const { account, queue } = this,
       scope = this.scope();
+    const rows = this.ticked;
     const chosen = {
-      selected: { ids: [...this.table.chosen] },
+      selected: { ids: rows.map(m => m.id), stamps: rows.every(m => m.stamp) ? rows.map(m => m.stamp!) : undefined },
       matching: { filter: this.filter() },
       all: { taskSize: this.total },
     }[scope];

@@ -12,6 +12,7 @@ const groupsMax = 8;
 
 export function errorText(group: Group): string {
   if (group.other_errors) return "(other errors)";
+  if (group.error_pattern) return group.error_pattern;
   if (group.error) return group.error + (group.error_varies ? " (and similar)" : "");
   return me.bodies ? "(no error reported)" : "(not shown)";
 }
