@@ -15,9 +15,11 @@ import math
 import threading
 import time
 from concurrent.futures import Future
+from typing import Union
 
 from .encoding import Entry
 from .executor import DaemonExecutor
+from .sending import send_alone
 from .shared_batch import Call, SharedBatch
 from .transport import MAX_CONNECTIONS, Transport
 from .values import MAX_BATCH_ENTRIES
@@ -27,6 +29,8 @@ PLACE_TIME = 1  # after which a request without a response gives up its place
 MAX_REQUESTS = 64  # with or without a place
 MAX_BYTES = 256 << 10  # proxies usually accept 1 MiB
 MAX_SPREAD = 0.25  # between the calls of a batch, which has the deadline of the last one
+
+Owner = Union[int, Call]  # of a request: a thread that sends its own message, or the first call of a batch
 
 
 def _is_large(entry: Entry) -> bool:
@@ -48,25 +52,27 @@ class Batcher:
         self._large_sends = DaemonExecutor(MAX_CONNECTIONS)
         self._changed = threading.Condition()
         self._waiting: collections.deque[Call] = collections.deque()
-        self._requests: dict[Call, float] = {}  # by their first call: when each gives up its place
+        self._requests: dict[Owner, float] = {}  # when each gives up its place
         self._has_collector = False
         self._sending_threads: set[int] = set()
 
     def send(self, entry: Entry) -> str:
-        call = Call(entry, Future())
         thread = threading.get_ident()
         # A signal handler cannot wait for the call that it has interrupted.
         if _is_large(entry) or thread in self._sending_threads:
-            self._send_batch([call])
-            return call.future.result()
+            return send_alone(self._transport, entry)
+        future = None
         try:
             self._sending_threads.add(thread)
-            if not self._enqueue_if_busy(call):
-                self._send_batch([call])
-            return call.future.result()
+            if future := self._take_place_or_enqueue(thread, entry):
+                return future.result()
+            return send_alone(self._transport, entry, lambda: self._give_up_place(thread))
         finally:
+            if future:
+                future.cancel()
+            else:
+                self._end_request(thread)
             self._sending_threads.discard(thread)
-            call.future.cancel()
 
     def send_async(self, entry: Entry) -> asyncio.Future[str]:
         future: asyncio.Future[str] = asyncio.get_running_loop().create_future()
@@ -77,15 +83,15 @@ class Batcher:
             self._enqueue(call)
         return future
 
-    def _enqueue_if_busy(self, call: Call) -> bool:
-        """Returns False if the caller must send the message itself."""
+    def _take_place_or_enqueue(self, thread: int, entry: Entry) -> Future[str] | None:
         with self._changed:
             if self._waiting or self._time_until_place() > 0:
+                future: Future[str] = Future()
                 with contextlib.suppress(RuntimeError):  # Python 3.12 starts no thread once the main thread has ended
-                    self._enqueue(call)
-                    return True
-            self._take_place(call)
-            return False
+                    self._enqueue(Call(entry, future))
+                    return future
+            self._take_place(thread)
+            return None
 
     def _enqueue(self, call: Call) -> None:
         with self._changed:
@@ -127,9 +133,7 @@ class Batcher:
         try:
             first.context.run(SharedBatch(self._transport, calls, lambda: self._give_up_place(first)).send)
         finally:
-            with self._changed:
-                self._requests.pop(first, None)
-                self._changed.notify()
+            self._end_request(first)
 
     def _time_until_place(self) -> float:
         """If no request ends before."""
@@ -139,11 +143,16 @@ class Batcher:
             return threading.TIMEOUT_MAX
         return sorted(self._requests.values())[-PLACES] - time.monotonic()
 
-    def _take_place(self, first: Call) -> None:
-        self._requests[first] = time.monotonic() + PLACE_TIME
+    def _take_place(self, owner: Owner) -> None:
+        self._requests[owner] = time.monotonic() + PLACE_TIME
 
-    def _give_up_place(self, first: Call) -> None:
+    def _give_up_place(self, owner: Owner) -> None:
         with self._changed:
-            if first in self._requests:
-                self._requests[first] = -math.inf
+            if owner in self._requests:
+                self._requests[owner] = -math.inf
                 self._changed.notify()
+
+    def _end_request(self, owner: Owner) -> None:
+        with self._changed:
+            self._requests.pop(owner, None)
+            self._changed.notify()

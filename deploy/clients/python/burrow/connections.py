@@ -12,7 +12,7 @@ import ssl
 import threading
 import time
 import urllib.parse
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from typing import Any
 
 from .errors import BurrowError
@@ -57,17 +57,11 @@ class Interrupter:
                 # SSLSocket.shutdown() would discard the TLS state, which the other thread is using.
                 socket.socket.shutdown(self._socket, socket.SHUT_RDWR)
 
-    @contextlib.contextmanager
-    def watching(self, connection: socket.socket) -> Iterator[None]:
+    def watch(self, connection: socket.socket | None) -> None:
         with self._lock:
-            if self.is_interrupted:
+            if connection and self.is_interrupted:
                 raise ConnectionAbortedError('the request was interrupted')
             self._socket = connection
-        try:
-            yield
-        finally:
-            with self._lock:
-                self._socket = None
 
 
 class IdleConnections:
@@ -124,9 +118,14 @@ class Endpoint:
             try:
                 if not is_reused:
                     connection.connect()
-                connection.sock.settimeout(timeout)
-                with interrupter.watching(connection.sock):
+                elif connection.timeout != timeout:
+                    connection.timeout = timeout
+                    connection.sock.settimeout(timeout)
+                interrupter.watch(connection.sock)
+                try:
                     response = self._exchange(connection, request, token)
+                finally:
+                    interrupter.watch(None)
             except (OSError, http.client.HTTPException) as error:
                 connection.close()
                 if isinstance(error, (socket.timeout, TimeoutError)):

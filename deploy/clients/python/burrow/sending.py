@@ -15,7 +15,7 @@ import hashlib
 import itertools
 import os
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Literal, cast
 
 from . import values
@@ -128,6 +128,21 @@ class Sender:
         """The key of the request that starts with this message."""
         key = f'{self._key}#from-{position}' if position else self._key
         return key if re.fullmatch('[!-~]{1,255}', key) else hashlib.sha256(key.encode()).hexdigest()
+
+
+def send_alone(transport: Transport, entry: Entry, on_retry: Callable[[], None] | None = None) -> str:
+    """The short path for an ordinary `send` that has a request to itself."""
+    def check(response: Response) -> None:
+        result = response.document['results'][0]
+        if result['status'] >= 300:
+            raise response.error_of(result)
+
+    try:
+        response = transport.call(batch_request([entry], os.urandom(16).hex()), check, on_retry=on_retry)
+    except BurrowError as error:
+        error.sent = [None]
+        raise
+    return cast(str, response.document['results'][0]['id'])
 
 
 def _batches(messages: Iterable[Message]) -> Iterator[list[Entry]]:

@@ -44,8 +44,7 @@ class SharedBatch:
         """Returns when every call has its result, or is cancelled."""
         try:
             while errors := self._attempt():
-                self._on_retry()
-                if not self._attempts.wait_for_retry(errors[self._open[0]]):
+                if not self._attempts.wait_for_retry(errors[self._open[0]], self._on_retry):
                     self._finish(errors)
                     return
                 self._drop_cancelled_calls()

@@ -74,10 +74,10 @@ class Transport:
         self.connection_limit = PerProcess(ConnectionLimit)
 
     def call(self, request: Request, check: Callable[[Response], None] | None = None,
-             never_retry: Sequence[str] = ()) -> Response:
+             never_retry: Sequence[str] = (), on_retry: Callable[[], None] | None = None) -> Response:
         """Retries `request` until the deadline, except after the problem types in `never_retry`.
 
-        `check` can raise a `BurrowError` to make a response a failure.
+        `check` can raise a `BurrowError` to make a response a failure. `on_retry` is called before each back-off.
         """
         attempts = Attempts(self, time.monotonic())
         cancelled = call_cancelled.get()
@@ -88,7 +88,7 @@ class Transport:
                     check(response)
                 return response
             except BurrowError as error:
-                if error.type in never_retry or not attempts.wait_for_retry(error):
+                if error.type in never_retry or not attempts.wait_for_retry(error, on_retry):
                     raise
 
     def attempt(self, request: Request, timeout: float, interrupter: Interrupter) -> Response:
@@ -140,11 +140,13 @@ class Attempts:
         finally:
             limit.release(self)
 
-    def wait_for_retry(self, error: BurrowError) -> bool:
+    def wait_for_retry(self, error: BurrowError, on_retry: Callable[[], None] | None) -> bool:
         """Returns False at once if the error is final."""
         remaining = self._end - time.monotonic()
         if not error.retryable or error.retry_after >= remaining:
             return False
+        if on_retry:
+            on_retry()
         time.sleep(min(max(back_off(self._failures), error.retry_after), remaining))
         self._failures += 1
         return True
