@@ -4,7 +4,7 @@
 // the load, and no call waits for a timer. A request that is slow or is being retried gives up its place.
 'use strict';
 
-const { Buffer } = require('#builtins');
+const { Buffer, timers } = require('#builtins');
 const { BurrowError } = require('./errors.js');
 const { SharedBatch } = require('./shared_batch.js');
 const { monotonic } = require('./time.js');
@@ -12,6 +12,8 @@ const { MAX_BATCH_ENTRIES } = require('./values.js');
 
 /** @typedef {import('./shared_batch.js').Call} Call */
 /** @typedef {{calls: Call[], size: number}} Batch */
+
+const nextTurn = timers.setImmediate; // taken now, so that the fake timers of a test cannot stop its sends
 
 const PLACES = 4;
 const PLACE_TIME = 1; // after which a request without a response gives up its place
@@ -35,6 +37,7 @@ class Batcher {
   /** @type {Set<Batch>} */
   #places = new Set();
   #requests = 0;
+  #isGathering = false;
 
   /** @param {import('./transport.js').Transport} transport */
   constructor(transport) {
@@ -71,7 +74,7 @@ class Batcher {
   }
 
   #startBatches() {
-    while (this.#places.size < PLACES && this.#requests < MAX_REQUESTS) {
+    while (!this.#isGathering && this.#places.size < PLACES && this.#requests < MAX_REQUESTS) {
       const batch = this.#waiting.shift();
       if (!batch) return;
       this.#sendBatch(batch);
@@ -90,7 +93,16 @@ class Batcher {
     await new SharedBatch(this.#transport, batch.calls, giveUpPlace).send();
     clearTimeout(timer);
     this.#requests--;
+    if (batch.calls.length > 1) this.#gather();
     giveUpPlace();
+  }
+
+  /** The callers of a finished batch often send again at once. The first of them would use up a place each. */
+  async #gather() {
+    this.#isGathering = true;
+    await nextTurn();
+    this.#isGathering = false;
+    this.#startBatches();
   }
 }
 
