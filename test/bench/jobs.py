@@ -8,13 +8,15 @@ python3-redis.
 import argparse
 import collections
 import os
+import pathlib
+import re
 import statistics
 import subprocess
 import tempfile
 import threading
 from typing import NamedTuple
 
-from report import number
+from report import MANUAL, machine, number, paragraph, replace_section
 from rivals import Redis, version_of
 from run import note
 from support.burrow_node import ROOT
@@ -26,6 +28,12 @@ CLIENTS = ROOT + '/deploy/clients'
 PYTHON = '/usr/bin/python3'
 BULLMQ_VERSION, REDIS_DRIVER = '6.9.0', 'ioredis@6.2.0'
 MAX_SECONDS = 300
+MARKER = '<!-- Written by test/bench/jobs.py --{mode} -->'
+
+
+class PeerRedis(Redis):
+    """It stays in our session, as a node does, because Linux may share the CPU by session."""
+    grouping = {'process_group': 0}
 
 
 class Row(NamedTuple):
@@ -45,7 +53,7 @@ class Figures(NamedTuple):
 
 ROWS = (
     Row('JavaScript, awaited sends', 'burrow', 'bullmq', 'send', 1, 4000),
-    Row('JavaScript, 100 concurrent sends', 'burrow', 'bullmq', 'send', 100, 20_000),
+    Row('JavaScript, 100 concurrent sends', 'burrow', 'bullmq', 'send', 100, 40_000),
     Row('JavaScript, bulk sends', 'burrow', 'bullmq', 'bulk', 1, 24_000),
     Row('JavaScript, jobs, 1 slot', 'burrow', 'bullmq', 'work', 1, 3000),
     Row('JavaScript, jobs, 10 slots', 'burrow', 'bullmq', 'work', 10, 8000),
@@ -69,7 +77,7 @@ def program(library: str, clients: str) -> list[str]:
 
 
 def measure(row: Row, library: str, clients: str, scale: int) -> Figures:
-    with (Redis if library == row.peer else Burrow)(1) as server, tempfile.TemporaryFile('w+') as errors:
+    with (PeerRedis if library == row.peer else Burrow)(1) as server, tempfile.TemporaryFile('w+') as errors:
         arguments = map(str, (server.ports[0], row.workload, row.concurrency, row.count * scale))
         with subprocess.Popen([*program(library, clients), *arguments], stdout=subprocess.PIPE, stderr=errors, text=True) as load:
             watchdog = threading.Timer(MAX_SECONDS, load.kill)
@@ -86,15 +94,26 @@ def measure(row: Row, library: str, clients: str, scale: int) -> Figures:
     return Figures(messages / seconds, client_cpu * 1e6 / messages, server_cpu * 1e6 / messages)
 
 
-def print_table(results: dict[Row, dict[str, list[Figures]]], other: str) -> None:
-    print(f"\n| Workload | Burrow | {other} | Ratio | Burrow's CPU | {other}'s CPU |\n|---|--:|--:|--:|--:|--:|")
+def conditions(rounds: int) -> str:
+    processor = re.search(r'model name\s*: (.*)', pathlib.Path('/proc/cpuinfo').read_text())
+    facts = {'processor': processor[1] if processor else os.uname().machine, 'cores': os.cpu_count()}
+    return paragraph(
+        f'Messages per second, and µs of CPU per message as client+server, in medians of {rounds} short rounds. '
+        f'Machine: {machine({"machine": facts})}. Versions: Burrow {Burrow.version()}, Redis {Redis.version()}, '
+        f'BullMQ {BULLMQ_VERSION}, Node.js {version_of("node", "-v")}, '
+        f'Celery {version_of(PYTHON, "-m", "celery", "--version")}, Python {version_of(PYTHON, "-V")}.')
+
+
+def table(results: dict[Row, dict[str, list[Figures]]], other: str) -> str:
+    lines = [f"| Workload | Burrow | {other} | Ratio | Burrow's CPU | {other}'s CPU |", '|---|--:|--:|--:|--:|--:|']
     for row, rounds in results.items():
         medians = {side: Figures(*map(statistics.median, zip(*figures))) for side, figures in rounds.items()}
         ours, theirs = pair = medians['Burrow'], medians.get(other)
         rates = [number(side.rate) if side else '–' for side in pair]
         costs = [f'{side.client_cpu_us:.0f}+{side.server_cpu_us:.0f}' if side else '–' for side in pair]
         ratio = f'{ours.rate / theirs.rate:.1f}' if theirs else '–'
-        print('|', ' | '.join([row.label, *rates, ratio, *costs]), '|')
+        lines.append(f'| {" | ".join([row.label, *rates, ratio, *costs])} |')
+    return '\n'.join(lines)
 
 
 def main() -> None:
@@ -103,13 +122,12 @@ def main() -> None:
     parser.add_argument('--scale', type=int, default=1, help='multiplies the number of messages')
     parser.add_argument('--only', default='', help='a part of the labels of the rows to measure')
     parser.add_argument('--other', type=os.path.abspath, help='also measures this copy of deploy/clients')
+    parser.add_argument('--write', action='store_true', help='updates the performance page; needs an idle machine')
     options = parser.parse_args()
     results = {row: collections.defaultdict(list) for row in ROWS if options.only in row.label}
     if not results or min(options.rounds, options.scale) < 1:
         parser.error('there is nothing to measure')
-    print(f'Burrow {Burrow.version()}, Redis {Redis.version()}, BullMQ {BULLMQ_VERSION}, Node.js {version_of("node", "-v")}, '
-          f'Celery {version_of(PYTHON, "-m", "celery", "--version")}, Python {version_of(PYTHON, "-V")}.\n'
-          'Medians of messages per second, and of CPU per message in µs, as client+server.')
+    preface = conditions(options.rounds)
     for turn in range(options.rounds):
         for row, rounds in results.items():
             sides = [('Burrow', row.library, CLIENTS), ('Peer', row.peer, CLIENTS), ('Other', row.library, options.other)]
@@ -117,9 +135,13 @@ def main() -> None:
                 if library and clients:
                     rounds[side].append(measure(row, library, clients, options.scale))
                     note(f'{row.label}, {side}: {number(rounds[side][-1].rate)}')
-    print_table(results, 'Peer')
+    section = f'{preface}\n\n{table(results, "Peer")}'
+    print(section)
     if options.other:
-        print_table(results, 'Other')
+        print('\n' + table(results, 'Other'))
+    if options.write:
+        page = pathlib.Path(ROOT, MANUAL)
+        page.write_text(replace_section(page.read_text(), 'write', section, MARKER))
 
 
 if __name__ == '__main__':

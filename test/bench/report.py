@@ -179,8 +179,8 @@ def picture(results):
     return chart.draw('Messages per second: median, with the lowest and highest round. Each panel has its own scale.', panels)
 
 
-def replace_section(page: str, mode: str, section: str) -> str:
-    begin = BEGIN.format(mode=mode)
+def replace_section(page: str, mode: str, section: str, marker: str = BEGIN) -> str:
+    begin = marker.format(mode=mode)
     before, _, rest = page.partition(begin)
     _, end, after = rest.partition(END)
     if not end:

@@ -77,6 +77,7 @@ class Servers:
     failed_starts = 0
     syncs_through_libc = True  # or else test/support/slow_sync.c cannot delay them
     stop_signal = signal.SIGKILL  # the data is discarded
+    grouping = {'start_new_session': True}
 
     def __init__(self, size=3):
         self.size = size
@@ -87,7 +88,7 @@ class Servers:
         self.spawn_again = lambda: self.spawn(name, command, environment, **user)
         with open(os.path.join(self.directory, name + '.log'), 'ab') as log:
             self.processes.append(subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=self.directory,
-                                                   env={**os.environ, **(environment or {})}, start_new_session=True, **user))
+                                                   env={**os.environ, **(environment or {})}, **self.grouping, **user))
 
     def crash_and_restart(self, seconds: float) -> None:
         """Kills the server that was started last, with its children."""
