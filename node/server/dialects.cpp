@@ -133,6 +133,10 @@ result<std::string> settings_of_aws_attributes(const std::string& name, bool is_
   return own.dump();
 }
 
+bool is_ignorable_sqs_attribute(std::string_view queue_name, const std::string& name, const std::string& value) {
+  return sqs::is_ignorable_attribute(queue_name, name, value);
+}
+
 result<queue::change_schedule> parse_schedule(const std::string& name, std::string_view json) {
   auto parsed = read_schedule_change(json, name, false, no_instant);
   if (auto* const refusal = std::get_if<problem>(&parsed))

@@ -46,6 +46,9 @@ using aws_attribute_list = std::vector<std::pair<std::string, std::string>>;
 /// becomes null. The name decides whether it is FIFO. Error: invalid_settings.
 [[nodiscard]] result<std::string> settings_of_aws_attributes(const std::string& name, bool is_topic,
                                                              const aws_attribute_list& attributes);
+/// Whether a node for tests ignores this attribute of CreateQueue.
+[[nodiscard]] bool is_ignorable_sqs_attribute(std::string_view queue_name, const std::string& name,
+                                              const std::string& value);
 
 /// What the native API makes of the body of PUT ~schedules/NAME. Error: invalid_parameter.
 [[nodiscard]] result<queue::change_schedule> parse_schedule(const std::string& name, std::string_view json);

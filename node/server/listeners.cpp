@@ -43,7 +43,7 @@ result<std::vector<shown_listener>> set_listeners(const settings& s, gateway_opt
   auto called = parse_host_names(s.http_names);
   if (!called) return called.error();
   out.names = std::move(*called);
-  if (s.dev) out.names.insert(out.names.end(), {".localhost", ".localhost.localstack.cloud"});
+  if (s.dev) out.names.insert(out.names.end(), {".localhost", ".localhost.localstack.cloud", "host.docker.internal"});
   out.serves_emulator_health = s.dev;
   auto proxies = trusted_proxies::of(s.proxy_trusted);
   if (!proxies) return proxies.error();

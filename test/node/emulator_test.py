@@ -18,7 +18,7 @@ import yaml
 from support.burrow_node import BINARY, ROOT, Checks, Client, Node
 from support.cli_run import burrow, clean_environment
 from support.manual_pages import blocks
-from support.waiting import wait
+from support.waiting import eventually, wait
 from support.webhook_receiver import Receiver
 
 QUEUES, COMPOSE, CI_SERVICE = blocks('deploy/manual/testing.md', 'yaml')
@@ -66,7 +66,8 @@ def emulator_requests(port):
             error_code(sns.subscribe, TopicArn=topic, Protocol='sms', Endpoint='+15555550100'),
             *(Client(port).call('GET', path).status == 200 for path in ('/health', '/_localstack/health')),
             *(Client(port).call('GET', '/?Action=ListQueues', None, {'Host': host}).status for host in (
-                'sqs.localhost', 'localhost.localstack.cloud', 'sqs.us-east-1.localhost.localstack.cloud:4566', 'notlocalhost'))]
+                'sqs.localhost', 'localhost.localstack.cloud', 'sqs.us-east-1.localhost.localstack.cloud:4566', 'host.docker.internal:4566',
+                'notlocalhost'))]
 
 
 def on_a_laptop(home):
@@ -75,7 +76,7 @@ def on_a_laptop(home):
         checks.equal('the native API avoids an application', Client(port).call('PUT', '/v1.0/a/q/m', 'x').status, 201)
         checks.check('the variables include STS', 'export AWS_ENDPOINT_URL_STS=http://127.0.0.1:9324\n' in log.read_text())
         for what in 'it accepts what the emulators accept', 'also twice':
-            checks.equal(what, emulator_requests(9324), [None] * 5 + [True] * 2 + [200] * 3 + [400])
+            checks.equal(what, emulator_requests(9324), [None] * 5 + [True] * 2 + [200] * 4 + [400])
         checks.equal('and logs each kind once', log.read_text().count('a node in production refuses'), 3)
         sqs, sns = aws('sqs', '127.0.0.1:9324'), aws('sns', '127.0.0.1:9324')
         checks.equal("known attributes count, and LocalStack's paths work", sqs.get_queue_attributes(
@@ -94,9 +95,13 @@ def on_a_laptop(home):
 
 
 def in_the_image(home):
-    (home / 'queues.yaml').write_text(QUEUES)
+    (home / 'queues.yaml').write_text(QUEUES.replace('sqs: {}', 'sqs: {QueueName: orders}'))
+    checks.equal('a real node refuses an unknown attribute in a file',
+                 burrow('config', 'check', env={'BURROW_DEFINITIONS': str(home / 'queues.yaml')}).returncode, 2)
     variables = {name: value.lstrip('/') for name, value in yaml.safe_load(COMPOSE)['services']['burrow']['environment'].items()}
-    with Receiver(host=PRIVATE) as receiver, serving(home, *IMAGE_COMMAND, BURROW_DATA=str(home), **variables):
+    with Receiver(host=PRIVATE) as receiver, serving(home, *IMAGE_COMMAND, BURROW_DATA=str(home), **variables) as log:
+        for text in '\nReady.\n', 'QueueName of default/orders is ignored':
+            checks.check(f'a node for tests logs {text!r}', eventually(lambda: text in log.read_text()), log.read_text())
         health = Client(4566, host=PRIVATE).call('GET', '/_localstack/health').body
         checks.check("it passes LocalStack's health check", b'"sqs": "running"' in health, health)
         checks.equal('and its own', burrow('status', env={'BURROW_DATA': str(home), **variables}).returncode, 0)
@@ -117,7 +122,7 @@ def beside_a_real_node(home):
     with Node(str(home / 'real'), arguments=['--sqs', '127.0.0.1:9324']) as node:
         node.start()
         checks.equal('a real node is strict', emulator_requests(9324),
-                     ['InvalidAttributeName'] * 3 + ['InvalidParameter'] * 2 + [False] * 2 + [400] * 4)
+                     ['InvalidAttributeName'] * 3 + ['InvalidParameter'] * 2 + [False] * 2 + [400] * 5)
     (home / 'real.conf').write_text('data = real\ndev = true\n')
     for words, variables in (IMAGE_COMMAND, {'BURROW_DEV': 'true', 'BURROW_DATA': 'real'}), (['serve', '--config', 'real.conf'], {}):
         with serving(home, *words, **variables) as log:

@@ -262,15 +262,17 @@ const std::vector<std::string_view>& attribute_names() {
 
 bool is_counter(std::string_view attribute) { return attribute.starts_with("Approximate"); }
 
+bool is_ignorable_attribute(std::string_view queue, const std::string& name, const std::string& value) {
+  queue::settings_change unused;
+  const auto refused = set_attribute(name, value, queue, {}, {}, unused);
+  // Without FifoQueue, the client would get a standard queue although it has asked for order.
+  return refused && refused->why == fault::invalid_attribute_name && name != "FifoQueue";
+}
+
 void remove_unknown_attributes(std::string_view queue, input& request) {
   std::vector<std::string> ignored;
-  for (const auto& attribute : request.attributes) {
-    queue::settings_change unused;
-    const auto refused = set_attribute(attribute.first, attribute.second, queue, {}, {}, unused);
-    // Without FifoQueue, the client would get a standard queue although it has asked for order.
-    if (refused && refused->why == fault::invalid_attribute_name && attribute.first != "FifoQueue")
-      ignored.push_back(attribute.first);
-  }
+  for (const auto& [name, value] : request.attributes)
+    if (is_ignorable_attribute(queue, name, value)) ignored.push_back(name);
   if (request.what == action::get_queue_attributes)
     for (const auto& name : request.attribute_names)
       if (!equal_ignoring_case(name, "all") && std::ranges::count(attribute_names(), name) == 0)

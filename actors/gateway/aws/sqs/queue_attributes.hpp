@@ -52,7 +52,9 @@ struct naming {
 [[nodiscard]] const std::vector<std::string_view>& attribute_names();
 [[nodiscard]] bool is_counter(std::string_view attribute);
 
-/// For a lenient node: removes the attributes of a request for this queue that are unknown, or cannot be set.
+/// Whether a lenient node ignores this attribute of the queue, because it is unknown or cannot be set.
+[[nodiscard]] bool is_ignorable_attribute(std::string_view queue, const std::string& name, const std::string& value);
+/// Removes those attributes from a request.
 void remove_unknown_attributes(std::string_view queue, input& request);
 
 /// Adds the change of these attributes of a queue to `out`, which is to be merged into `now`.

@@ -80,7 +80,7 @@ file_findings check_named_files(const settings& config) {
   if (config.definitions != "-" && can_check(config.definitions)) {
     const auto text = read_text_input(config.definitions);
     require(text, "definitions: ");
-    if (text) require(parse_definitions(*text), "definitions: " + config.definitions + ": ");
+    if (text) require(parse_definitions(*text, config.dev), "definitions: " + config.definitions + ": ");
   }
 
   const auto warn = [&](const auto& outcome, const char* prefix) {

@@ -458,9 +458,9 @@ constexpr cli_flag apply_definitions_flags[] = {
 
 } // namespace
 
-definitions read_definitions_file(const std::string& path) {
+definitions read_definitions_file(const std::string& path, bool is_for_dev) {
   const auto text = or_fail(read_text_input(path), exit_usage);
-  return or_fail(parse_definitions(text), exit_usage, (path == "-" ? "standard input" : path) + ": ");
+  return or_fail(parse_definitions(text, is_for_dev), exit_usage, (path == "-" ? "standard input" : path) + ": ");
 }
 
 void check_keys_directory(const std::string& directory) {

@@ -7,7 +7,7 @@
 namespace burrow {
 
 /// `-` is standard input. An error names the file.
-[[nodiscard]] definitions read_definitions_file(const std::string& path);
+[[nodiscard]] definitions read_definitions_file(const std::string& path, bool is_for_dev = false);
 /// Fails unless new secrets can be written to the directory.
 void check_keys_directory(const std::string& directory);
 

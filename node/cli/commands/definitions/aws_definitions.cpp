@@ -120,6 +120,18 @@ std::string expand_aws_subscription(aws_json& item) {
   return {};
 }
 
+void remove_ignorable_attributes(aws_json& item, std::vector<std::string>& warnings) {
+  const auto queue = item.value("queue", "");
+  const auto attributes = item.value("sqs", aws_json::object());
+  for (const auto& field : attributes.items()) {
+    const auto& name = field.key();
+    if (!is_ignorable_sqs_attribute(queue.substr(queue.find('/') + 1), name, aws_attribute_text(name, field.value())))
+      continue;
+    item.at("sqs").erase(name);
+    warnings.push_back(fmt::format("the attribute {} of {} is ignored; a node in production refuses it", name, queue));
+  }
+}
+
 std::string foreign_file_advice(std::string_view text) {
   const auto has_any = [&](std::initializer_list<std::string_view> markers) {
     return std::ranges::any_of(markers, [&](std::string_view marker) { return text.find(marker) != text.npos; });

@@ -13,4 +13,7 @@ namespace burrow {
 /// If the file belongs to ElasticMQ or CloudFormation, says so, and how to declare its queues. Otherwise empty.
 [[nodiscard]] std::string foreign_file_advice(std::string_view text);
 
+/// Removes the SQS attributes of a queue that a node for tests ignores in a request, with a warning for each.
+void remove_ignorable_attributes(definitions::json& item, std::vector<std::string>& warnings);
+
 } // namespace burrow

@@ -230,6 +230,7 @@ std::string add_key(definitions& to, definition item) {
 }
 
 std::string add_queue(definitions& to, definition item) {
+  if (to.is_for_dev) remove_ignorable_attributes(item, to.warnings);
   if (auto why = expand_aws_queue(item); !why.empty()) return why;
   item = with_defaults(item, queue_defaults());
   const std::string name = item.at("queue");
@@ -522,7 +523,7 @@ std::string definitions_text(const definitions& all, bool has_revision) {
   return out.dump(2) + '\n';
 }
 
-result<definitions> parse_definitions(std::string_view text) {
+result<definitions> parse_definitions(std::string_view text, bool is_for_dev) {
   if (auto advice = foreign_file_advice(text); !advice.empty())
     return error{errc::invalid_parameter, std::move(advice)};
   auto parsed = parse_documents(text, holds_json);
@@ -532,6 +533,7 @@ result<definitions> parse_definitions(std::string_view text) {
     return error{errc::invalid_parameter,
                  "expected an object with \"burrow_definitions\": 1, as burrow export writes it"};
   definitions out;
+  out.is_for_dev = is_for_dev;
   for (auto& file : *parsed)
     if (auto why = document_mistake(file, out); !why.empty()) return error{errc::invalid_parameter, std::move(why)};
   return out;

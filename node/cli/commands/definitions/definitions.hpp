@@ -38,6 +38,7 @@ struct definitions {
   std::set<std::string> exported_subscriptions{}; ///< those of SNS that have the form in which an export writes them
   std::vector<file_reference> references{};
   std::vector<std::string> warnings{}; ///< of the parser
+  bool is_for_dev = false;             ///< the parser ignores the attributes that a node for tests ignores
 };
 
 /// The fields that the file keeps of a tenant or key of the admin API, with defaults for those that are missing.
@@ -58,7 +59,7 @@ struct definitions {
 /// Releases before 0.5.0 cannot read a file that has a revision. Only such a file has ARNs as targets.
 [[nodiscard]] std::string definitions_text(const definitions& all, bool has_revision = true);
 /// Reads JSON or YAML. Error: invalid_parameter, which names the first wrong item and its line.
-[[nodiscard]] result<definitions> parse_definitions(std::string_view text);
+[[nodiscard]] result<definitions> parse_definitions(std::string_view text, bool is_for_dev = false);
 
 /// One request.
 struct apply_step {

@@ -124,6 +124,8 @@ int serve_command(const std::vector<std::string>& arguments) {
   }
   const auto& s = with->values;
   announce(s, stdout, banner_text(served.options(), *opened));
+  // Testcontainers waits for this line of LocalStack. Standard output has the variables.
+  if (s.dev) announce(s, stderr, "Ready.\n");
   notify_service_manager("READY=1");
   wait_for_stop_signal();
   notify_service_manager("STOPPING=1");

@@ -59,7 +59,7 @@ result<void> remove_old_ports_file(const std::string& path) {
 
 void served_node::read_files() {
   if (!options_.loaded.values.definitions.empty())
-    definitions_ = read_definitions_file(options_.loaded.values.definitions);
+    definitions_ = read_definitions_file(options_.loaded.values.definitions, options_.loaded.values.dev);
   if (!options_.keys_to.empty()) check_keys_directory(options_.keys_to);
   if (!options_.ports_file.empty()) or_fail(remove_old_ports_file(options_.ports_file), exit_usage);
 }
