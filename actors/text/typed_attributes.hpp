@@ -13,6 +13,8 @@ namespace burrow::aws {
 
 /// Of a message that is published to a topic. SQS allows fewer.
 inline constexpr std::size_t stored_attributes_max = 100;
+/// Of one message that is sent through SQS.
+inline constexpr std::size_t sent_attributes_max = 10;
 /// The trace header does not count against the message size, so it needs a limit of its own.
 inline constexpr std::size_t trace_header_bytes_max = 32 * limits::kib;
 

@@ -46,6 +46,14 @@ def a_queue_receives_an_envelope(sns):
 
 
 @rule
+def a_trace_reaches_an_enveloped_copy(sns):
+    topic, trace = sns.topic(), {'traceparent': text('00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01')}
+    wrapped = sns.subscriber(topic, '-wrapped')
+    sns.publish(topic, 'x', MessageAttributes=trace)
+    eq(sns.receive(wrapped, MessageAttributeNames=['traceparent'], WaitTimeSeconds=20)[0]['MessageAttributes'], trace)
+
+
+@rule
 def raw_delivery_keeps_the_body_and_a_hundred_attributes(sns):
     topic = sns.topic()
     raw, wrapped = sns.raw_subscriber(topic), sns.subscriber(topic, '-wrapped')

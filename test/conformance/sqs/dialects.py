@@ -126,3 +126,21 @@ def move_tasks(sqs):
     sqs.json('StartMessageMoveTask', **arn, DestinationArn=sqs.arn(sqs.name))
     that('MaxNumberOfMessagesPerSecond' not in tasks(sqs, name)[0], 'a rate that nobody gave is shown')
     sqs.refused('CancelMessageMoveTask', 400, 'InvalidParameterValue', TaskHandle='x')
+
+
+@check
+def a_trace_continues_in_the_other_api(sqs):
+    def received(*names):
+        return sqs.receive(MessageAttributeNames=names, VisibilityTimeout=0)[0].get('MessageAttributes', {})
+    trace = {'traceparent': '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01', 'tracestate': 'shop=1'}
+    attributes = {name: value('String', text) for name, text in trace.items()}
+    for sent, expected in (attributes, trace), ({'traceparent': value('String', 'invalid')}, None):
+        sqs.send(MessageAttributes=sent)
+        eq(received('All'), sent)
+        eq(native(sqs, 'DELETE', f'{sqs.name}?limit=1&detail=full')[0]['trace'], expected)
+    for others, added in (0, ['traceparent', 'tracestate']), (9, ['traceparent']), (10, []):
+        meta = {f'z{n}': 'x' for n in range(others)}
+        sqs.client.call('POST', f'/v1.0/default/{sqs.name}/~messages', {'messages': [{'id': 'a', 'body': 'x', 'meta': meta, **trace}]})
+        eq(list(received('All', 'trace.*')), list(meta))
+        eq(list(received('All', *trace)), added + list(meta))
+        eq(received(*trace), {name: attributes[name] for name in added})

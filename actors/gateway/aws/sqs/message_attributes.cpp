@@ -1,5 +1,6 @@
 #include "actors/gateway/aws/sqs/message_attributes.hpp"
 
+#include "actors/gateway/aws/common/trace_attributes.hpp"
 #include "actors/text/hex.hpp"
 #include "cluster/base/assert.hpp"
 
@@ -9,11 +10,6 @@
 #include <array>
 
 namespace burrow::sqs {
-namespace {
-
-constexpr std::size_t attributes_max = 10;
-
-} // namespace
 
 struct digester::context {
   EVP_MD* kind = EVP_MD_fetch(nullptr, "MD5", nullptr);
@@ -67,7 +63,8 @@ std::string digester::of(const std::vector<typed_value>& attributes) const {
 }
 
 std::string put_in_order(std::vector<typed_value>& attributes) {
-  if (attributes.size() > attributes_max) return "Number of message attributes exceeds the allowed maximum [10].";
+  if (attributes.size() > aws::sent_attributes_max)
+    return "Number of message attributes exceeds the allowed maximum [10].";
   return aws::check_and_sort(attributes, aws::attribute_rules::sqs);
 }
 
@@ -82,6 +79,7 @@ std::string check_system(const std::vector<typed_value>& attributes) {
 
 std::string keep(const entry& from, queue::message_attributes& to, const typed_value* trace) {
   const bool has_trace = !from.system.empty() && from.system.front().name == "AWSTraceHeader";
+  aws::read_trace_attributes(from.attributes, to);
   return aws::store_attributes(from.attributes, has_trace ? &from.system.front() : trace, to);
 }
 

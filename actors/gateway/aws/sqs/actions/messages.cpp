@@ -4,6 +4,7 @@
 // the log has not confirmed that revision, the settings are read from the leader, and the request starts again.
 #include "actors/gateway/aws/common/envelope.hpp"
 #include "actors/gateway/api/guarded_request.hpp"
+#include "actors/gateway/aws/common/trace_attributes.hpp"
 #include "actors/gateway/aws/sqs/actions/actions.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
 #include "actors/text/base64.hpp"
@@ -284,6 +285,7 @@ void write_message(const request& r, reply& to, const queue::message& m, shard_i
   to.text("MD5OfBody", r.with.digests.of(body));
   to.text("Body", body);
   to.map("Attributes", "Attribute", "Name", system_attributes(r, m, kept.trace_header, now));
+  aws::add_trace_attributes(m.attributes, r.in.message_attribute_names, kept.sent);
   keep_wanted(kept.sent, r.in.message_attribute_names);
   if (kept.sent.empty()) return;
   to.text("MD5OfMessageAttributes", r.with.digests.of(kept.sent));
