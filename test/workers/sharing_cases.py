@@ -188,6 +188,32 @@ def shared_cancellation(case):
                    program.exit_code() == 0 and [message['body'] for message in case.messages().values()] == ['first', 'last'])
 
 
+def shared_refusals(case):
+    """The queue may have forgotten the key of a batch by the time it has room for the rest."""
+    case.configure(max_messages=10)
+    messages = numbered(30)
+    with after_stalled_places(case) as proxy:
+        program = start_sending(case, messages, proxy)
+        wait(lambda: case.stats()['visible'] == 10, 'a full queue')
+        stored = {message['body'] for message in case.messages().values()}
+        case.configure(max_messages=30)
+        results = report_of(program)['results']
+    sent = collections.Counter(entry['body'] for insert in proxy.inserts for entry in json.loads(insert.body)['messages'])
+    case.check('only the refused messages of a batch are sent again', all(sent[body] == 1 for body in stored)
+               and not failures(results) and are_stored_once(case, messages, results), sent)
+
+
+def shared_rate_limit(case):
+    if case.front_end != 'asyncio':
+        return
+    case.configure(max_messages=1)
+    with contextlib.closing(InsertProxy(case, lambda insert: 429 if len(proxy.inserts) == 1 else None)) as proxy:
+        start(case, 'cancelled', proxy=proxy)
+        case.write('cancel', '')
+        case.check('a cancelled call is also dropped from a batch that has met a rate limit',
+                   eventually(lambda: proxy.inserts and b'"cancelled"' not in proxy.inserts[-1].body))
+
+
 FRONT_ENDS = ('python', 'asyncio', 'javascript')
-QUICK = (shared_errors, shared_retries, shared_after_fork, shared_cancellation)
+QUICK = (shared_errors, shared_retries, shared_after_fork, shared_cancellation, shared_refusals, shared_rate_limit)
 FULL = (*QUICK, shared_size, shared_full_queue, shared_outage, shared_deadline, shared_connections, shared_burst)

@@ -17,9 +17,10 @@ const { entryError } = require('./transport.js');
 
 class SharedBatch {
   #transport;
-  #calls;
+  #calls; // one for each entry of the request
   #onRetry;
   #open; // the calls without a result
+  #mayBeStored = false; // an open call, by an attempt that did not refuse its entry
   /** @type {Map<Call, BurrowError>} The temporary errors of the last response. */
   #refusals = new Map();
 
@@ -38,11 +39,13 @@ class SharedBatch {
   /** Resolves when every call has its result, and never rejects. */
   async send() {
     try {
-      await this.#transport.call(batchRequest(this.#calls.map((call) => call.entry), crypto.randomUUID()), {
+      await this.#transport.call(this.#createRequest(), {
         check: (response) => this.#recordResults(response),
-        onRetry: () => {
+        onRetry: (error) => {
+          this.#mayBeStored ||= [error, ...this.#refusals.values()].some(({ status }) => status !== 429);
           this.#refusals.clear();
           this.#onRetry?.();
+          return this.#dropEndedCalls();
         },
         calledAt: this.#calls[this.#calls.length - 1].calledAt,
       });
@@ -53,6 +56,19 @@ class SharedBatch {
         for (const call of this.#open) call.reject(this.#refusals.get(call) ?? error);
       }
     }
+  }
+
+  #createRequest() {
+    this.#calls = [...this.#open];
+    return batchRequest(this.#calls.map((call) => call.entry), crypto.randomUUID());
+  }
+
+  /**
+   * A queue can stay full for longer than it remembers a key, and would then store the finished calls again.
+   * A changed request needs a new key, which is safe only if the node has refused the open calls every time.
+   */
+  #dropEndedCalls() {
+    return this.#open.size < this.#calls.length && !this.#mayBeStored ? this.#createRequest() : null;
   }
 
   /** @param {import('./transport.js').Response} response */

@@ -45,7 +45,8 @@ class Transport {
    * @param {object} [options]
    * @param {(response: Response) => void} [options.check] Can throw a BurrowError to make a response a failure.
    * @param {(string | null)[]} [options.neverRetry] Problem types.
-   * @param {() => void} [options.onRetry] Is called before each back-off.
+   * @param {(error: BurrowError) => Request | null} [options.onRetry] Is called before each back-off. If a part of the
+   *   request has succeeded, it can return a request for the rest, and the back-off starts over.
    * @param {number} [options.calledAt] The time spent waiting for other requests counts towards the deadline.
    */
   async call(request, options = {}) {
@@ -60,7 +61,11 @@ class Transport {
         if (!(error instanceof BurrowError) || !error.retryable || neverRetry?.includes(error.type)) throw error;
         const remaining = end - monotonic();
         if (error.retryAfter >= remaining) throw error;
-        onRetry?.();
+        const rest = onRetry?.(error);
+        if (rest) {
+          request = rest;
+          failures = 0;
+        }
         await sleep(Math.min(Math.max(backOff(failures), error.retryAfter), remaining));
       }
     }

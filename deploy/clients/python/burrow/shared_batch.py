@@ -42,12 +42,16 @@ class SharedBatch:
 
     def send(self) -> None:
         """Returns when every call has its result, or is cancelled."""
+        open_calls = len(self._open)
         try:
             while errors := self._attempt():
+                if len(errors) < open_calls:  # the queue is moving
+                    self._attempts.reset_back_off()
+                open_calls = len(errors)
                 if not self._attempts.wait_for_retry(errors[self._open[0]], self._on_retry):
                     self._finish(errors)
                     return
-                self._drop_cancelled_calls()
+                self._drop_ended_calls()
         except Exception as error:  # such as a response that is not a node's
             self._finish(dict.fromkeys(self._open, error))
 
@@ -61,7 +65,7 @@ class SharedBatch:
             response = self._attempts.send(self._request, lambda: all(call.future.cancelled() for call in self._open))
         except BurrowError as error:
             if error.status not in INVALID_STATUSES or len(self._calls) == 1:
-                self._may_be_stored = True
+                self._may_be_stored |= error.status != 429
                 return {call: _copy_of(error) for call in self._open}
         else:
             return self._record_results(response)
@@ -90,10 +94,13 @@ class SharedBatch:
             if half:
                 SharedBatch(self._transport, half, self._on_retry).send()
 
-    def _drop_cancelled_calls(self) -> None:
-        """A changed request needs a new key, which is safe only if the node has refused these entries every time."""
+    def _drop_ended_calls(self) -> None:
+        """A queue can stay full for longer than it remembers a key, and would then store the finished calls again.
+
+        A changed request needs a new key, which is safe only if the node has refused the open calls every time.
+        """
         wanted = [call for call in self._open if not call.future.cancelled()]
-        if len(wanted) < len(self._open) and not self._may_be_stored:
+        if len(wanted) < len(self._calls) and not self._may_be_stored:
             self._open = wanted
             self._create_request()
 

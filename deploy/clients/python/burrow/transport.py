@@ -151,6 +151,9 @@ class Attempts:
         self._failures += 1
         return True
 
+    def reset_back_off(self) -> None:
+        self._failures = 0
+
     def _timeout(self) -> float:
         """Leaves time for up to two more nodes, in case this one accepts the connection and stays silent."""
         remaining = self._end - time.monotonic()
