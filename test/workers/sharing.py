@@ -9,6 +9,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from burrow import AsyncQueue, BurrowError, Queue
+from burrow.transport import MAX_CONNECTIONS, ConnectionLimit
 
 front_end, scenario, url = sys.argv[1:4]
 plan = json.loads(pathlib.Path(sys.argv[4]).read_text()) if sys.argv[4:] else {'deadline': 60}
@@ -69,6 +70,15 @@ async def cancelled():
         await asyncio.sleep(0.01)
     second.cancel()
     await last
+
+
+async def in_turn():
+    sys.setswitchinterval(60)  # as with gevent, a thread runs until it blocks
+    limit = ConnectionLimit()
+    assert all(limit.acquire(user, 0) for user in range(MAX_CONNECTIONS))
+    waiter = ThreadPoolExecutor(1).submit(limit.acquire, 'waiter', 30)
+    limit.release(0)
+    assert not limit.acquire('newcomer', 0) and waiter.result()
 
 
 asyncio.run(globals()[scenario]())

@@ -214,6 +214,11 @@ def shared_rate_limit(case):
                    eventually(lambda: proxy.inserts and b'"cancelled"' not in proxy.inserts[-1].body))
 
 
+def shared_fairness(case):
+    if case.front_end == 'python':
+        case.check('a free connection goes to the call that waits for it', start(case, 'in_turn').exit_code() == 0)
+
+
 FRONT_ENDS = ('python', 'asyncio', 'javascript')
-QUICK = (shared_errors, shared_retries, shared_after_fork, shared_cancellation, shared_refusals, shared_rate_limit)
+QUICK = (shared_errors, shared_retries, shared_after_fork, shared_cancellation, shared_refusals, shared_rate_limit, shared_fairness)
 FULL = (*QUICK, shared_size, shared_full_queue, shared_outage, shared_deadline, shared_connections, shared_burst)

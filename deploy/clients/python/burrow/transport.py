@@ -1,6 +1,7 @@
 """Requests to a queue: which node gets them, with which key, and how they are retried."""
 from __future__ import annotations
 
+import collections
 import contextvars
 import logging
 import random
@@ -35,25 +36,33 @@ def back_off(failures: int) -> float:
 
 
 class ConnectionLimit:
-    """Limits the connections of the application's calls. A worker's own requests do not count, and never wait."""
+    """Limits the connections of the application's calls. A worker's own requests do not count, and never wait.
+
+    Calls are served in order. Otherwise a thread that calls in a loop would take its connection back every time.
+    """
 
     def __init__(self) -> None:
-        self._released = threading.Condition()  # reentrant, unlike a Semaphore, because a signal handler may send too
+        self._lock = threading.RLock()  # a signal handler may send too
         self._users: set[object] = set()
+        self._waiting: collections.OrderedDict[object, threading.Condition] = collections.OrderedDict()
 
     def acquire(self, user: object, timeout: float) -> bool:
-        with self._released:
-            if not self._released.wait_for(lambda: len(self._users) < MAX_CONNECTIONS,
-                                           min(timeout, threading.TIMEOUT_MAX)):
-                return False
-            self._users.add(user)
-            return True
+        with self._lock:
+            if len(self._users) < MAX_CONNECTIONS:
+                self._users.add(user)
+                return True
+            admitted = self._waiting[user] = threading.Condition(self._lock)
+            return admitted.wait_for(lambda: user in self._users, min(timeout, threading.TIMEOUT_MAX))
 
     def release(self, user: object) -> None:
-        """Can also be called after `acquire` has failed or was interrupted."""
-        with self._released:
+        """Must also be called after `acquire` has failed or was interrupted."""
+        with self._lock:
+            self._waiting.pop(user, None)
             self._users.discard(user)
-            self._released.notify()
+            if self._waiting and len(self._users) < MAX_CONNECTIONS:
+                successor, admitted = self._waiting.popitem(last=False)
+                self._users.add(successor)
+                admitted.notify()
 
 
 class Transport:
