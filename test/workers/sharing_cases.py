@@ -141,7 +141,7 @@ def shared_outage(case):
 def shared_deadline(case):
     has_ended = threading.Event()
     with contextlib.closing(InsertProxy(case, lambda insert: has_ended.wait(120) and 503)) as proxy:
-        results = send(case, numbered(200, 60_000), proxy, deadline=1)
+        results = send(case, numbered(1000), proxy, deadline=0)
         has_ended.set()
     case.check('a call that waits for a place beyond its deadline is not sent', {error['status'] for error in results} == {0}
                and any('waited for earlier requests' in error['text'] for error in results), results[-1])
@@ -219,6 +219,21 @@ def shared_fairness(case):
         case.check('a free connection goes to the call that waits for it', start(case, 'in_turn').exit_code() == 0)
 
 
+def shared_full_batches(case):
+    """Four at a time, these batches would need twelve seconds to reach the proxy."""
+    def hold(insert):
+        if sum(each.entries for each in set(proxy.inserts)) == 200:
+            have_arrived.set()
+        return None if have_arrived.wait(60) else 403
+
+    have_arrived = threading.Event()
+    with contextlib.closing(InsertProxy(case, hold)) as proxy:
+        results = send(case, numbered(200, 60_000), proxy, deadline=10)
+        have_arrived.set()
+    case.check('a full batch does not wait for a place', not failures(results), failures(results))
+
+
 FRONT_ENDS = ('python', 'asyncio', 'javascript')
 QUICK = (shared_errors, shared_retries, shared_after_fork, shared_cancellation, shared_refusals, shared_rate_limit, shared_fairness)
-FULL = (*QUICK, shared_size, shared_full_queue, shared_outage, shared_deadline, shared_connections, shared_burst)
+FULL = (*QUICK, shared_size, shared_full_queue, shared_outage, shared_deadline, shared_connections, shared_burst,
+        shared_full_batches)

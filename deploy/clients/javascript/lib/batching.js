@@ -1,7 +1,8 @@
 // Lets concurrent calls of send() share requests.
 //
 // A request needs one of a few places. The calls that find none wait together for the next one, so batches grow with
-// the load, and no call waits for a timer. A request that is slow or is being retried gives up its place.
+// the load, and no call waits for a timer. A request that is slow or is being retried gives up its place. A batch
+// that has reached its limit in bytes cannot grow, and needs no place.
 'use strict';
 
 const { Buffer, timers } = require('#builtins');
@@ -11,7 +12,7 @@ const { monotonic } = require('./time.js');
 const { MAX_BATCH_ENTRIES } = require('./values.js');
 
 /** @typedef {import('./shared_batch.js').Call} Call */
-/** @typedef {{calls: Call[], size: number}} Batch */
+/** @typedef {{calls: Call[], size: number, isFull?: boolean}} Batch */
 
 const nextTurn = timers.setImmediate; // taken now, so that the fake timers of a test cannot stop its sends
 
@@ -68,15 +69,17 @@ class Batcher {
       last.calls.push(call);
       last.size += size;
     } else {
+      if (last) last.isFull = last.size + size > MAX_BYTES;
       this.#waiting.push({ calls: [call], size });
       this.#startBatches();
     }
   }
 
   #startBatches() {
-    while (!this.#isGathering && this.#places.size < PLACES && this.#requests < MAX_REQUESTS) {
-      const batch = this.#waiting.shift();
-      if (!batch) return;
+    while (!this.#isGathering && this.#requests < MAX_REQUESTS) {
+      const [batch] = this.#waiting;
+      if (!batch || (!batch.isFull && this.#places.size >= PLACES)) return;
+      this.#waiting.shift();
       this.#sendBatch(batch);
     }
   }
@@ -87,7 +90,7 @@ class Batcher {
       this.#places.delete(batch);
       this.#startBatches();
     };
-    this.#places.add(batch);
+    if (!batch.isFull) this.#places.add(batch);
     this.#requests++;
     const timer = setTimeout(giveUpPlace, PLACE_TIME * 1000);
     await new SharedBatch(this.#transport, batch.calls, giveUpPlace).send();

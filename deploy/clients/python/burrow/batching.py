@@ -1,7 +1,8 @@
 """Lets concurrent calls of `send` share requests.
 
 A request needs one of a few places. The calls that find none wait together for the next one, so batches grow with the
-load, and no call waits for a timer. A request that is slow or is being retried gives up its place.
+load, and no call waits for a timer. A request that is slow or is being retried gives up its place. A batch
+that has reached its limit in bytes cannot grow, and needs no place.
 
 A thread that finds a place sends its own message. Batches are sent in the background, so that an interrupted caller
 harms no other. While calls wait, one background thread, the collector, waits for their place.
@@ -11,6 +12,7 @@ from __future__ import annotations
 import asyncio
 import collections
 import contextlib
+import itertools
 import math
 import threading
 import time
@@ -97,6 +99,8 @@ class Batcher:
         with self._changed:
             self._ensure_collector()
             self._waiting.append(call)
+            if len(call.entry.json) > MAX_BYTES // MAX_BATCH_ENTRIES:  # it may have filled a batch
+                self._changed.notify()
 
     def _ensure_collector(self) -> None:
         if not self._has_collector:
@@ -105,15 +109,21 @@ class Batcher:
 
     def _collect(self) -> None:
         with self._changed:
-            while (delay := self._time_until_place()) > 0:
+            while not (is_full := self._can_send_full_batch()) and (delay := self._time_until_place()) > 0:
                 self._changed.wait(delay)
             if calls := self._next_batch():
                 self._take_place(calls[0])
+                if is_full:
+                    self._give_up_place(calls[0])
             self._has_collector = False
             if self._waiting:
                 self._ensure_collector()
         if calls:
             self._send_batch(calls)
+
+    def _can_send_full_batch(self) -> bool:
+        size = sum(len(call.entry.json) for call in itertools.islice(self._waiting, MAX_BATCH_ENTRIES))
+        return size > MAX_BYTES and len(self._requests) < MAX_REQUESTS
 
     def _next_batch(self) -> list[Call]:
         calls: list[Call] = []
