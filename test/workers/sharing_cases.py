@@ -4,6 +4,7 @@ import contextlib
 import io
 import json
 import threading
+import time
 
 from support.stand_in import StandIn
 from support.waiting import eventually, wait
@@ -139,6 +140,8 @@ def shared_outage(case):
 
 
 def shared_deadline(case):
+    if case.front_end == 'asyncio':  # see shared_backlog
+        return
     has_ended = threading.Event()
     with contextlib.closing(InsertProxy(case, lambda insert: has_ended.wait(120) and 503)) as proxy:
         results = send(case, numbered(1000), proxy, deadline=0)
@@ -233,7 +236,15 @@ def shared_full_batches(case):
     case.check('a full batch does not wait for a place', not failures(results), failures(results))
 
 
+def shared_backlog(case):
+    if case.front_end != 'asyncio':
+        return
+    with contextlib.closing(InsertProxy(case, lambda insert: time.sleep(0.8))) as proxy:
+        results = send(case, numbered(3000), proxy, deadline=4)
+    case.check('a gather can take longer than the deadline of one call', not failures(results), failures(results))
+
+
 FRONT_ENDS = ('python', 'asyncio', 'javascript')
 QUICK = (shared_errors, shared_retries, shared_after_fork, shared_cancellation, shared_refusals, shared_rate_limit, shared_fairness)
 FULL = (*QUICK, shared_size, shared_full_queue, shared_outage, shared_deadline, shared_connections, shared_burst,
-        shared_full_batches)
+        shared_full_batches, shared_backlog)

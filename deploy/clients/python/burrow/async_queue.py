@@ -11,8 +11,9 @@ import functools
 import os
 import ssl
 import threading
+import weakref
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Any, TypeVar
+from typing import Any, MutableMapping, TypeVar
 
 from .batching import can_share
 from .encoding import single_entry
@@ -27,6 +28,7 @@ from .worker import Handler, Options, SignalWatch, Worker, event_loop_handler
 
 MAX_CONCURRENT_CALLS = 256
 
+SendLimits = MutableMapping[asyncio.AbstractEventLoop, asyncio.Semaphore]
 Result = TypeVar('Result')
 AnyQueue = TypeVar('AnyQueue', bound='AsyncQueue')
 
@@ -44,6 +46,7 @@ class AsyncQueue:
         self._queue = Queue(url, key, key_file=key_file, deadline=deadline, ca_file=ca_file, context=context,
                             proxy=proxy)
         self._executor = PerProcess(functools.partial(DaemonExecutor, MAX_CONCURRENT_CALLS))
+        self._send_limits: PerProcess[SendLimits] = PerProcess(weakref.WeakValueDictionary)
 
     async def __aenter__(self: AnyQueue) -> AnyQueue:
         return self
@@ -59,7 +62,8 @@ class AsyncQueue:
         message = with_defaults(body, dict(id=id, delay=delay, at=at, ttl=ttl, group=group, priority=priority,
                                            meta=meta, traceparent=traceparent, content_type=content_type))
         if can_share(idempotency_key, if_absent, if_claimed):
-            return await self._queue._batcher.get().send_async(single_entry(message))
+            async with self._send_limit():
+                return await self._queue._batcher.get().send_async(single_entry(message))
         return await self._call(lambda: self._queue.send(message, if_absent=if_absent, if_claimed=if_claimed,
                                                          idempotency_key=idempotency_key))
 
@@ -95,6 +99,11 @@ class AsyncQueue:
 
     async def close(self) -> None:
         self._queue.close()
+
+    def _send_limit(self) -> asyncio.Semaphore:
+        """As in the executor, the later calls of a large `gather` are not encoded yet, and have no deadline yet."""
+        limits, loop = self._send_limits.get(), asyncio.get_running_loop()
+        return limits.get(loop) or limits.setdefault(loop, asyncio.Semaphore(MAX_CONCURRENT_CALLS))
 
     async def _call(self, function: Callable[[], Result]) -> Result:
         # In the loop's default executor, retries during an outage would hold up the rest of the application.
