@@ -23,15 +23,21 @@ async def call(method, **arguments):
     return await asyncio.wrap_future(ThreadPoolExecutor(1).submit(method, **arguments))
 
 
-async def send(message):
+async def send(message, all_started):
+    def send_with_others():
+        if front_end == 'python':
+            all_started.wait()
+        return queue.send(**message)
+
     try:
-        return await call(queue.send, **message)
+        return await call(send_with_others)
     except BurrowError as error:
         return {'status': error.status, 'type': error.type, 'text': str(error), 'sent': error.sent, 'has_id': bool(error.request_id)}
 
 
 async def together():
-    results = await asyncio.gather(*map(send, plan['messages']))
+    all_started = threading.Barrier(len(plan['messages']))
+    results = await asyncio.gather(*(send(message, all_started) for message in plan['messages']))
     peak = re.search(r'VmHWM:\s+(\d+)', pathlib.Path('/proc/self/status').read_text())[1]
     print(json.dumps({'results': results, 'peak_kib': int(peak)}))
 
