@@ -244,7 +244,15 @@ def shared_backlog(case):
     case.check('a gather can take longer than the deadline of one call', not failures(results), failures(results))
 
 
+def shared_order(case):
+    if case.front_end != 'javascript':
+        return
+    with contextlib.closing(InsertProxy(case, lambda insert: None)) as proxy:
+        results = send(case, numbered(10), proxy)
+    case.check('the sends of one Promise.all are one request, and keep their order', len(proxy.inserts) == 1 and results == list(case.messages()))
+
+
 FRONT_ENDS = ('python', 'asyncio', 'javascript')
-QUICK = (shared_errors, shared_retries, shared_after_fork, shared_cancellation, shared_refusals, shared_rate_limit, shared_fairness)
+QUICK = (shared_errors, shared_retries, shared_after_fork, shared_cancellation, shared_refusals, shared_rate_limit, shared_fairness, shared_order)
 FULL = (*QUICK, shared_size, shared_full_queue, shared_outage, shared_deadline, shared_connections, shared_burst,
         shared_full_batches, shared_backlog)

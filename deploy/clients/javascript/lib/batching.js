@@ -71,7 +71,8 @@ class Batcher {
     } else {
       if (last) last.isFull = last.size + size > MAX_BYTES;
       this.#waiting.push({ calls: [call], size });
-      this.#startBatches();
+      // The calls of one Promise.all() stay together. Otherwise a batch overtakes requests that are still connecting.
+      Promise.resolve().then(() => this.#startBatches());
     }
   }
 
