@@ -1,14 +1,8 @@
 #include "node/admin/health/queue_health.hpp"
 
-#include "actors/gateway/api/references.hpp"
-#include "node/admin/common/cluster_names.hpp"
 #include "node/admin/health/stalled_delivery.hpp"
-#include "node/admin/health/discard_views.hpp"
 #include "node/admin/health/delivery_views.hpp"
 #include "node/admin/survey/survey.hpp"
-#include "node/base/text.hpp"
-
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
@@ -25,13 +19,6 @@ constexpr std::uint64_t attempts_per_failure = 10;
 constexpr duration discard_warning_lasts = std::chrono::hours(24);
 /// Rates cover a minute, so older ones say nothing about a queue that has changed since.
 constexpr duration details_good_for = std::chrono::minutes(1);
-
-// ---- the rules
-
-bool has_current_details(const survey& all, const surveyed_queue& queue) {
-  return queue.has_details && !queue.is_silent && !all.is_old &&
-         (!queue.is_outdated || all.at < queue.read_at + details_good_for);
-}
 
 /// These need only a listing, and remain true while a shard is silent.
 void add_lasting_states(queue_health& health, const survey& all, const surveyed_queue& queue) {
@@ -115,176 +102,18 @@ queue_health own_health(const survey& all, const surveyed_queue& queue) {
   return health;
 }
 
+} // namespace
+
+bool has_current_details(const survey& all, const surveyed_queue& queue) {
+  return queue.has_details && !queue.is_silent && !all.is_old &&
+         (!queue.is_outdated || all.at < queue.read_at + details_good_for);
+}
+
 std::uint64_t failing_subscriptions(const survey& all, const surveyed_queue& source) {
   return static_cast<std::uint64_t>(std::ranges::count_if(all.deliveries_of(source), [&](const auto* delivery) {
     return severity_of(own_health(all, *delivery).verdict()) == health_severity::bad;
   }));
 }
-
-// ---- the texts
-
-std::string attempts_sentence(const surveyed_queue& queue) {
-  auto text = fmt::format("In the last minute, {} failed and {} finished.",
-                          human_count(queue.stats.last_minute.failed, "attempt"),
-                          human_count(queue.stats.last_minute.finished));
-  if (queue.stats.retrying > 0)
-    text += fmt::format(" {} will be retried.", human_count(queue.stats.retrying, "failed job"));
-  return text;
-}
-
-std::string expiry_sentence(const surveyed_queue& queue) {
-  return queue.summary().next_expiry.empty()
-             ? ""
-             : fmt::format(" The oldest expires at {}.", at_text(queue.summary().next_expiry.expires));
-}
-
-std::string wait_text(const surveyed_queue& queue, instant now) {
-  return human_time(std::chrono::duration<double>(queue.waited(now)).count());
-}
-
-std::string shell_name(const queue_ref& name) { return advice_argument(name.tenant + '/' + name.queue); }
-
-std::string command_for(std::string_view verb, const surveyed_queue& queue) {
-  return fmt::format("burrow queue {} {}", verb, shell_name(queue.ref()));
-}
-
-std::string subscription_command(std::string_view verb, const surveyed_queue& delivery) {
-  const queue_ref source = queue::source_of(delivery.ref());
-  return fmt::format("burrow subscription {} {} {}", verb, shell_name(source),
-                     delivery.name().substr(source.queue.size() + 1));
-}
-
-std::string step_for_failures(const surveyed_queue& queue) {
-  if (queue.summary().is_delivery_queue) return "Check the receiver: " + subscription_command("show", queue);
-  if (queue.stats.retrying == 0 && queue.stats.last_minute.rejected > 0 && !queue.settings.dead_letters.empty())
-    return "Read the errors of the rejected jobs: burrow queue dead " +
-           shell_name({queue.account, queue.settings.dead_letters});
-  return "Check that jobs finish before their claims expire, and read their errors: " + command_for("errors", queue);
-}
-
-std::string step_for_discards(const surveyed_queue& queue) {
-  const auto& counts = queue.summary().discards;
-  const instant last = counts.unexpected.last;
-  if (counts.of(queue::discard_reason::given_up).last == last)
-    return "Fix the receiver or create the target queue, and give the subscription a dead-letter queue.";
-  if (counts.of(queue::discard_reason::subscription_expired).last == last)
-    return "Renew subscriptions before they expire, or create them with a ttl of 0.";
-  if (queue.summary().is_delivery_queue)
-    return "Fix the receiver or resume the subscription, or raise this queue's default_ttl.";
-  return "Add workers, raise default_ttl or the messages' own ttl, or set a dead-letter rule with expired = true.";
-}
-
-std::string step_for_backlog(const surveyed_queue& queue, instant now) {
-  if (queue.summary().is_delivery_queue) return step_for_failures(queue);
-  if (queue.summary().rate_due > now) return "Raise the queue's rate, which limits its workers.";
-  if (queue.summary().blocked == queue.summary().visible)
-    return "Find the jobs that block their groups: " + command_for("messages", queue);
-  return "Add workers, or find those that are stuck: " + command_for("takers", queue);
-}
-
-health_text explain_bad(health_state state, const survey& all, const surveyed_queue& queue) {
-  switch (state) {
-  case health_state::delivery_failing:
-    return {"failing", fmt::format("The subscription {}; its backlog is {}.", failure_text(queue), queue.messages()),
-            queue.summary().delivery.is_gone
-                ? "Fix the receiver or the URL, then run " + subscription_command("resume", queue)
-                : step_for_failures(queue)};
-  case health_state::failing:
-    return {"jobs failing", "Jobs are failing. " + attempts_sentence(queue), step_for_failures(queue)};
-  case health_state::stalled:
-    return {"stalled",
-            fmt::format("The subscription is stalled: messages are due, but are not being sent; its backlog is {}.",
-                        queue.messages()),
-            step_for_failures(queue)};
-  case health_state::stranded:
-    if (!queue.oldest_is_dead_letter && queue.has_details)
-      return {"holds messages",
-              fmt::format("This topic holds {} that no subscription gets.", human_count(queue.messages(), "message")),
-              "Once it has its subscriptions, publish them: " + republish_advice(queue.account, queue.name())};
-    return {"holds dead letters", "This topic holds dead letters of other queues, and no subscription gets them.",
-            fmt::format("Change the rule that sends them, then run {} --to QUEUE", command_for("redrive", queue))};
-  case health_state::no_workers:
-    return {"no workers",
-            fmt::format("No worker has taken a message in the last minute, and the oldest has waited {}.",
-                        wait_text(queue, all.at)),
-            fmt::format("Start a worker, or mark the queue as having none: {} labels.workers=none",
-                        command_for("settings", queue))};
-  case health_state::full:
-    return {"full", "The queue is full, and refuses inserts.", "Add workers, or raise max_messages or max_bytes."};
-  default:
-    return {"subscription failing",
-            fmt::format("{} cannot deliver.", human_count(failing_subscriptions(all, queue), "subscription")),
-            fmt::format("Check the receivers: burrow subscription list {}", shell_name(queue.ref()))};
-  }
-}
-
-health_text explain_pause(const surveyed_queue& queue) {
-  if (queue.summary().is_delivery_queue)
-    return {"paused", "The subscription is paused.", "Resume it: " + subscription_command("resume", queue)};
-  const std::string step = "Resume them: " + command_for("resume", queue);
-  if (!queue.settings.take_paused) return {"inserts paused", "Inserts are paused.", step};
-  if (!queue.settings.insert_paused) return {"takes paused", "Takes are paused.", step};
-  return {"paused", "Inserts and takes are paused.", step};
-}
-
-health_text explain_dead_letters(std::string label, std::string_view subject, const surveyed_queue& holder) {
-  return {std::move(label),
-          fmt::format("{} holds {}.{}", subject, human_count(holder.messages(), "message"), expiry_sentence(holder)),
-          "Fix their cause, then redrive or delete them: " + command_for("dead", holder)};
-}
-
-health_text explain_warning(health_state state, const survey& all, const surveyed_queue& queue) {
-  switch (state) {
-  case health_state::expiring:
-    return {"expiring", expiry_note(queue.summary().next_expiry, all.at),
-            queue.summary().is_delivery_queue ? "Fix the receiver, or resume the subscription."
-                                              : "Add workers, or export the messages."};
-  case health_state::discarded:
-    return {"lost messages", discard_note(queue.summary().discards), step_for_discards(queue)};
-  case health_state::paused: return explain_pause(queue);
-  case health_state::retrying: return {"some jobs fail", attempts_sentence(queue), step_for_failures(queue)};
-  case health_state::dead_letters: return explain_dead_letters("holds dead letters", "This dead-letter queue", queue);
-  case health_state::has_dead_letters:
-    return explain_dead_letters("has dead letters", "Its dead-letter queue", *all.dead_letter_queue_of(queue));
-  case health_state::claim_limit:
-    return {"at claim limit", "Messages wait because workers hold as many claims as max_claimed allows.",
-            "Raise max_claimed, or find the workers that are stuck: " + command_for("takers", queue)};
-  case health_state::behind:
-    return {wait_text(queue, all.at) + " behind",
-            fmt::format("The oldest visible message has waited {}.", wait_text(queue, all.at)),
-            step_for_backlog(queue, all.at)};
-  case health_state::growing:
-    return {"growing", fmt::format("The queue grew by {:.0f} messages in the last minute.", queue.rise()),
-            step_for_backlog(queue, all.at)};
-  default:
-    return {"no subscriptions", "No subscription gets the messages of this topic.",
-            fmt::format("Add one: burrow subscription create {} --queue QUEUE", shell_name(queue.ref()))};
-  }
-}
-
-health_text explain_unknown(const survey& all, const surveyed_queue& queue) {
-  if (has_current_details(all, queue))
-    return {"unknown", "This key cannot read its dead-letter queue.", "Use a key that covers both queues."};
-  if (queue.is_silent)
-    return {"unknown", "The queue did not respond, so its figures may be out of date.",
-            "Try again. If it persists, an operator should run burrow status"};
-  return {"unknown", "The queue has not been examined recently.", "Examine it now: " + command_for("show", queue)};
-}
-
-health_text explain_ok(health_state state, const surveyed_queue& queue) {
-  switch (state) {
-  case health_state::unattended: return {"no worker expected", "The queue is marked as having no worker."};
-  case health_state::rate_limited: return {"rate limited", "The queue's rate limits its workers."};
-  case health_state::blocked: return {"blocked", "All visible messages wait for earlier messages of their groups."};
-  case health_state::working:
-    return {"working", queue.is_topic() ? "Messages are being published." : "Messages are being processed."};
-  case health_state::waiting: return {"waiting", "Messages are waiting to be taken or moved."};
-  case health_state::delayed: return {"delayed", "All waiting messages are delayed."};
-  default: return {"empty", queue.is_topic() ? "Nothing was published in the last minute." : "The queue is empty."};
-  }
-}
-
-} // namespace
 
 health_severity severity_of(health_state state) {
   if (state <= health_state::subscription_failing) return health_severity::bad;
@@ -342,25 +171,6 @@ queue_health judge_queue(const survey& all, const surveyed_queue& queue) {
   health.add_if(queue.hides_dead_letters, health_state::unknown);
   health.add_if(failing_subscriptions(all, queue) > 0, health_state::subscription_failing);
   return health;
-}
-
-health_text explain_health(health_state state, const survey& all, const surveyed_queue& queue) {
-  switch (severity_of(state)) {
-  case health_severity::bad: return explain_bad(state, all, queue);
-  case health_severity::warn: return explain_warning(state, all, queue);
-  case health_severity::unknown: return explain_unknown(all, queue);
-  case health_severity::ok: break;
-  }
-  return explain_ok(state, queue);
-}
-
-nlohmann::ordered_json health_json(health_state state, const survey& all, const surveyed_queue& queue) {
-  const health_text text = explain_health(state, all, queue);
-  return {{"state", health_name(state)},
-          {"severity", health_name(severity_of(state))},
-          {"label", text.label},
-          {"cause", text.cause},
-          {"next_step", text.next_step.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(text.next_step)}};
 }
 
 } // namespace burrow

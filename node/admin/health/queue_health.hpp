@@ -81,6 +81,10 @@ class queue_health {
 /// `all` supplies the time, and the queue's dead-letter queue and delivery queues if it has them.
 [[nodiscard]] queue_health judge_queue(const survey& all, const surveyed_queue& queue);
 
+// The texts need these parts of the rules.
+[[nodiscard]] bool has_current_details(const survey& all, const surveyed_queue& queue);
+[[nodiscard]] std::uint64_t failing_subscriptions(const survey& all, const surveyed_queue& source);
+
 struct health_text {
   std::string label;
   std::string cause;
