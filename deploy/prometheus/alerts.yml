@@ -282,6 +282,9 @@ groups:
       - record: queue:burrow_queue_oldest_visible_age_seconds:max
         expr: max by (cluster, account, queue) (burrow_queue_oldest_visible_age_seconds)
 
+      - record: queue:burrow_queue_expected_wait_seconds:max
+        expr: max by (cluster, account, queue) (burrow_queue_expected_wait_seconds)
+
       # The target is 99 % within 100 ms. The long window ignores short spikes, and the short one ends the alert.
       - alert: BurrowSlowInserts
         expr: |
@@ -312,6 +315,7 @@ groups:
           and queue:burrow_queue_dead_letters:max == 0
           unless max by (cluster, account, queue) (burrow_queue_rate_wait_seconds)
           unless max by (cluster, account, queue) (burrow_queue_unattended)
+          unless queue:burrow_queue_oldest_visible_age_seconds:max < queue:burrow_queue_expected_wait_seconds:max
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -329,7 +333,8 @@ groups:
 
       - alert: BurrowQueueFallingBehind
         expr: |
-          queue:burrow_queue_oldest_visible_age_seconds:max > 900
+          queue:burrow_queue_oldest_visible_age_seconds:max
+          > (queue:burrow_queue_expected_wait_seconds:max or queue:burrow_queue_oldest_visible_age_seconds:max * 0 + 900)
           and deriv(queue:burrow_queue_oldest_visible_age_seconds:max[10m]) > 0
           and queue:burrow_queue_consumed:max > 0
           and queue:burrow_queue_dead_letters:max == 0

@@ -457,6 +457,32 @@ tests:
       - {expr: *firing, eval_time: 29m, exp_samples: []}
       - {expr: *firing, eval_time: 50m, exp_samples: [{labels: '{alertname="BurrowQueueHasNoConsumer"}', value: 1}]}
 
+  - name: messages may wait for 90 minutes, and their periodic worker has died
+    interval: 1m
+    input_series:
+      - {series: 'burrow_queue_messages{instance="n1", account="shop", queue="cron", state="visible"}', values: '5x120'}
+      - {series: 'burrow_queue_last_minute_messages{instance="n1", account="shop", queue="cron", event="claimed"}', values: '0x120'}
+      - {series: 'burrow_queue_dead_letters{instance="n1", account="shop", queue="cron"}', values: '0x120'}
+      - {series: 'burrow_queue_oldest_visible_age_seconds{instance="n1", account="shop", queue="cron"}', values: '0+60x120'}
+      - {series: 'burrow_queue_expected_wait_seconds{instance="n1", account="shop", queue="cron"}', values: '5400x120'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 100m, exp_samples: []}
+      - {expr: *firing, eval_time: 110m, exp_samples: [{labels: '{alertname="BurrowQueueHasNoConsumer"}', value: 1}]}
+
+  - name: messages may wait for 90 minutes, and their worker is too slow
+    interval: 1m
+    input_series:
+      - {series: 'burrow_queue_messages{instance="n1", account="shop", queue="cron", state="visible"}', values: '5x120'}
+      - {series: 'burrow_queue_last_minute_messages{instance="n1", account="shop", queue="cron", event="claimed"}', values: '1x120'}
+      - {series: 'burrow_queue_dead_letters{instance="n1", account="shop", queue="cron"}', values: '0x120'}
+      - {series: 'burrow_queue_oldest_visible_age_seconds{instance="n1", account="shop", queue="cron"}', values: '0+60x120'}
+      - {series: 'burrow_queue_expected_wait_seconds{instance="n1", account="shop", queue="cron"}', values: '5400x120'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 100m, exp_samples: []}
+      - {expr: *firing, eval_time: 110m, exp_samples: [{labels: '{alertname="BurrowQueueFallingBehind"}', value: 1}]}
+
   - name: a subscription is stalled for ten minutes
     interval: 1m
     input_series:

@@ -3,16 +3,19 @@
 usage: queue_health_test.py [--full]     --full adds three nodes, a survey with a low limit, and a minute-old backlog
 """
 import json
+import re
 import sys
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 from support.backup_drills import call
 from support.burrow_cluster import Cluster, Member
 from support.burrow_node import Checks, Client, Node
-from support.cli_run import cli
+from support.cli_run import cli, start_cli
 from support.ports import free_ports
 from support.waiting import eventually, wait
+from support.webhook_receiver import ALLOW_RECEIVER
 
 checks = Checks()
 ERROR = 'card 4711 was declined'
@@ -114,6 +117,87 @@ def sqs_queue(node: Node, port: int) -> None:
     checks.equal('SQS attempts count', detail(node, 'mail', 'default')['attempts'], {'finished': 1, 'failed': 1})
 
 
+def views_agree(nodes: list[Node | Member], queue: str, state: str, text: str, act: Callable[[], object] = lambda: None) -> None:
+    def agree() -> bool:
+        act()
+        series = f'burrow_queue_health{{account="shop",queue="{queue}",state="{state}"'
+        return (states(nodes[-1]).get(queue) == state and sum(series in metrics(one) for one in nodes) == 1
+                and text in cli(nodes[-1], 'queue', 'show', 'shop/' + queue).stdout)
+    checks.check(f'the list, the metric and queue show call {queue} {state}', eventually(agree, 180, 0.5), detail(nodes[-1], queue))
+
+
+def refused_inserts(nodes: list[Node | Member]) -> None:
+    call(nodes[0], 'PUT', 'shop/small/~settings', {'max_bytes': 1000, 'max_messages': 50, 'expected_wait': 3600})
+    views_agree(nodes, 'small', 'full', 'max_bytes has refused',
+                lambda: nodes[0].client().call('POST', '/v1.0/shop/small/~messages', {'messages': [{'body': 'x' * 600}]}))
+    checks.check('doctor prints a note', re.search(r'^note +queues +shop/small', cli(nodes[-1], 'doctor').stdout, re.M))
+    checks.check('its JSON keeps the severity', ('shop/small', 'ok') in queue_findings(nodes[-1]))
+
+
+def exceeded_quota() -> None:
+    with Node(arguments=['--limits-stored-bytes', '2000']) as node:
+        node.start()
+        call(node, 'POST', 'shop/big/~messages', {'messages': [{'body': 'x', 'hide': 600}]})
+        wait(lambda: states(node) == {'big': 'delayed'}, 'the list')
+        heads, row = (line.split() for line in cli(node, 'queue', 'list', '--all').stdout.splitlines())
+        checks.equal('the list shows delayed jobs', row[heads.index('DELAYED')], '1')
+        views_agree([node], 'big', 'full', "account's limit of stored bytes",
+                    lambda: node.client().call('POST', '/v1.0/shop/big/~messages', {'messages': [{'body': 'x' * 3000}]}))
+
+
+def expected_wait(node: Node) -> None:
+    path = Path(node.data).with_name('queues.json')
+    path.write_text(json.dumps({'queues': {'shop/cron': {'expected_wait': '90m'}}}))
+    cli(node, 'apply', '-f', str(path), '--yes').check_returncode()
+    checks.equal('apply sets expected_wait', call(node, 'GET', 'shop/cron/~settings').json().get('expected_wait'), 5400)
+    checks.equal('and then finds no difference', cli(node, 'apply', '-f', str(path), '--dry-run').returncode, 0)
+    cli(node, 'queue', 'settings', 'shop/cron', 'expected_wait=1s', 'labels.workers=none').check_returncode()
+    claim_new_jobs(node, 'cron', 600)
+    call(node, 'POST', 'shop/cron/~messages', {'messages': [{'body': 'x'}]})
+    views_agree([node], 'cron', 'behind', 'has waited')
+    checks.check('the alerts get the setting', 'burrow_queue_expected_wait_seconds{account="shop",queue="cron"} 1' in metrics(node))
+
+
+def subscriptions(node: Node) -> None:
+    def subscribe(topic: str, **options: object) -> str:
+        call(node, 'PUT', f'shop/{topic}/~settings', {'topic': True})
+        return str(call(node, 'POST', f'shop/{topic}/~subscriptions', options).json()['id'])
+
+    def publish(topic: str) -> None:
+        call(node, 'POST', f'shop/{topic}/~messages', {'messages': [{'body': 'x'}] * 3})
+
+    cli(node, 'subscription', 'pause', 'shop/news', subscribe('news', queue='inbox')).check_returncode()
+    checks.equal('a paused subscription shows in its topic', detail(node, 'news')['health']['state'], 'subscription_paused')
+    publish('news')
+    shown = cli(node, 'queue', 'show', 'shop/news')
+    checks.check('with its backlog', shown.returncode == 0 and 'is paused, with a backlog of 3' in shown.stdout, shown)
+    cli(node, *detail(node, 'news')['health']['next_step'].partition(': burrow ')[2].split())
+    checks.equal('the advised command resumes it', detail(node, 'news')['problems'], [])
+    subscribe('hooks', url=f'http://127.0.0.1:{free_ports(1)[0]}/')
+    publish('hooks')
+    checks.check('a failing one has one cause', eventually(
+        lambda: detail(node, 'hooks')['health']['cause'].endswith('because its URL did not respond.'), 60), detail(node, 'hooks'))
+
+
+def failures_outlast_a_crash(node: Node) -> None:
+    claim_new_jobs(node, 'timeouts', 1)
+    for hide in (1, 600):
+        wait(lambda: node.client().call('POST', f'/v1.0/shop/timeouts?limit=5&hide={hide}&detail=full').status == 200, 'the claims to expire')
+    node.kill()
+    node.start()
+    views_agree([node], 'timeouts', 'failing', 'At least 5 jobs failed')
+
+
+def application_down(nodes: list[Node | Member]) -> None:
+    call(nodes[0], 'POST', 'shop/web/~messages', {'messages': [{'body': 'x'}] * 20})
+    worker = start_cli(nodes[0], 'work', 'shop/web', '--url', f'http://127.0.0.1:{free_ports(1)[0]}/')
+    try:
+        views_agree(nodes, 'web', 'handed_back', 'only hand jobs back')
+    finally:
+        worker.kill()
+        worker.communicate()
+
+
 def low_limit() -> None:
     with Node(arguments=['--limits-scan-queues', '2']) as node:
         node.start()
@@ -151,6 +235,8 @@ def three_nodes() -> None:
         wait(cluster[0].leaders_at_rest, 'the leaders to stay')
         members = [cluster[i] for i in range(3)]
         failing_jobs([*members])
+        refused_inserts([*members])
+        application_down([*members])
         for member in members:
             member.kill()
         members[0].start()
@@ -159,12 +245,17 @@ def three_nodes() -> None:
 
 def main() -> int:
     port = free_ports(1)[0]
-    with Node(arguments=['--sqs', f'127.0.0.1:{port}']) as node:
+    with Node(arguments=['--sqs', f'127.0.0.1:{port}', *ALLOW_RECEIVER]) as node:
         node.start()
         failing_jobs([node])
         rejected_jobs(node)
         sqs_queue(node, port)
+        refused_inserts([node])
+        expected_wait(node)
+        subscriptions(node)
+        failures_outlast_a_crash(node)
     if '--full' in sys.argv:
+        exceeded_quota()
         low_limit()
         periodic_worker()
         three_nodes()

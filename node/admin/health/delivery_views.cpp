@@ -11,6 +11,16 @@ namespace {
 
 constexpr std::size_t delivery_events_max = 1000;
 
+std::string_view obstacle_text(delivery_obstacle obstacle) {
+  switch (obstacle) {
+  case delivery_obstacle::missing_queue: return "its queue was missing";
+  case delivery_obstacle::unreadable_secrets: return "its secrets could not be decrypted";
+  case delivery_obstacle::forbidden_url: return "the node's settings did not allow its URL";
+  case delivery_obstacle::silent_url: break;
+  }
+  return "its URL did not respond";
+}
+
 } // namespace
 
 std::string subscription_arguments(const queue_ref& delivery_queue) {
@@ -32,11 +42,10 @@ std::string failure_text(const surveyed_queue& queue) {
   const auto& health = queue.summary().delivery;
   if (health.is_gone)
     return fmt::format("was paused at {}, because its receiver responded with 410", at_text(health.last));
-  return fmt::format(
-      "has been failing since {}, most recently {}", at_text(health.since),
-      health.status == 0
-          ? "because its URL did not respond, its queue was missing, or its secrets could not be decrypted"
-          : fmt::format("with status {}", health.status));
+  const std::string since = "has been failing since " + at_text(health.since);
+  if (health.status != 0) return fmt::format("{}, most recently with status {}", since, health.status);
+  const auto& target = queue.settings.target;
+  return target ? fmt::format("{}, most recently because {}", since, obstacle_text(target->obstacle)) : since;
 }
 
 void delivery_events::observe(const survey& latest) {

@@ -34,6 +34,7 @@ severity doctor_severity(health_state state) {
 bool is_reported_elsewhere(health_state state, const queue_health& health, const surveyed_queue& queue) {
   switch (state) {
   case health_state::subscription_failing:
+  case health_state::subscription_paused:
   case health_state::has_dead_letters:
   case health_state::unknown: return true;
   case health_state::stalled: return health.has(health_state::delivery_failing);
@@ -78,8 +79,10 @@ std::vector<finding> diagnose_queues(const survey* all, std::size_t named_max) {
   for (const auto& queue : *all->queues) {
     const queue_health health = judge_queue(*all, queue);
     unknown += health.has(health_state::unknown) ? 1 : 0;
+    // `checking` follows every restart, and ends by itself.
     for (const health_state state : health.problems())
-      if (!is_reported_elsewhere(state, health, queue)) affected[state].push_back(&queue);
+      if (state != health_state::checking && !is_reported_elsewhere(state, health, queue))
+        affected[state].push_back(&queue);
   }
   std::vector<finding> findings;
   if (const auto gap = survey_gap(*all, unknown); !gap.empty()) findings.push_back(unknown_health_finding(gap));

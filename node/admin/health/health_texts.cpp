@@ -13,9 +13,11 @@ namespace burrow {
 namespace {
 
 std::string attempts_sentence(const surveyed_queue& queue) {
-  auto text = fmt::format("In the last minute, {} failed and {} finished.",
-                          human_count(queue.stats.last_minute.failed, "attempt"),
-                          human_count(queue.stats.last_minute.finished));
+  const auto& minute = queue.stats.last_minute;
+  auto text = minute.failed > 0 ? fmt::format("In the last minute, {} failed and {} finished.",
+                                              human_count(minute.failed, "attempt"), human_count(minute.finished))
+                                : fmt::format("At least {} failed, and none has finished since.",
+                                              human_count(queue.stats.setbacks.failed, "job"));
   if (queue.stats.retrying > 0)
     text += fmt::format(" {} will be retried.", human_count(queue.stats.retrying, "failed job"));
   return text;
@@ -71,6 +73,51 @@ std::string step_for_backlog(const surveyed_queue& queue, instant now) {
   return "Add workers, or find those that are stuck: " + command_for("takers", queue);
 }
 
+health_text explain_no_workers(const surveyed_queue& queue, instant now) {
+  auto cause = fmt::format("No worker has taken a message in the last minute, and the oldest has waited {}.",
+                           wait_text(queue, now));
+  if (queue.settings.expected_wait)
+    return {"no workers", cause + " That exceeds the queue's expected_wait.",
+            "Check the job that empties the queue, or raise expected_wait."};
+  return {"no workers", std::move(cause),
+          fmt::format("Start a worker, set expected_wait for a periodic one, or mark the queue as having none: {} "
+                      "labels.workers=none",
+                      command_for("settings", queue))};
+}
+
+/// Of several limits, it names the one that affects the most queues.
+health_text explain_full(const surveyed_queue& queue) {
+  const auto has_reached = [reached = limits_reached(queue)](unsigned limit) { return (reached & limit) != 0; };
+  if (has_reached(queue::room_limit::disk))
+    return {"full", "Inserts were refused in the last minute, because a disk is nearly full.",
+            "An operator should find the disk, and free or add space: burrow doctor"};
+  if (has_reached(queue::room_limit::account))
+    return {"full",
+            fmt::format("Inserts were refused in the last minute by the account's limit of stored bytes{}.",
+                        queue.messages() > 0 || queue.summary().has_settings ? "" : " or of queues"),
+            "Remove messages from the account's queues, or ask an operator to raise the limit."};
+  if (has_reached(queue::room_limit::deduplication))
+    return {"full",
+            "Inserts were refused in the last minute by the limit of idempotency keys, deduplication ids or producers.",
+            "Shorten dedupe_window, reuse producer names, or ask an operator to raise limits.idempotency_keys or "
+            "limits.producers."};
+  const char* const limit = has_reached(queue::room_limit::max_messages) ? "max_messages" : "max_bytes";
+  return {"full",
+          queue.stats.last_minute.refused_by != 0
+              ? fmt::format("The queue is full: {} has refused inserts in the last minute.", limit)
+              : fmt::format("The queue is full: it has reached {}, and refuses inserts.", limit),
+          fmt::format("Add workers, or raise the limit: {} {}=N", command_for("settings", queue), limit)};
+}
+
+health_text explain_failing_subscriptions(const survey& all, const surveyed_queue& source) {
+  const auto failing = failing_subscriptions(all, source);
+  auto cause = fmt::format("{} cannot deliver.", human_count(failing.size(), "subscription"));
+  if (failing.size() == 1 && is_failing(*failing.front(), all.at))
+    cause += " It " + failure_text(*failing.front()) + '.';
+  return {"subscription failing", std::move(cause),
+          "Check the receivers: burrow subscription list " + shell_name(source.ref())};
+}
+
 health_text explain_bad(health_state state, const survey& all, const surveyed_queue& queue) {
   switch (state) {
   case health_state::delivery_failing:
@@ -92,18 +139,9 @@ health_text explain_bad(health_state state, const survey& all, const surveyed_qu
               "Once it has its subscriptions, publish them: " + republish_advice(queue.account, queue.name())};
     return {"holds dead letters", "This topic holds dead letters of other queues, and no subscription gets them.",
             fmt::format("Change the rule that sends them, then run {} --to QUEUE", command_for("redrive", queue))};
-  case health_state::no_workers:
-    return {"no workers",
-            fmt::format("No worker has taken a message in the last minute, and the oldest has waited {}.",
-                        wait_text(queue, all.at)),
-            fmt::format("Start a worker, or mark the queue as having none: {} labels.workers=none",
-                        command_for("settings", queue))};
-  case health_state::full:
-    return {"full", "The queue is full, and refuses inserts.", "Add workers, or raise max_messages or max_bytes."};
-  default:
-    return {"subscription failing",
-            fmt::format("{} cannot deliver.", human_count(failing_subscriptions(all, queue), "subscription")),
-            fmt::format("Check the receivers: burrow subscription list {}", shell_name(queue.ref()))};
+  case health_state::no_workers: return explain_no_workers(queue, all.at);
+  case health_state::full: return explain_full(queue);
+  default: return explain_failing_subscriptions(all, queue);
   }
 }
 
@@ -114,6 +152,18 @@ health_text explain_pause(const surveyed_queue& queue) {
   if (!queue.settings.take_paused) return {"inserts paused", "Inserts are paused.", step};
   if (!queue.settings.insert_paused) return {"takes paused", "Takes are paused.", step};
   return {"paused", "Inserts and takes are paused.", step};
+}
+
+health_text explain_paused_subscriptions(const survey& all, const surveyed_queue& source) {
+  const auto paused = paused_subscriptions(all, source);
+  std::uint64_t backlog = 0;
+  for (const auto* const delivery : paused) backlog += delivery->messages();
+  const bool is_single = paused.size() == 1;
+  return {"subscription paused",
+          fmt::format("{} {} paused, with a backlog of {}.", human_count(paused.size(), "subscription"),
+                      is_single ? "is" : "are", human_count(backlog)),
+          is_single ? explain_pause(*paused.front()).next_step
+                    : "Find and resume them: burrow subscription list " + shell_name(source.ref())};
 }
 
 health_text explain_dead_letters(std::string label, std::string_view subject, const surveyed_queue& holder) {
@@ -131,6 +181,10 @@ health_text explain_warning(health_state state, const survey& all, const surveye
   case health_state::discarded:
     return {"lost messages", discard_note(queue.summary().discards), step_for_discards(queue)};
   case health_state::paused: return explain_pause(queue);
+  case health_state::subscription_paused: return explain_paused_subscriptions(all, queue);
+  case health_state::handed_back:
+    return {"jobs handed back", "Workers only hand jobs back, and none has finished since that began.",
+            "Check that the application behind the workers is up, and why it postpones jobs."};
   case health_state::retrying: return {"some jobs fail", attempts_sentence(queue), step_for_failures(queue)};
   case health_state::dead_letters: return explain_dead_letters("holds dead letters", "This dead-letter queue", queue);
   case health_state::has_dead_letters:
@@ -151,7 +205,13 @@ health_text explain_warning(health_state state, const survey& all, const surveye
   }
 }
 
-health_text explain_unknown(const survey& all, const surveyed_queue& queue) {
+health_text explain_unknown(health_state state, const survey& all, const surveyed_queue& queue) {
+  if (state == health_state::checking)
+    return {
+        "looking for workers",
+        fmt::format("The oldest message has waited {}. The queue's leader is new, and is still looking for workers.",
+                    wait_text(queue, all.at)),
+        "Check again in a minute: " + command_for("show", queue)};
   if (has_current_details(all, queue))
     return {"unknown", "This key cannot read its dead-letter queue.", "Use a key that covers both queues."};
   if (queue.is_silent)
@@ -179,7 +239,7 @@ health_text explain_health(health_state state, const survey& all, const surveyed
   switch (severity_of(state)) {
   case health_severity::bad: return explain_bad(state, all, queue);
   case health_severity::warn: return explain_warning(state, all, queue);
-  case health_severity::unknown: return explain_unknown(all, queue);
+  case health_severity::unknown: return explain_unknown(state, all, queue);
   case health_severity::ok: break;
   }
   return explain_ok(state, queue);

@@ -10,10 +10,12 @@
 namespace burrow {
 namespace {
 
-/// One or two failures in a quiet minute do not make a queue red.
-constexpr std::uint64_t failing_attempts_min = 3;
-/// A long back-off empties the last minute of attempts, so this many jobs that wait to retry also count as failing.
-constexpr std::uint64_t failing_jobs_min = 10;
+/// One or two failures, or one or two bad jobs, do not make a queue red.
+constexpr std::uint64_t failures_min = 3;
+/// A console receives up to this many messages and leaves them. That many errors from workers are no accident.
+constexpr std::uint64_t page_of_jobs = 10;
+/// A worker that stops releases its jobs too, but only once.
+constexpr duration handed_back_after = std::chrono::minutes(1);
 /// A queue warns if one attempt of this many fails.
 constexpr std::uint64_t attempts_per_failure = 10;
 constexpr duration discard_warning_lasts = std::chrono::hours(24);
@@ -33,40 +35,88 @@ void add_lasting_states(queue_health& health, const survey& all, const surveyed_
 /// After a restart or an election, a count of 0 does not mean that nothing happened.
 bool has_full_minute(const surveyed_queue& queue, instant now) { return queue.minute_full_at <= now; }
 
+bool holds_dead_letters(const surveyed_queue& queue) {
+  return !queue.summary().is_delivery_queue && (queue.keeps_dead_letters || queue.oldest_is_dead_letter);
+}
+
+/// A worker that is busy with a long job takes nothing, but holds a claim.
+bool has_workers(const surveyed_queue& queue) {
+  return queue.summary().claimed + queue.stats.last_minute.claimed + queue.stats.last_minute.finished > 0;
+}
+
+/// Whether a message that a worker could take has waited too long.
+bool is_overdue(const surveyed_queue& queue, instant now) {
+  const auto& summary = queue.summary();
+  return summary.visible > summary.blocked && summary.rate_due <= now &&
+         queue.waited(now) >= queue.settings.expected_wait.value_or(idle_queue_age);
+}
+
+/// The setbacks since a job last finished, if they say anything about the workers. A busy queue has some between any
+/// two jobs. In a queue that needs no workers, they come from people who have looked at messages, unless there are
+/// errors.
+queue::setback_counts lasting_setbacks(const surveyed_queue& queue) {
+  const bool is_only_inspected =
+      (queue.settings.is_unattended || holds_dead_letters(queue)) && queue.stats.retrying == 0;
+  if (queue.stats.last_minute.finished > 0 || queue.settings.take_paused || is_only_inspected) return {};
+  return queue.stats.setbacks;
+}
+
+bool most_attempts_fail(const queue::activity& minute) {
+  const std::uint64_t only_inspected = minute.dead == 0 ? std::min(minute.abandoned, page_of_jobs) : 0;
+  return minute.failed >= failures_min + only_inspected && minute.failed > minute.finished;
+}
+
+bool jobs_keep_failing(const surveyed_queue& queue, instant now) {
+  const auto setbacks = lasting_setbacks(queue);
+  if (setbacks.failed_twice >= failures_min && (has_workers(queue) || queue.summary().delayed > 0)) return true;
+  // The alert must not wait for the end of a long back-off.
+  return setbacks.failed > 0 && queue.stats.retrying >= page_of_jobs && has_full_minute(queue, now);
+}
+
+/// A single job may be waiting for something. But a worker with one slot gets the same job each time, while others
+/// wait.
+bool jobs_are_handed_back(const surveyed_queue& queue, instant now) {
+  const auto setbacks = lasting_setbacks(queue);
+  const bool runs_long_jobs = queue.summary().claimed > 0 && queue.stats.last_minute.claimed == 0;
+  return setbacks.released_for >= handed_back_after && !runs_long_jobs &&
+         (setbacks.released > 1 || is_overdue(queue, now));
+}
+
 void add_attempt_states(queue_health& health, const surveyed_queue& queue, instant now) {
-  const std::uint64_t finished = queue.stats.last_minute.finished, failed = queue.stats.last_minute.failed;
-  const std::uint64_t stuck = finished == 0 && !queue.settings.take_paused ? queue.stats.retrying : 0;
-  const bool most_fail = (failed >= failing_attempts_min && failed > finished) ||
-                         (stuck >= failing_jobs_min && has_full_minute(queue, now));
-  const bool some_fail = (failed > 0 && failed * attempts_per_failure >= failed + finished) || stuck > 0;
-  if (most_fail && !queue.summary().is_delivery_queue)
-    health.add_if(true, health_state::failing);
-  else
-    health.add_if(some_fail && !health.has(health_state::delivery_failing), health_state::retrying);
+  const auto& minute = queue.stats.last_minute;
+  const bool most_fail =
+      !queue.summary().is_delivery_queue && (most_attempts_fail(minute) || jobs_keep_failing(queue, now));
+  const bool some_fail = lasting_setbacks(queue).failed > 0 ||
+                         (minute.failed > 0 && minute.failed * attempts_per_failure >= minute.failed + minute.finished);
+  health.add_if(most_fail, health_state::failing);
+  health.add_if(some_fail && !most_fail && !health.has(health_state::delivery_failing), health_state::retrying);
+  health.add_if(jobs_are_handed_back(queue, now), health_state::handed_back);
 }
 
 /// Why visible messages wait, in a queue that is meant to have workers.
 void add_backlog_states(queue_health& health, const surveyed_queue& queue, instant now) {
-  const duration waited = queue.waited(now);
-  const bool is_overdue =
-      queue.summary().visible > queue.summary().blocked && waited >= idle_queue_age && queue.summary().rate_due <= now;
-  if (queue.summary().is_delivery_queue) {
-    const delivery_flow flow{queue.summary().visible,   queue.summary().blocked,
-                             queue.summary().claimed,   queue.summary().oldest_visible_since,
-                             queue.summary().rate_due,  queue.stats.last_minute,
-                             queue.settings.take_paused};
+  const auto& summary = queue.summary();
+  const auto& settings = queue.settings;
+  if (summary.is_delivery_queue) {
+    const delivery_flow flow{
+        summary.visible,  summary.blocked,         summary.claimed,     summary.oldest_visible_since,
+        summary.rate_due, queue.stats.last_minute, settings.take_paused};
     health.add_if(is_stalled(flow, now), health_state::stalled);
   } else {
-    // A worker that is busy with a long job takes nothing, but holds a claim.
-    const bool has_workers =
-        queue.summary().claimed + queue.stats.last_minute.claimed + queue.stats.last_minute.finished > 0;
-    health.add_if(is_overdue && !has_workers && has_full_minute(queue, now), health_state::no_workers);
+    health.add_if(is_overdue(queue, now) && !has_workers(queue),
+                  has_full_minute(queue, now) ? health_state::no_workers : health_state::checking);
   }
-  if (health.has(health_state::stalled) || health.has(health_state::no_workers)) return;
-  health.add_if(is_overdue && queue.settings.max_claimed > 0 && queue.summary().claimed >= queue.settings.max_claimed,
-                health_state::claim_limit);
-  health.add_if(waited >= old_queue_age, health_state::behind);
-  health.add_if(waited >= idle_queue_age && queue.rise() >= static_cast<double>(growth_in_60_s), health_state::growing);
+  // These explain the backlog already.
+  for (const auto cause :
+       {health_state::stalled, health_state::no_workers, health_state::checking, health_state::handed_back})
+    if (health.has(cause)) return;
+
+  const duration waited = queue.waited(now);
+  const bool is_at_claim_limit = settings.max_claimed > 0 && summary.claimed >= settings.max_claimed;
+  const bool has_grown = queue.rise() >= static_cast<double>(growth_in_60_s);
+  health.add_if(is_at_claim_limit && is_overdue(queue, now), health_state::claim_limit);
+  health.add_if(waited >= settings.expected_wait.value_or(old_queue_age), health_state::behind);
+  health.add_if(has_grown && waited >= settings.expected_wait.value_or(idle_queue_age), health_state::growing);
 }
 
 void add_ordinary_states(queue_health& health, const surveyed_queue& queue, instant now) {
@@ -88,14 +138,12 @@ queue_health own_health(const survey& all, const surveyed_queue& queue) {
   health.add_if(!has_current_details(all, queue), health_state::unknown);
   if (health.has(health_state::unknown)) return health;
 
-  const bool is_full = (queue.settings.max_messages > 0 && queue.messages() >= queue.settings.max_messages) ||
-                       (queue.settings.max_bytes > 0 && queue.summary().bytes >= queue.settings.max_bytes);
-  health.add_if(is_full, health_state::full);
+  health.add_if(limits_reached(queue) != 0, health_state::full);
   health.add_if(queue.settings.insert_paused || queue.settings.take_paused, health_state::paused);
   add_attempt_states(health, queue, all.at);
   add_ordinary_states(health, queue, all.at);
   if (queue.is_topic() || queue.settings.is_unattended) return health;
-  if (!queue.summary().is_delivery_queue && (queue.keeps_dead_letters || queue.oldest_is_dead_letter))
+  if (holds_dead_letters(queue))
     health.add_if(queue.messages() > 0, health_state::dead_letters);
   else if (!queue.settings.take_paused)
     add_backlog_states(health, queue, all.at);
@@ -109,16 +157,36 @@ bool has_current_details(const survey& all, const surveyed_queue& queue) {
          (!queue.is_outdated || all.at < queue.read_at + details_good_for);
 }
 
-std::uint64_t failing_subscriptions(const survey& all, const surveyed_queue& source) {
-  return static_cast<std::uint64_t>(std::ranges::count_if(all.deliveries_of(source), [&](const auto* delivery) {
-    return severity_of(own_health(all, *delivery).verdict()) == health_severity::bad;
-  }));
+unsigned limits_reached(const surveyed_queue& queue) {
+  const auto& settings = queue.settings;
+  unsigned reached = queue.stats.last_minute.refused_by;
+  if (settings.max_messages > 0 && queue.messages() >= settings.max_messages)
+    reached |= queue::room_limit::max_messages;
+  if (settings.max_bytes > 0 && queue.summary().bytes >= settings.max_bytes) reached |= queue::room_limit::max_bytes;
+  return reached;
+}
+
+std::vector<const surveyed_queue*> failing_subscriptions(const survey& all, const surveyed_queue& source) {
+  auto deliveries = all.deliveries_of(source);
+  std::erase_if(deliveries, [&](const auto* delivery) {
+    return severity_of(own_health(all, *delivery).verdict()) != health_severity::bad;
+  });
+  return deliveries;
+}
+
+std::vector<const surveyed_queue*> paused_subscriptions(const survey& all, const surveyed_queue& source) {
+  auto deliveries = all.deliveries_of(source);
+  // One that a 410 has paused counts as failing.
+  std::erase_if(deliveries, [](const auto* delivery) {
+    return !delivery->settings.take_paused || delivery->summary().delivery.is_gone;
+  });
+  return deliveries;
 }
 
 health_severity severity_of(health_state state) {
   if (state <= health_state::subscription_failing) return health_severity::bad;
-  if (state < health_state::unknown) return health_severity::warn;
-  return state == health_state::unknown ? health_severity::unknown : health_severity::ok;
+  if (state < health_state::checking) return health_severity::warn;
+  return state <= health_state::unknown ? health_severity::unknown : health_severity::ok;
 }
 
 std::string_view health_name(health_state state) {
@@ -132,13 +200,16 @@ std::string_view health_name(health_state state) {
                                                                  "expiring",
                                                                  "discarded",
                                                                  "paused",
+                                                                 "subscription_paused",
                                                                  "retrying",
+                                                                 "handed_back",
                                                                  "dead_letters",
                                                                  "has_dead_letters",
                                                                  "claim_limit",
                                                                  "behind",
                                                                  "growing",
                                                                  "no_subscriptions",
+                                                                 "checking",
                                                                  "unknown",
                                                                  "unattended",
                                                                  "rate_limited",
@@ -169,7 +240,8 @@ queue_health judge_queue(const survey& all, const surveyed_queue& queue) {
   health.add_if(holder != nullptr && holder->messages() > 0 && !holder->settings.is_unattended,
                 health_state::has_dead_letters);
   health.add_if(queue.hides_dead_letters, health_state::unknown);
-  health.add_if(failing_subscriptions(all, queue) > 0, health_state::subscription_failing);
+  health.add_if(!failing_subscriptions(all, queue).empty(), health_state::subscription_failing);
+  health.add_if(!paused_subscriptions(all, queue).empty(), health_state::subscription_paused);
   return health;
 }
 

@@ -38,7 +38,9 @@ enum class health_state : std::uint8_t {
   expiring,
   discarded,
   paused,
+  subscription_paused,
   retrying,
+  handed_back,
   dead_letters,
   has_dead_letters,
   claim_limit,
@@ -46,6 +48,7 @@ enum class health_state : std::uint8_t {
   growing,
   no_subscriptions,
   // neither a problem nor healthy
+  checking,
   unknown,
   // ok
   unattended,
@@ -83,7 +86,11 @@ class queue_health {
 
 // The texts need these parts of the rules.
 [[nodiscard]] bool has_current_details(const survey& all, const surveyed_queue& queue);
-[[nodiscard]] std::uint64_t failing_subscriptions(const survey& all, const surveyed_queue& source);
+/// The limits that the queue has reached, or that have refused an insert in the last minute: bits of queue::room_limit.
+[[nodiscard]] unsigned limits_reached(const surveyed_queue& queue);
+/// These two return delivery queues.
+[[nodiscard]] std::vector<const surveyed_queue*> failing_subscriptions(const survey& all, const surveyed_queue& source);
+[[nodiscard]] std::vector<const surveyed_queue*> paused_subscriptions(const survey& all, const surveyed_queue& source);
 
 struct health_text {
   std::string label;

@@ -64,6 +64,9 @@ void add_health_series(metric_page& page, const surveyed_queue& record, const su
     page.add("burrow_queue_health", 1.0,
              {account, name, partition, health_name(state), health_name(severity_of(state))});
   if (record.settings.is_unattended) page.add("burrow_queue_unattended", 1.0, {account, name, partition});
+  if (const auto wait = record.settings.expected_wait)
+    page.add("burrow_queue_expected_wait_seconds", std::chrono::duration<double>(*wait).count(),
+             {account, name, partition});
   if (health.has(health_state::stalled)) page.add("burrow_subscription_stalled", 1.0, {account, source, subscription});
 }
 

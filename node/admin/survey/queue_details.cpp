@@ -9,11 +9,22 @@
 namespace burrow {
 namespace {
 
-std::shared_ptr<const delivery_target> surveyed_target(const queue::subscription_options& options) {
+delivery_obstacle obstacle_of(const queue::subscription& record) {
+  if (record.options.url.empty()) return delivery_obstacle::missing_queue;
+  // A sender that cannot make any request reports why as the last attempt, but not as a recent one.
+  const std::string last_error = record.last_attempt ? record.last_attempt->error : std::string{};
+  if (last_error.empty() || std::ranges::count(record.recent_attempts, last_error, &queue::delivery_attempt::error) > 0)
+    return delivery_obstacle::silent_url;
+  return last_error.find("cannot be decrypted") != std::string::npos ? delivery_obstacle::unreadable_secrets
+                                                                     : delivery_obstacle::forbidden_url;
+}
+
+std::shared_ptr<const delivery_target> surveyed_target(const queue::subscription& record) {
+  const auto& options = record.options;
   const std::string rest = options.url.empty() ? options.url : options.url.substr(options.url.find("//") + 2);
-  return std::make_shared<const delivery_target>(delivery_target{options.queue, options.dead_letter,
-                                                                 rest.substr(0, rest.find_first_of("/?#")),
-                                                                 !options.url.empty(), !options.topic.filter.empty()});
+  return std::make_shared<const delivery_target>(
+      delivery_target{options.queue, options.dead_letter, rest.substr(0, rest.find_first_of("/?#")),
+                      !options.url.empty(), !options.topic.filter.empty(), obstacle_of(record)});
 }
 
 /// SQS stores a tag as a label, or as a property if no label is left.
@@ -29,7 +40,9 @@ void take_settings(surveyed_queue& to, const queue::settings& stored) {
   to.settings.insert_paused = rules.pause_insert.value_or(false);
   to.settings.take_paused = rules.pause_take.value_or(false);
   to.settings.dead_letters = rules.dead_letter ? rules.dead_letter->queue : std::string{};
-  to.settings.is_unattended = has_no_worker_mark(stored);
+  to.settings.is_unattended = has_no_worker_mark(stored) && !rules.expected_wait_s;
+  to.settings.expected_wait =
+      rules.expected_wait_s ? std::optional(duration(std::chrono::seconds(*rules.expected_wait_s))) : std::nullopt;
   to.settings.max_messages = refuses ? rules.max_messages.value_or(0) : 0;
   to.settings.max_bytes = refuses ? rules.max_bytes.value_or(0) : 0;
   to.settings.max_claimed = rules.max_claimed.value_or(0);
@@ -91,7 +104,7 @@ bool read_queue_details(const shard_client& shards, const std::vector<surveyed_q
     } else if (const auto* const listed = std::get_if<queue::subscriptions_answer>(&*reply.outcome)) {
       if (listed->items.empty()) return;
       const auto& options = listed->items.front().record.options;
-      one.settings.target = surveyed_target(options);
+      one.settings.target = surveyed_target(listed->items.front().record);
       one.settings.needs_receivers = options.format == queue::delivery_format::sns && options.url.empty();
     }
   });
@@ -121,7 +134,7 @@ std::optional<single_survey> survey_one_queue(const shard_client& shards, const 
   for (const shard_id shard : layout->shards)
     parts.emplace_back(unread_queue(name, shard)).keeps_dead_letters = keeps_dead_letters;
   for (const auto& view : subscribed->items)
-    if (view.visible + view.claimed > 0 || view.health != queue::delivery_health{})
+    if (view.visible + view.claimed > 0 || view.paused || view.health != queue::delivery_health{})
       parts.push_back(
           unread_queue({name.tenant, queue::delivery_queue_name(name.queue, view.record.id)}, layout->shards.front()));
   if (const auto& rule = stored->value.rules.dead_letter) {

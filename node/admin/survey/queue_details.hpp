@@ -19,7 +19,7 @@ bool read_queue_details(const shard_client& shards, const std::vector<surveyed_q
                         bool (*has_deny_policy)(const queue::settings&) = nullptr);
 
 struct single_survey {
-  survey related; ///< the queue, even if it is empty, with its dead-letter queue and its busy delivery queues
+  survey related; ///< the queue, even if empty, with its dead-letter queue and busy or paused delivery queues
   std::optional<queue::settings> stored; ///< its settings, if it has any
 };
 /// Returns nothing if a shard did not respond. Blocks its caller.

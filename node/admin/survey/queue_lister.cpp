@@ -37,6 +37,9 @@ void sort_records(std::vector<surveyed_queue*>& records) {
                    [](const auto* a, const auto* b) { return is_listed_before(*a, *b); });
 }
 
+/// A refused insert changes a verdict, usually without a command.
+std::uint64_t changes_of(const replica_status& replica) { return replica.commands_applied + replica.inserts_refused; }
+
 bool needs_reading(const surveyed_queue& queue) { return !queue.has_details || queue.is_outdated || queue.is_active(); }
 
 bool has_same_counts(const queue::queue_summary& a, const queue::queue_summary& b) {
@@ -151,7 +154,7 @@ bool queue_lister::find_changed_shards(pass& current) {
       continue;
     }
     const shard_state& state = states_[shard];
-    const auto applied = found == running.end() ? std::nullopt : std::optional(found->second.commands_applied);
+    const auto applied = found == running.end() ? std::nullopt : std::optional(changes_of(found->second));
     const bool is_old = (is_local() || !leads) && state.listed_at + listing_age_max <= current.now.steady;
     if (!applied || applied != state.commands_applied || is_old || dates_differ)
       current.listings[shard].commands_applied = applied;

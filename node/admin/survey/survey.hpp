@@ -5,16 +5,22 @@
 #include "cluster/queue/types/query.hpp"
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 namespace burrow {
+
+/// Why the last attempt of a subscription got no response. Its error is only for owners, because it may name the
+/// target.
+enum class delivery_obstacle : std::uint8_t { missing_queue, silent_url, unreadable_secrets, forbidden_url };
 
 /// Where a subscription delivers. A name that the viewer may not see is empty.
 struct delivery_target {
   std::string queue, dead_letter;
   std::string host; ///< of a URL, whose path may hold a secret
   bool is_url = false, has_filter = false;
+  delivery_obstacle obstacle = delivery_obstacle::silent_url;
 };
 
 /// The settings that views need. All of them would be too large to keep for every queue.
@@ -22,7 +28,8 @@ struct surveyed_settings {
   std::string dead_letters{}; ///< the queue that they go to; empty = none
   bool insert_paused = false, take_paused = false, has_deny_policy = false;
   bool needs_receivers = false; ///< its copies or dead letters do not create their queue
-  bool is_unattended = false;   ///< it has the label workers=none
+  bool is_unattended = false;   ///< it has the label workers=none, and no expected_wait
+  std::optional<duration> expected_wait{};
   std::uint64_t max_messages = 0, max_bytes = 0, max_claimed = 0; ///< limits that refuse requests; 0 = none
   std::shared_ptr<const delivery_target> target{};                ///< of a delivery queue
 };

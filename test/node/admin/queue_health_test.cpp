@@ -42,7 +42,7 @@ TEST_CASE("health: the share of failed attempts decides") {
     auto one = neglected_queue();
     one.stats.summary.claimed = 1;
     one.stats.last_minute = {.finished = finished, .failed = failed};
-    one.stats.retrying = retrying;
+    one.stats.retrying = one.stats.setbacks.failed = retrying;
     return verdict_on(one);
   };
   CHECK(with_attempts(0, 1500, 0) == "failing");
@@ -71,8 +71,8 @@ TEST_CASE("health: a long job and the mark both explain why nothing is taken") {
 TEST_CASE("health: a new leader counts for a minute before it misses workers or successes") {
   auto one = neglected_queue();
   one.minute_full_at = judged_at + std::chrono::seconds(1);
-  CHECK(verdict_on(one) == "waiting");
-  one.stats.retrying = 50;
+  CHECK(verdict_on(one) == "checking");
+  one.stats.retrying = one.stats.setbacks.failed = 50;
   CHECK(verdict_on(one) == "retrying");
   one.stats.last_minute.failed = 3;
   CHECK(verdict_on(one) == "failing");
@@ -100,6 +100,17 @@ TEST_CASE("health: a source shows the problems of its dead-letter queue and its 
   CHECK(verdict_on(source) == "empty");
   CHECK(first_verdict(judged_survey({source, neglected_queue("shop", "lost")})) == "has_dead_letters");
   CHECK(first_verdict(judged_survey({source, delivery})) == "subscription_failing");
+}
+
+TEST_CASE("health: a paused subscription makes its source warn, without a finding") {
+  auto source = neglected_queue();
+  source.stats.summary.visible = 0;
+  source.stats.summary.subscriptions = 1;
+  auto delivery = neglected_queue("shop", "jobs@" + std::string(queue::subscription_id_bytes, 'a'));
+  delivery.stats.summary.is_delivery_queue = delivery.settings.take_paused = true;
+  const auto all = judged_survey({source, delivery});
+  CHECK(first_verdict(all) == "subscription_paused");
+  CHECK(diagnose_queues(&all).empty());
 }
 
 TEST_CASE("health: what was not read is unknown, and doctor says so") {

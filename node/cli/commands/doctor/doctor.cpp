@@ -31,9 +31,15 @@ namespace {
 
 namespace fs = std::filesystem;
 
+/// A queue's problem that may be intended has the severity ok, so that it does not change the exit code.
+std::string finding_label(const cli_json& one) {
+  const std::string level = text_of(one, "severity");
+  return level == "ok" && text_of(one, "check") == "queues" ? "note" : level;
+}
+
 void print_finding(const cli_context& context, const cli_json& one, bool with_node) {
-  const std::string how = text_of(one, "severity"), advice = one.value("advice", "");
-  const char* begin = !context.color ? "" : how == "bad" ? "\033[31m" : how == "warn" ? "\033[33m" : "\033[32m";
+  const std::string how = finding_label(one), advice = one.value("advice", "");
+  const char* begin = !context.color ? "" : how == "bad" ? "\033[31m" : how == "ok" ? "\033[32m" : "\033[33m";
   const auto node = with_node ? text_of(one, "node") + " " : std::string{};
   print_unescaped(stdout, fmt::format("{}{:<5}{}", begin, one_line(how, 8), context.color ? "\033[0m" : ""));
   fmt::print(" {:<12} {}{}: {}\n", text_of(one, "check"), node == "- " ? "" : node,

@@ -68,6 +68,7 @@ std::vector<std::string> row_of(const cli_json& q) {
           rate_in(rates, "claim"),
           fmt::format("{:+.1f}/s", q.value("growth", 0.0)),
           q.at("dead").is_null() ? "-" : human_count(count_in(q, "dead")),
+          human_count(count_in(q, "delayed")),
           trouble_of(q)};
 }
 
@@ -115,8 +116,8 @@ int list_all_queues(const cli_context& context) {
   if (print_json_list(context, all)) return done;
   std::vector<std::vector<std::string>> rows;
   for (const auto& q : all) rows.push_back(row_of(q));
-  print_table(context, {"QUEUE", "VISIBLE", "OLDEST", "CLAIMED", "IN", "TAKEN", "GROWTH", "DEAD", "STATE"}, rows,
-              "no queues");
+  print_table(context, {"QUEUE", "VISIBLE", "OLDEST", "CLAIMED", "IN", "TAKEN", "GROWTH", "DEAD", "DELAYED", "STATE"},
+              rows, "no queues");
   if (!context.quiet)
     fmt::print(stderr, "as of {}; burrow queue show has a queue's current figures\n", one_line(surveyed_at, 40));
   if (total > all.size() && !context.quiet)

@@ -21,6 +21,7 @@ const settings: Record<string, Setting> = {
   },
 };
 const maxClaimsDefault = 5; // as for `queue create --dead-letter`
+const omitted = { value: null, from: "shipped" }; // the node omits newer settings while they are unset
 
 /** The fields of a setting that is an object. */
 function partsOf(name: string, setting: Setting): Record<string, Schema> | undefined {
@@ -85,7 +86,7 @@ export class SettingsForm {
     this.labels = labels;
     for (const control of this.controls) {
       const [name, part] = control.name.split(".");
-      const { value, from } = name === "VisibilityTimeout" ? visibility : sources[name];
+      const { value, from } = name === "VisibilityTimeout" ? visibility : (sources[name] ?? omitted);
       if (name === "labels") control.load(Object.entries(this.labels).map(labelLine).join("\n"));
       else if (part) control.load(((value ?? { max_claims: maxClaimsDefault }) as Fields)[part], from !== "queue");
       else control.load(value, from !== "queue");

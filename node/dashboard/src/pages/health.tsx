@@ -25,9 +25,13 @@ function remedy(state: string, account: string, queue: string): Child {
   if (state.endsWith("dead_letters")) return button("Show dead letters", link(["dead"], { account }));
   if (state === "stranded") return button("Show messages", link(["queue", account, queue, "messages"]));
   if (!may("manage")) return null;
-  if (state === "no_workers") return mark("No worker is expected", "none");
+  if (state === "no_workers")
+    return [
+      mark("No worker is expected", "none"),
+      button("Change settings", link(["queue", account, queue, "settings"])),
+    ];
   if (state === "unattended") return mark("Expect workers", null);
-  if (["delivery_failing", "subscription_failing", "stalled"].includes(state))
+  if (["delivery_failing", "subscription_failing", "subscription_paused", "stalled"].includes(state))
     return button("Show subscriptions", link(["queue", account, sourceName(queue), "subscriptions"]));
   if (["full", "claim_limit", "expiring"].includes(state))
     return button("Change settings", link(["queue", account, queue, "settings"]));

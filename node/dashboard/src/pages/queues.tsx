@@ -87,6 +87,7 @@ export function queues(at: Place) {
         tone: q => faint(q.oldest_visible_age),
         wide: true,
       },
+      { name: "Delayed", show: q => count(q.delayed), tone: q => faint(q.delayed), wide: true },
       { name: "Claimed", sort: "claimed", show: q => count(q.claimed), tone: q => faint(q.claimed), wide: true },
       {
         name: "Inserted",
