@@ -28,7 +28,8 @@ constexpr scraped_metric scraped_metric_rows[] = {
     {"burrow_queue_health", "account, queue, partition, state, severity",
      "1 for the verdict on a queue whose severity is bad, warn or unknown. Healthy queues, and those beyond "
      "metrics.queues, have no series."},
-    {"burrow_queue_unattended", "account, queue, partition", "1 for a queue with the label workers=none and no expected_wait."},
+    {"burrow_queue_unattended", "account, queue, partition",
+     "1 for a queue with the label workers=none and no expected_wait."},
     {"burrow_queue_expected_wait_seconds", "account, queue, partition", "The setting expected_wait, if it is set."},
     {"burrow_queue_rate_wait_seconds", "account, queue, partition",
      "Time until the rate of a queue allows the next take. Only while the rate is used up."},

@@ -6,7 +6,6 @@ import json
 import re
 import sys
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any
 
 from support.backup_drills import call
@@ -146,11 +145,10 @@ def exceeded_quota() -> None:
 
 
 def expected_wait(node: Node) -> None:
-    path = Path(node.data).with_name('queues.json')
-    path.write_text(json.dumps({'queues': {'shop/cron': {'expected_wait': '90m'}}}))
-    cli(node, 'apply', '-f', str(path), '--yes').check_returncode()
+    text = 'burrow_definitions: 1\nqueues: [{queue: shop/cron, settings: {expected_wait: 90m}}]'
+    cli(node, 'apply', '-f', '-', '--yes', stdin=text).check_returncode()
     checks.equal('apply sets expected_wait', call(node, 'GET', 'shop/cron/~settings').json().get('expected_wait'), 5400)
-    checks.equal('and then finds no difference', cli(node, 'apply', '-f', str(path), '--dry-run').returncode, 0)
+    checks.equal('and then finds no difference', cli(node, 'apply', '-f', '-', '--dry-run', stdin=text).returncode, 0)
     cli(node, 'queue', 'settings', 'shop/cron', 'expected_wait=1s', 'labels.workers=none').check_returncode()
     claim_new_jobs(node, 'cron', 600)
     call(node, 'POST', 'shop/cron/~messages', {'messages': [{'body': 'x'}]})

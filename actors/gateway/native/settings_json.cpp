@@ -363,7 +363,7 @@ std::string settings_json(const queue::settings& own, const queue::defaults& ser
   json.begin_object();
   for (const auto& row : queue::setting_rows) {
     if (row.is_nested()) continue;
-    if (row.is_optional() && !with_sources && row.number && !own_value(own.rules, *row.number)) continue;
+    if (row.is_optional() && row.number && !own_value(own.rules, *row.number)) continue;
     json.key(row.name);
     if (with_sources) json.begin_object().key("value");
     const auto fallback = row.is_scalar() ? server_value(row, server) : row.default_value;

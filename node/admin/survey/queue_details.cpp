@@ -133,10 +133,12 @@ std::optional<single_survey> survey_one_queue(const shard_client& shards, const 
   queue_list parts;
   for (const shard_id shard : layout->shards)
     parts.emplace_back(unread_queue(name, shard)).keeps_dead_letters = keeps_dead_letters;
-  for (const auto& view : subscribed->items)
-    if (view.visible + view.claimed > 0 || view.paused || view.health != queue::delivery_health{})
-      parts.push_back(
-          unread_queue({name.tenant, queue::delivery_queue_name(name.queue, view.record.id)}, layout->shards.front()));
+  parts.front().stats.summary.is_delivery_queue = stats->summary.is_delivery_queue; // so that its target is read
+  for (const auto& view : subscribed->items) {
+    if (view.visible + view.claimed == 0 && !view.paused && view.health == queue::delivery_health{}) continue;
+    const queue_ref delivery{name.tenant, queue::delivery_queue_name(name.queue, view.record.id)};
+    parts.emplace_back(unread_queue(delivery, layout->shards.front())).stats.summary.is_delivery_queue = true;
+  }
   if (const auto& rule = stored->value.rules.dead_letter) {
     const auto holder = shards.partitions_of({name.tenant, rule->queue});
     if (!holder) return std::nullopt;

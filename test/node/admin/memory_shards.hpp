@@ -68,6 +68,14 @@ class memory_shards final : public shard_client {
   void pass(duration time) const {
     for (auto& [shard, group] : groups_) group.run(time);
   }
+  /// Crashes every replica, so each shard gets a new leadership.
+  void restart() {
+    for (auto& [shard, group] : groups_) {
+      group.stop(1);
+      group.start(1);
+    }
+    pass(std::chrono::seconds(1));
+  }
   [[nodiscard]] clock_reading now() const {
     auto& group = groups_.begin()->second;
     return group.now(group.at(1));

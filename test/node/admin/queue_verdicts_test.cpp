@@ -193,7 +193,8 @@ const std::vector<queue_situation> queue_situations{
      [](auto& rules) { rules.expected_wait_s = 3600; }},
     {"the leader of a queue without workers changes", 5, change_leader,
      {{70, 110, "no_workers"}, {120, 160, "checking", "still looking"}, {190, 240, "no_workers"}}},
-    {"a cron job empties the queue", 0, empty_hourly, {{0, 12'300, "ok"}, {12'900, 14'400, "no_workers", "expected_wait"}},
+    {"a cron job empties the queue", 0, empty_hourly,
+     {{0, 12'300, "ok"}, {12'900, 14'400, "no_workers", "expected_wait"}},
      [](auto& rules) { rules.expected_wait_s = 5400; }, 300},
 
     {"steady work", 0, steady_work},
