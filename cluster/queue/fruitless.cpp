@@ -45,6 +45,7 @@ bool surely_misses(const queue_record& r, const take& what, instant now) {
                      !r.rules.refuses_takes();
   // What holds back others of its group may expire.
   const instant due = r.groups.behind > 0 ? earlier(r.group_due, r.ttl_due) : r.group_due;
+  if (r.group_timers.has_waiting()) return false; // a group may return, or the reply must say when
   return plain && within_reach(r, what) == 0 && !is_unusual(r, what) && (due == no_instant || due > now);
 }
 
@@ -99,7 +100,7 @@ answer_if_idle try_it(work& w, queue_state& q, const renew& what) {
 answer_if_idle try_it(work& w, queue_state& q, const purge& what) {
   if (is_spared(w, q, what)) return purge_reply{};
   if (what.overflow == overflow_range{}) return std::nullopt; // it has an effect even in an empty partition
-  const bool forgets = what.forget_ids && w.memory(q).ids > 0;
+  const bool forgets = (what.forget_ids && w.memory(q).ids > 0) || q.record.group_timers.count() > 0;
   return q.exists() || forgets || q.record.moves.moving > 0 ? std::nullopt : answer_if_idle{purge_reply{}};
 }
 
@@ -130,7 +131,8 @@ answer_if_idle try_it(work& txn, queue_state& queue, const change_schedule& comm
 }
 
 answer_if_idle try_it(work& txn, queue_state& queue, const retry_jobs&) {
-  return queue.exists() || txn.version() < version_job_progress ? std::nullopt : answer_if_idle{done_reply{}};
+  const bool has_work = queue.exists() || queue.record.group_timers.of(timer_kind::hold).count > 0;
+  return has_work || txn.version() < version_job_progress ? std::nullopt : answer_if_idle{done_reply{}};
 }
 
 answer_if_idle refused(task_reply made) {

@@ -2,7 +2,7 @@
 // something is one entry. With BURROW_REWRITE=1 the files get what the machine says now, for review.
 //
 //   at 5s                                   the shard's time, from the start of the script
-//   insert Q name,ttl=9s,hide=1s,size=3 ... also priority=1, persistent, default_ttl=9s (of an import)
+//   insert Q name,ttl=9s,hide=1s,size=3 ... also priority=1, group=G, persistent, default_ttl=9s (of an import)
 //                                           "-" is a message without a name; "atomic", "unique" (If-None-Match: *)
 //                                           key=K same=N window=T keys=N: an idempotency key (a claim, too), what it
 //                                           was sent with, the bounds; producer=P,sequence=N of a message
@@ -243,6 +243,9 @@ private:
                                                       {"labels", setting::labels},
                                                       {"dead_letter", setting::dead_letter},
                                                       {"retry_delay", setting::retry_delay},
+                                                      {"groups", setting::groups},
+                                                      {"group_rate", setting::group_rate},
+                                                      {"release_holds_group", setting::release_holds_group},
                                                       {"rate", setting::rate},
                                                       {"rate_burst", setting::rate_burst}};
     configure what;
@@ -292,6 +295,7 @@ private:
       item.body = static_cast<std::uint32_t>(what.items.size() - 1);
       item.body_size = static_cast<std::uint32_t>(parts.number("size", 1));
       item.attributes.priority = static_cast<std::uint8_t>(parts.number("priority", 0));
+      item.attributes.group = parts.text("group");
       if (parts.has("persistent")) item.attributes.persistent = true;
       item.ttl = parts.time("ttl");
       item.default_ttl = parts.time("default_ttl");

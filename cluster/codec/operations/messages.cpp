@@ -322,11 +322,14 @@ void write(proto::query& out, const queue::get_message& in) {
 queue::get_message read(reader& r, const proto::get_message& in) { return {read_name(r, in.id())}; }
 
 void write(proto::answer& out, const queue::message_answer& in) {
-  const auto& [item, queue_exists, now] = in;
+  const auto& [item, queue_exists, now, group] = in;
+  const auto& [held_until, limited_until] = group;
   auto& encoded = *out.mutable_message();
   if (item) write(*encoded.mutable_item(), *item);
   encoded.set_queue_exists(queue_exists);
   encoded.set_now_ms(now.ms);
+  encoded.set_group_held_until_ms(held_until.ms);
+  encoded.set_group_limited_until_ms(limited_until.ms);
 }
 
 queue::message_answer read(reader& r, const proto::message_answer& in) {
@@ -334,6 +337,7 @@ queue::message_answer read(reader& r, const proto::message_answer& in) {
   if (in.has_item()) out.item = read(r, in.item());
   out.queue_exists = in.queue_exists();
   out.now = {in.now_ms()};
+  out.group = {{in.group_held_until_ms()}, {in.group_limited_until_ms()}};
   return out;
 }
 

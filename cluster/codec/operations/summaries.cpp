@@ -99,6 +99,23 @@ queue::queue_summary read(reader& r, const proto::queue_summary& in) {
   return out;
 }
 
+void write(proto::group_waits& out, const queue::group_waits& in) {
+  const auto& [held, limited, backlog_since] = in;
+  const auto& [held_count, held_until] = held;
+  const auto& [limited_count, limited_until] = limited;
+  out.set_held(held_count);
+  out.set_first_held_until_ms(held_until.ms);
+  out.set_limited(limited_count);
+  out.set_first_limited_until_ms(limited_until.ms);
+  if (backlog_since) out.set_backlog_since_ms(backlog_since->ms);
+}
+
+queue::group_waits read(reader&, const proto::group_waits& in) {
+  queue::group_waits out{{in.held(), {in.first_held_until_ms()}}, {in.limited(), {in.first_limited_until_ms()}}};
+  if (in.has_backlog_since_ms()) out.backlog_since = instant{in.backlog_since_ms()};
+  return out;
+}
+
 void write(proto::setback_counts& out, const queue::setback_counts& in) {
   const auto& [failed, failed_twice, released, released_for] = in;
   out.set_failed(failed);
@@ -119,7 +136,7 @@ void write(proto::query& out, const queue::queue_stats&) {
 }
 
 void write(proto::answer& out, const queue::stats_answer& in) {
-  const auto& [summary, last_minute, queue_exists, now, retrying, uncounted, setbacks] = in;
+  const auto& [summary, last_minute, queue_exists, now, retrying, uncounted, setbacks, groups] = in;
   auto& encoded = *out.mutable_stats();
   write(*encoded.mutable_summary(), summary);
   const auto& [inserted, claimed, deleted, expired, dead, retried, rejected, finished, failed, abandoned, refused_by] =
@@ -136,6 +153,7 @@ void write(proto::answer& out, const queue::stats_answer& in) {
   encoded.set_abandoned(abandoned);
   encoded.set_refused_by(refused_by);
   write(*encoded.mutable_setbacks(), setbacks);
+  if (groups != queue::group_waits{}) write(*encoded.mutable_groups(), groups);
   encoded.set_retrying(retrying);
   encoded.set_uncounted_ms(static_cast<std::uint32_t>(uncounted.count()));
   encoded.set_queue_exists(queue_exists);
@@ -155,7 +173,8 @@ queue::stats_answer read(reader& r, const proto::stats_answer& in) {
           {in.now_ms()},
           in.retrying(),
           duration{in.uncounted_ms()},
-          setbacks};
+          setbacks,
+          read(r, in.groups())};
 }
 
 void write(proto::query& out, const queue::list_queues& in) {

@@ -14,12 +14,14 @@
 #include "cluster/queue/commands/topics/publish.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
+#include "cluster/queue/indexes/group_limits.hpp"
 #include "cluster/queue/records/deleted_queues.hpp"
 #include "cluster/queue/records/discards.hpp"
 #include "cluster/queue/records/rate_limit.hpp"
 #include "cluster/queue/types/stored_size.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace burrow::queue {
 
@@ -89,9 +91,10 @@ void store_settings(work& w, queue_state& q, const settings& next) {
   // Those in line may go elsewhere, or nowhere, from now on.
   if (next.rules.dead_letter != r.rules.dead_letter && r.moves.lined > 0) w.edit_shard().line_moves = true;
   adapt_rate(r, next.rules, w.now());
-  r.rules = next.rules;
+  const queue_rules before = std::exchange(r.rules, next.rules);
   if (!r.rules.is_topic()) r.incarnation.topic = {};
   if (regroups) begin_regroup(w, q, was);
+  adapt_group_limits(w, q, before);
   if (other) {
     q.shown += r.takeable();
     q.altered = q.altered || r.delayed + r.claimed > 0;

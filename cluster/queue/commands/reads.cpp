@@ -14,6 +14,7 @@
 #include "cluster/queue/commands/takes/named_claims.hpp"
 #include "cluster/queue/commands/takes/attempts.hpp"
 #include "cluster/queue/commands/walk.hpp"
+#include "cluster/queue/indexes/group_limits.hpp"
 #include "cluster/queue/records/deleted_queues.hpp"
 #include "cluster/queue/records/discards.hpp"
 #include "cluster/queue/records/rate_limit.hpp"
@@ -42,6 +43,11 @@ bool wants_hidden(const queue_record& r, const list_messages& what) {
   const auto& filter = what.filter;
   if (!filter.skips_claimed && !filter.skips_delayed) return what.match_hidden;
   return what.match_hidden && ((r.claimed > 0 && !filter.skips_claimed) || (r.delayed > 0 && !filter.skips_delayed));
+}
+
+/// Whether it looks for a take that obeys the limits of groups, as counts_towards_rate() decides.
+bool skips_waiting_groups(const list_messages& query) {
+  return query.taking == take_action::claim || (query.taking == take_action::remove && !query.match_hidden);
 }
 
 void add_by_ids(work& w, queue_state& q, const list_messages& what, messages_answer& a) {
@@ -107,7 +113,8 @@ answer read_queue(work& w, queue_state& q, const list_messages& what) {
     auto h = messages.next();
     if (!h) break;
     message m = as_seen(q.record, std::move(h->item()), w.now());
-    const bool wanted = matches(m, what.match_meta) && passes(m, what.filter, w.now());
+    const bool wanted = matches(m, what.match_meta) && passes(m, what.filter, w.now()) &&
+                        !(skips_waiting_groups(what) && is_group_waiting(w, q, m.attributes.group));
     if (wanted && what.bytes_max > 0 && !a.items.empty() && bytes + m.body.size > what.bytes_max) {
       a.more = true;
       return a;
@@ -131,6 +138,7 @@ answer read_queue(work& w, queue_state& q, const get_message& what) {
   message_answer a;
   a.now = w.now();
   if (auto h = find(w, q, what.id)) a.item = as_seen(q.record, std::move(h->item()), w.now());
+  if (a.item) a.group = wait_of_group(w, q, a.item->attributes.group);
   a.queue_exists = q.exists();
   return a;
 }
@@ -207,6 +215,7 @@ answer read_queue(work& w, queue_state& q, const queue_stats&) {
     a.summary.next_expiry = ages.next_expiry;
   }
   if (const duration wait = rate_wait(q.record, w.now()); wait.count() > 0) a.summary.rate_due = w.now() + wait;
+  a.groups = waits_of_groups(w, q, a.summary.oldest_visible_since);
   a.retrying = q.record.retrying;
   a.setbacks = setbacks_of(w, q);
   a.queue_exists = q.exists();
@@ -219,6 +228,15 @@ void apply_rate(look_answer& seen, const queue_record& queue, instant now) {
   seen.rate_wait = rate_wait(queue, now);
   seen.maybe = seen.rate_wait.count() == 0;
   if (!seen.maybe) seen.next_visible = now + seen.rate_wait;
+}
+
+/// For a queue that has nothing to take. The shard's own clock entries come too late for a rate with a burst of 1.
+void expect_group_return(look_answer& seen, const queue_record& queue, instant now) {
+  const instant due = queue.group_timers.next_return(now);
+  if (due == no_instant || queue.groups.behind == 0 || earlier(seen.next_visible, due) != due) return;
+  seen.maybe = due <= now;
+  seen.next_visible = seen.maybe ? no_instant : due;
+  seen.rate_wait = std::max(due - now, duration{0});
 }
 
 answer read_queue(work& w, queue_state& q, const look& what) {
@@ -236,6 +254,7 @@ answer read_queue(work& w, queue_state& q, const look& what) {
             (hidden && r.group_due != no_instant && r.group_due <= w.now()) ||
             (r.groups.behind > 0 && next != no_instant && next <= w.now()) || a.remembered;
   if (!a.maybe && hidden) a.next_visible = next;
+  if (!a.maybe) expect_group_return(a, r, w.now());
   // Not every take that matches hidden messages counts towards the rate.
   if (a.maybe && r.rules.has_rate() && !what.match_hidden && !a.remembered && !r.rules.refuses_takes())
     apply_rate(a, r, w.now());
@@ -428,7 +447,7 @@ answer dispatch_query(work& txn, const query& request, const Query& operation) {
     queue_state& queue = is_valid(request.queue) ? txn.open(request.queue) : absent;
     if (txn.ok() && involves_layout(queue.record.partition, request.revision))
       if (auto mismatch = find_mismatch(queue.record.partition, request)) return *std::move(mismatch);
-    if (needs_deadlines(operation) && txn.ok() && queue.exists()) work_off(txn, queue, limits::entry_messages_max);
+    if (needs_deadlines(operation) && txn.ok()) work_off(txn, queue, limits::entry_messages_max);
     if (!txn.ok()) return {};
     return read_queue(txn, queue, operation);
   }

@@ -10,6 +10,7 @@
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
 #include "cluster/queue/commands/subscriptions/upkeep.hpp"
 #include "cluster/queue/commands/takes/outcomes.hpp"
+#include "cluster/queue/indexes/group_limits.hpp"
 #include "cluster/queue/records/discards.hpp"
 
 #include <algorithm>
@@ -114,7 +115,7 @@ bool work_off(work& w, queue_state& q, std::size_t messages_max) {
   share bound{w, messages_max};
   if (q.exists() && is_due(q.record.group_due, w.now()) && !work_off_groups(w, q, bound)) return false;
   if (q.exists() && is_due(q.record.ttl_due, w.now()) && !work_off_in_order(w, q, bound)) return false;
-  return true;
+  return q.record.group_timers.count() == 0 || fire_group_timers(w, q, w.budget() - std::min(w.budget(), bound.left));
 }
 
 namespace {

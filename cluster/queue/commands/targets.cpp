@@ -11,6 +11,7 @@
 #include "cluster/queue/commands/takes/named_claims.hpp"
 #include "cluster/queue/commands/takes/outcomes.hpp"
 #include "cluster/queue/commands/walk.hpp"
+#include "cluster/queue/indexes/group_limits.hpp"
 #include "cluster/queue/records/rate_limit.hpp"
 #include "cluster/queue/types/compat/implied_rules.hpp"
 #include "cluster/queue/types/retention.hpp"
@@ -132,6 +133,7 @@ targets_reply run(work& txn, queue_state& queue, const settle& command) {
 done_reply run(work& txn, queue_state& queue, const retry_jobs&) {
   const delivery_health health = queue.record.fanout.health;
   if (queue.exists()) retry_backlog(txn, queue);
+  end_group_holds(txn, queue);
   if (health.is_gone) queue.record.fanout.health = health; // it explains the pause, which stays
   return {};
 }

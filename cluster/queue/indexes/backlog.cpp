@@ -550,7 +550,7 @@ std::uint64_t empty_queue(work& txn, queue_state& queue) {
     queue.changed = true;
   }
   const std::uint64_t count = record.messages();
-  if (count == 0) return 0;
+  if (count == 0 && record.group_timers.count() == 0) return 0;
   txn.groups().store(); // otherwise they would be written again after the sweep
   txn.state().put(key::sweep(record.number), {}, std::nullopt);
   ++txn.edit_shard().sweeps;

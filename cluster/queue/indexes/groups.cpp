@@ -101,7 +101,7 @@ class opened_group {
   }
 
   void join_line() {
-    if (record.next == place{} || record.turn != 0 || is_at_limit()) return;
+    if (record.next == place{} || record.turn != 0 || is_at_limit() || record.limits.is_waiting()) return;
     record.turn = txn_.number();
     put_ready_key(record.turn, name_);
     --behind_;
@@ -113,6 +113,17 @@ class opened_group {
     erase_ready_key(record.turn, name_);
     record.turn = 0;
     ++behind_;
+  }
+
+  // ---- both modes ----
+
+  void update_waiting() {
+    const bool waits = record.limits.is_waiting();
+    if (mode_ == group_mode::fair) return waits ? leave_line() : join_line();
+    const auto next = record.next == place{} ? std::nullopt : read(txn_, queue_, record.next);
+    if (!next || !is_shown(next->item())) return;
+    behind_ = waits ? behind_ + 1 : behind_ - 1;
+    return waits ? erase_fifo_key() : put_fifo_key();
   }
 
  private:
@@ -166,14 +177,24 @@ class opened_group {
     record.followers = page.items.size() == count;
   }
 
-  /// Puts a `fifo` group in line.
+  /// Puts a `fifo` group in line. While the group waits, its next message counts as behind instead.
   void put_next_key() {
+    if (!record.limits.is_waiting()) return put_fifo_key();
+    ++behind_;
+  }
+
+  void erase_next_key() {
+    if (!record.limits.is_waiting()) return erase_fifo_key();
+    --behind_;
+  }
+
+  void put_fifo_key() {
     if (record.passes == 0) return put_ready_key(record.next.value);
     record.turn = txn_.number();
     put_ready_key(record.turn, name_);
   }
 
-  void erase_next_key() {
+  void erase_fifo_key() {
     if (record.turn == 0) return erase_ready_key(record.next.value);
     erase_ready_key(record.turn, name_);
     record.turn = 0;
@@ -253,6 +274,10 @@ void update_in_group(work& txn, queue_state& queue, const message& item, bool wa
 
 void offer_turn(work& txn, queue_state& queue, const std::string& name) {
   opened_group(txn, queue, group_mode::fair, name).join_line();
+}
+
+void update_waiting_group(work& txn, queue_state& queue, group_mode mode, const std::string& name) {
+  opened_group(txn, queue, mode, name).update_waiting();
 }
 
 bool is_next_of_group(work& txn, queue_state& queue, const message& item) {

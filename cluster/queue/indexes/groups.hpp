@@ -2,7 +2,8 @@
 // without a group has its own key there. A group has one key, however many messages it has, and none while it cannot
 // deliver. In `fifo` that key is at the place of its oldest message, while that is visible. In `fair` it is at the
 // group's turn, while it has a visible message and is below max_group_claimed. A `fifo` group also gets a turn, at the
-// end of the line, if its last claim had group_batching::by_group.
+// end of the line, if its last claim had group_batching::by_group. A group that is held or limited has no key in
+// either mode (group_limits.hpp).
 //
 // This file writes only the records and keys of groups. It never changes a message.
 #pragma once
@@ -30,6 +31,11 @@ void remove_from_group(work& txn, queue_state& queue, const message& item);
 void update_in_group(work& txn, queue_state& queue, const message& item, bool was_visible, bool was_claimed);
 /// Puts a `fair` group at the end of the line, if it can deliver and is not in line yet.
 void offer_turn(work& txn, queue_state& queue, const std::string& name);
+
+// ---- for group_limits.cpp only --------------------------------------------------------------------------------------
+
+/// Takes the group out of the line, or offers it again. Call it when group_limits::is_waiting() has changed.
+void update_waiting_group(work& txn, queue_state& queue, group_mode mode, const std::string& name);
 
 // ---- for takes ------------------------------------------------------------------------------------------------------
 

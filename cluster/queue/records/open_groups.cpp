@@ -8,7 +8,7 @@
 namespace burrow::queue {
 namespace {
 
-bool is_kept(const group_record& g) { return g.next != place{} || g.claimed != 0; }
+bool is_kept(const group_record& g) { return g.next != place{} || g.claimed != 0 || g.limits.has_timer(); }
 
 } // namespace
 

@@ -12,6 +12,23 @@ namespace burrow::queue {
 
 inline constexpr std::uint64_t no_rate_limit = ~std::uint64_t{0};
 
+/// The terms of a rate. All are 0 if there is none.
+struct leaky_bucket {
+  std::uint64_t paid_per_ms = 0, message_cost = 0, capacity = 0;
+  bool operator==(const leaky_bucket&) const = default;
+
+  [[nodiscard]] static leaky_bucket of_queue(const queue_rules& rules);
+  /// A group lies in one partition, so its rate is not divided.
+  [[nodiscard]] static leaky_bucket of_group(const queue_rules& rules);
+
+  [[nodiscard]] duration time_to_pay(std::uint64_t amount) const;
+  [[nodiscard]] std::uint64_t debt(const queue_rate& state, instant now) const;
+  /// The time until it allows the next message; 0 = now.
+  [[nodiscard]] duration wait(const queue_rate& state, instant now) const;
+  /// The state after `messages` more are taken.
+  [[nodiscard]] queue_rate after(const queue_rate& state, std::uint64_t messages, instant now) const;
+};
+
 /// The queue must have a rate.
 [[nodiscard]] std::uint64_t messages_within_rate(const queue_record& queue, instant now);
 /// How many messages the rate allows now.

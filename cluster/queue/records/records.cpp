@@ -104,7 +104,7 @@ bool is_of_most_entries(std::string_view key) {
 bool is_asked_for(std::string_view key) {
   if (key.size() <= kind_bytes || key[0] != number_family) return true;
   const auto what = kind_of(key);
-  return what != kind::ready && what != kind::line && what != kind::follower;
+  return what != kind::ready && what != kind::line && what != kind::follower && what != kind::timer;
 }
 std::string_view series_of(std::string_view key) {
   if (is_message(key)) return key.substr(0, kind_bytes);

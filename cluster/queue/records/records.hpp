@@ -20,7 +20,7 @@
 //   0x30 number:8 0x04 deadline:8 group:8    places that have this deadline (varints)
 //   0x30 number:8 0x05 place:8               is in line to move to another shard; value empty
 //   0x30 number:8 0x06 id:16                 place of the message of that id, if its number is not the place (varint)
-//   0x30 number:8 0x07, 0x08                 groups of messages (group_records.hpp)
+//   0x30 number:8 0x07 to 0x09               groups of messages (group_records.hpp)
 //   0x31 to 0x39                             moves and tasks (move_records.hpp)
 //   0x3A, 0x3B                               subscriptions and shared bodies (subscription_records.hpp)
 //   0x3C                                     purges by age (move_records.hpp)
@@ -38,6 +38,7 @@
 #include "cluster/queue/types/subscription.hpp"
 #include "cluster/queue/types/version.hpp"
 
+#include <array>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -99,6 +100,52 @@ struct queue_groups {
   place sorted;             ///< while messages are indexed anew: those from here on stand by the mode before
   std::uint8_t was = 0;     ///< one more than that mode; 0 = nothing is indexed anew
   bool operator==(const queue_groups&) const = default;
+};
+
+/// What a timer of a group waits for (indexes/group_limits.hpp). Part of the disk format.
+enum class timer_kind : std::uint8_t {
+  hold = 0,  ///< the end of a hold
+  limit = 1, ///< the rate allows the next message
+  debt = 2,  ///< the rate allows a whole burst again; the group delivers meanwhile
+};
+
+struct group_timer {
+  std::uint64_t epoch = 0; ///< of its index when it was set
+  instant deadline{};
+  auto operator<=>(const group_timer&) const = default;
+  [[nodiscard]] bool is_set() const { return deadline != no_instant; }
+};
+
+/// The timers of one kind. All members are 0 while there are none.
+struct timer_index {
+  std::uint64_t count = 0;
+  std::uint64_t epoch = 0; ///< the timers of earlier epochs are due
+  group_timer first{};     ///< the first timer, or earlier
+  bool operator==(const timer_index&) const = default;
+  [[nodiscard]] instant due_of(const group_timer& timer, instant now) const {
+    return timer.epoch < epoch ? now : timer.deadline;
+  }
+  [[nodiscard]] instant due(instant now) const { return due_of(first, now); }
+};
+
+struct queue_group_timers {
+  std::array<timer_index, 3> by_kind{};
+  /// If the queue limits its groups: since when every entry has left something to take. Only the verdict uses it.
+  instant takeable_since{};
+  bool operator==(const queue_group_timers&) const = default;
+
+  [[nodiscard]] timer_index& of(timer_kind kind) { return by_kind[static_cast<std::size_t>(kind)]; }
+  [[nodiscard]] const timer_index& of(timer_kind kind) const { return by_kind[static_cast<std::size_t>(kind)]; }
+  [[nodiscard]] std::uint64_t count() const { return by_kind[0].count + by_kind[1].count + by_kind[2].count; }
+  [[nodiscard]] bool is_stored() const { return count() > 0 || takeable_since != no_instant; }
+  /// Whether a group is out of the line because of a timer.
+  [[nodiscard]] bool has_waiting() const { return of(timer_kind::hold).count + of(timer_kind::limit).count > 0; }
+  /// When the first such group returns, or earlier; no_instant = there is none.
+  [[nodiscard]] instant next_return(instant now) const {
+    return has_waiting() ? earlier(of(timer_kind::hold).due(now), of(timer_kind::limit).due(now)) : no_instant;
+  }
+  /// When the first timer of any kind fires, or earlier.
+  [[nodiscard]] instant due(instant now) const { return earlier(next_return(now), of(timer_kind::debt).due(now)); }
 };
 
 /// A change of retention that has not reached all stored messages yet (commands/reindex.hpp).
@@ -232,6 +279,7 @@ struct queue_record {
   queue_moves moves;
   queue_surcharge surcharge;
   queue_groups groups;
+  queue_group_timers group_timers;
   retention_change retention;
   queue_incarnation incarnation;
   queue_fanout fanout;
@@ -258,7 +306,9 @@ struct queue_record {
            schedules.count > 0;
   }
   /// Whether it has a record.
-  [[nodiscard]] bool is_kept() const { return is_in_use() || partition.has_layout() || !discards.counts.empty(); }
+  [[nodiscard]] bool is_kept() const {
+    return is_in_use() || partition.has_layout() || !discards.counts.empty() || group_timers.count() > 0;
+  }
   /// Whether it counts as a queue of its tenant.
   [[nodiscard]] bool is_counted() const { return is_in_use() && partition.index == 0; }
   /// This partition's part of a limit of the whole queue, rounded up. 0, for no limit, stays 0.
@@ -351,7 +401,8 @@ enum class kind : std::uint8_t {
   line = 5,
   id = 6,
   message_group = 7,
-  follower = 8
+  follower = 8,
+  timer = 9
 };
 [[nodiscard]] kind kind_of(std::string_view key);
 /// Of any key of the state.

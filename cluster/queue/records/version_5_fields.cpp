@@ -9,7 +9,7 @@ namespace {
 /// A layout, discards, a rate and a part in subscriptions are optional. The last starts with a role, which is never a
 /// marker.
 constexpr std::uint8_t layout_marker = 0x80, discards_marker = 0x81, rate_marker = 0x82, schedules_marker = 0x83,
-                       retrying_marker = 0x84, topic_marker = 0x85, setbacks_marker = 0x86;
+                       retrying_marker = 0x84, topic_marker = 0x85, setbacks_marker = 0x86, group_timers_marker = 0x87;
 /// Replaces discards_marker if the section has the count of `subscription_deleted`, from machine version 7.
 constexpr std::uint8_t discards_7_marker = 0x8e;
 constexpr std::uint8_t layout_ends = 1, layout_has_spreads = 2;
@@ -202,6 +202,29 @@ bool read_setbacks(byte_reader& in, queue_setbacks& setbacks) {
   return setbacks.read(in);
 }
 
+void write_group_timers(byte_writer& out, const queue_group_timers& timers) {
+  out.u8(group_timers_marker);
+  out.varint(ms(timers.takeable_since));
+  for (const timer_index& index : timers.by_kind) {
+    out.varint(index.count);
+    if (index.count == 0) continue;
+    for (const std::uint64_t n : {index.epoch, index.first.epoch, ms(index.first.deadline)}) out.varint(n);
+  }
+}
+
+bool read_group_timers(byte_reader& in, queue_group_timers& timers) {
+  static_cast<void>(in.u8());
+  timers.takeable_since = read_instant(in);
+  for (timer_index& index : timers.by_kind) {
+    index.count = in.varint();
+    if (index.count == 0) continue;
+    index.epoch = in.varint();
+    index.first = {in.varint(), read_instant(in)};
+    if (!index.first.is_set() || index.first.epoch > index.epoch) return false;
+  }
+  return timers.is_stored();
+}
+
 } // namespace
 
 void write_version_5_fields(byte_writer& out, const queue_record& x) {
@@ -222,6 +245,7 @@ void write_version_5_fields(byte_writer& out, const queue_record& x) {
   if (has_plain_upkeep(x)) write_plain_upkeep(out, x.fanout.upkeep);
   if (x.retention.began != no_instant) write_ttl_raise(out, x.retention);
   if (!x.setbacks.empty()) write_setbacks(out, x.setbacks);
+  if (x.group_timers.is_stored()) write_group_timers(out, x.group_timers);
   if (x.fanout.is_used()) write_fanout(out, x.fanout);
 }
 
@@ -229,6 +253,7 @@ bool read_version_5_fields(byte_reader& in, queue_record& x) {
   for (auto* n : {&x.incarnation.created, &x.incarnation.purged.value, &x.retention.end.value}) *n = in.varint();
   if (x.retention.is_running() && !read_retention_change(in, x.retention)) return false;
   if (!read_accounting_fields(in, x)) return false;
+  if (in.left() == 0) return true; // as in most queues
   if (is_next(in, layout_marker) && !read_partition(in, x.partition)) return false;
   if ((is_next(in, discards_marker) || is_next(in, discards_7_marker)) && !read_discards(in, x.discards)) return false;
   if (is_next(in, rate_marker) && !read_rate(in, x.rate)) return false;
@@ -238,6 +263,7 @@ bool read_version_5_fields(byte_reader& in, queue_record& x) {
   if (is_next(in, upkeep_marker) && !read_plain_upkeep(in, x.fanout.upkeep)) return false;
   if (is_next(in, ttl_raise_marker) && !read_ttl_raise(in, x.retention)) return false;
   if (is_next(in, setbacks_marker) && !read_setbacks(in, x.setbacks)) return false;
+  if (is_next(in, group_timers_marker) && !read_group_timers(in, x.group_timers)) return false;
   return !in.ok() || in.left() == 0 || read_fanout(in, x.fanout);
 }
 

@@ -37,6 +37,7 @@ void add_change(tenant_record& sum, const queue_state& q) {
   sum.bytes += q.record.bytes - q.before.bytes;
   sum.bytes += q.record.surcharge.total() - q.before.surcharge.total();
   sum.bytes += bytes_of_tombstone(q.record) - bytes_of_tombstone(q.before);
+  sum.bytes += (q.record.group_timers.count() - q.before.group_timers.count()) * group_timer_bytes;
   sum.subscriptions += std::uint64_t{q.record.fanout.is_delivery} - std::uint64_t{q.before.fanout.is_delivery};
   sum.schedules += q.record.schedules.count - q.before.schedules.count;
   sum.bytes += q.record.schedules.bytes - q.before.schedules.bytes;
@@ -57,6 +58,17 @@ void register_backlog(work& txn, const queue_state& queue) {
   // Otherwise it waits for room to move, and `left` continues it.
   if (before != after || queue.did.inserted > 0 || queue.before.settings_revision != queue.record.settings_revision)
     txn.edit_shard().line_moves = true;
+}
+
+/// A queue gives up its number with its last message, unless timers of groups are stored under it.
+queue_record without_messages(const queue_record& record, place next) {
+  queue_record empty = record.emptied();
+  if (record.group_timers.count() == 0) return empty;
+  empty.number = record.number;
+  empty.registered = record.registered;
+  empty.group_timers = record.group_timers;
+  empty.first = empty.head = empty.ttl_from = next; // so that no scan passes the deleted messages
+  return empty;
 }
 
 } // namespace
@@ -174,7 +186,8 @@ void work::register_due(queue_state& q) {
   instant deadline = r.retention.is_running() ? now() : earlier(r.ttl_due, r.group_due);
   if (r.fanout.target) deadline = earlier(deadline, r.fanout.target->retry_at);
   deadline = earlier(deadline, r.fanout.upkeep.due);
-  const instant want = q.exists() ? deadline : no_instant;
+  instant want = q.exists() ? deadline : no_instant;
+  if (r.group_timers.count() > 0) want = earlier(want, r.group_timers.due(now()));
   if (want == r.registered) return;
   // A registration that is too early does no harm: once it is due the truth is looked up. Moving it with every
   // acknowledgement would write two keys each time.
@@ -246,8 +259,10 @@ void work::store(queue_state& q) {
   }
   if (!q.exists()) {
     if (r.groups.was != 0) note_regroup(q, false);
-    r = r.emptied();
+    r = without_messages(r, next_place());
   }
+  instant& takeable_since = r.group_timers.takeable_since;
+  takeable_since = r.rules.limits_groups() && r.takeable() > 0 ? earlier(takeable_since, now()) : no_instant;
   // Only fresh messages are left: nothing lies below the head.
   if (r.delayed == 0 && r.claimed == 0 && r.ready == 0 && r.groups.behind == 0) r.first = r.head;
   if (q.changed) r.revision = number();

@@ -136,6 +136,30 @@ struct query {
   bool operator==(const query&) const = default;
 };
 
+/// Until when a hold or group_rate keeps one group from the workers; no_instant = it does not.
+struct group_wait {
+  instant held_until{}, limited_until{};
+  bool operator==(const group_wait&) const = default;
+};
+
+/// The groups that wait for one reason, including those without a message.
+struct waiting_groups {
+  std::uint64_t count = 0;
+  instant first_until{}; ///< the earliest end of such a wait
+  bool operator==(const waiting_groups&) const = default;
+};
+
+/// Of a queue. A group that is both held and limited counts twice.
+struct group_waits {
+  waiting_groups held{}, limited{};
+  /// Set if the queue has either setting. It is like queue_summary::oldest_visible_since, but starts again whenever the
+  /// workers have taken all that the limits allow. no_instant means that they have.
+  std::optional<instant> backlog_since{};
+  bool operator==(const group_waits&) const = default;
+
+  [[nodiscard]] bool any() const { return held.count + limited.count > 0; }
+};
+
 struct claim_view {
   instant renewed; ///< or created
   instant expires;
@@ -160,6 +184,7 @@ struct message_answer {
   std::optional<message> item;
   bool queue_exists = false;
   instant now;
+  group_wait group{}; ///< of the message's group
   bool operator==(const message_answer&) const = default;
 };
 struct queue_summary {
@@ -190,6 +215,7 @@ struct stats_answer {
   std::uint64_t retrying = 0; ///< delayed messages that have a last error
   duration uncounted{0};      ///< the part of the last minute before this leader began to count
   setback_counts setbacks{};
+  group_waits groups{};
   bool operator==(const stats_answer&) const = default;
 };
 struct look_answer {
@@ -199,7 +225,7 @@ struct look_answer {
   bool remembered = false; ///< the claim with this key was made before
   /// The partition may still remember idempotency keys that an earlier layout sent to it (layout::spreads).
   bool has_former_keys = false;
-  // For a queue with a rate. Never forwarded.
+  // For a queue with a rate, or with groups that wait. Never forwarded.
   duration rate_wait{0};     ///< as in take_reply; `next_visible` is then the end of that time
   std::uint64_t allowed = 0; ///< how many messages can be taken now
   bool operator==(const look_answer&) const = default;

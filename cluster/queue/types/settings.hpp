@@ -54,12 +54,20 @@ enum class setting : std::uint8_t {
   rate_burst = 25,
   topic = 26,
   expected_wait = 27,
+  release_holds_group = 28,
+  group_rate = 29,
+  group_rate_period = 30,
 };
 /// A set of settings. It is stored and logged as a varint, so its width is not part of a format.
 using setting_bits = std::uint64_t;
 [[nodiscard]] constexpr setting_bits bit_of(setting s) { return setting_bits{1} << static_cast<unsigned>(s); }
 
 inline constexpr std::uint32_t retry_delay_max_default_s = 3600;
+
+/// The messages of a tenth of a second, rounded up. `rate` must be above 0.
+[[nodiscard]] constexpr std::uint32_t default_burst(std::uint32_t rate, std::uint32_t period_s) {
+  return (rate - 1) / (10 * period_s) + 1;
+}
 
 /// Those that requests on messages go by. Kept in the queue's record, so that they cost no read of their own.
 struct queue_rules {
@@ -77,6 +85,8 @@ struct queue_rules {
   std::optional<std::uint32_t> retry_delay_s, retry_delay_max_s; ///< back_off.hpp; a retry_delay_s of 0 = off
   std::optional<std::uint32_t> rate, rate_period_s, rate_burst;  ///< records/rate_limit.hpp; a rate of 0 = no limit
   std::optional<bool> topic;                                     ///< topic.hpp; the machine stores false as unset
+  std::optional<bool> release_holds_group;                       ///< indexes/group_limits.hpp
+  std::optional<std::uint32_t> group_rate, group_rate_period_s;  ///< likewise; a rate of 0 = no limit
   std::optional<std::uint32_t> expected_wait_s;                  ///< only the verdict and the alerts use it
   bool operator==(const queue_rules&) const = default;
 
@@ -84,13 +94,17 @@ struct queue_rules {
   [[nodiscard]] bool refuses_takes() const { return pause_take.value_or(false) || is_topic(); }
   [[nodiscard]] bool has_back_off() const { return retry_delay_s.value_or(0) > 0; }
   [[nodiscard]] bool has_rate() const { return rate.value_or(0) > 0; }
-  /// `rate_burst`, or else the messages of a tenth of a second, rounded up.
   [[nodiscard]] std::uint32_t burst() const {
-    return rate_burst.value_or(has_rate() ? (rate.value_or(1) - 1) / (10 * rate_period_s.value_or(1)) + 1 : 1);
+    return rate_burst.value_or(has_rate() ? default_burst(rate.value_or(1), rate_period_s.value_or(1)) : 1);
   }
 
   [[nodiscard]] std::uint8_t priority_max() const { return static_cast<std::uint8_t>(priorities.value_or(1) - 1); }
   [[nodiscard]] group_mode grouping() const { return groups.value_or(group_mode::none); }
+  [[nodiscard]] bool holds_groups() const {
+    return release_holds_group.value_or(false) && grouping() != group_mode::none;
+  }
+  [[nodiscard]] bool has_group_rate() const { return group_rate.value_or(0) > 0 && grouping() != group_mode::none; }
+  [[nodiscard]] bool limits_groups() const { return holds_groups() || has_group_rate(); }
   /// Groups know no priorities, and only one direction.
   [[nodiscard]] bool fit_together() const {
     return grouping() == group_mode::none || (priority_max() == 0 && !lifo.value_or(false));

@@ -18,6 +18,8 @@ inline constexpr std::uint64_t message_bytes_min = 64;
 inline constexpr std::uint64_t small_messages_free = 32;
 /// Of a queue's labels and properties, and of a subscription's options. The limit on queues covers this much.
 inline constexpr std::uint64_t definition_bytes_free = 1024;
+/// For each hold of a group, and each group that has used some of its rate. These outlive the group's messages.
+inline constexpr std::uint64_t group_timer_bytes = 256;
 
 [[nodiscard]] inline std::uint64_t attribute_bytes(const message_attributes& attributes) {
   std::uint64_t bytes = attributes.content_type.size() + attributes.group.size() + attributes.sender.size() +

@@ -59,8 +59,13 @@ class time_shift {
   }
   void operator()(queue::one_of<queue::task_reply, queue::purges_answer::item> auto& found) const { all(found.task); }
   void operator()(queue::messages_answer& page) const { all(page.items, page.now, page.claim); }
-  void operator()(queue::message_answer& found) const { all(found.item, found.now); }
-  void operator()(queue::stats_answer& stats) const { all(stats.summary, stats.now); }
+  void operator()(queue::message_answer& found) const {
+    all(found.item, found.now, found.group.held_until, found.group.limited_until);
+  }
+  void operator()(queue::stats_answer& stats) const {
+    all(stats.summary, stats.now, stats.groups.held.first_until, stats.groups.limited.first_until,
+        stats.groups.backlog_since);
+  }
   void operator()(queue::look_answer& peek) const { all(peek.next_visible); }
   /// The start of the parent identifies a part, so it must not change with a step.
   void operator()(queue::look_ahead_answer& next) const {

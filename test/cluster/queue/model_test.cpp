@@ -59,6 +59,7 @@ public:
  void with_sqs(std::uint64_t seed) { draw_.with_sqs(seed + 2); }
  void with_jobs(std::uint64_t seed) { draw_.with_jobs(seed + 4); }
  void with_due_times(std::uint64_t seed) { due_times_.emplace(seed + 5); }
+ void with_group_limits(std::uint64_t seed) { group_limits_.emplace(seed + 6); }
  void with_named_claims(std::uint64_t seed) {
    draw_.with_named_claims(seed + 3);
    has_named_claims_ = true;
@@ -118,6 +119,8 @@ private:
     for (auto n = chance_.between(1, 3); n > 0; --n) entry.commands.push_back(draw_.next());
     if (due_times_ && model_.version >= version_long_delays)
       for (auto& drawn : entry.commands) test::use_due_times(drawn, now_, *due_times_);
+    if (group_limits_)
+      for (auto& drawn : entry.commands) test::use_group_limits(drawn, model_, *group_limits_);
     for (const auto& c : entry.commands)
       if (auto wrong = idle(meta, c); !wrong.empty()) return wrong;
     outcome out;
@@ -318,7 +321,7 @@ private:
   }
 
   burrow::random chance_;
-  std::optional<burrow::random> due_times_;
+  std::optional<burrow::random> due_times_, group_limits_;
   test::map_view view_;
   test::queue_model model_;
   test::queue_generator draw_;
@@ -337,6 +340,7 @@ private:
 
 struct life_features {
   bool cold = false, groups = false, sqs = false, named_claims = false, jobs = false, due_times = false;
+  bool group_limits = false;
 };
 
 test::state_history run_life(std::uint64_t seed, version_plan versions, life_features with) {
@@ -345,6 +349,7 @@ test::state_history run_life(std::uint64_t seed, version_plan versions, life_fea
   if (with.named_claims) one.with_named_claims(seed);
   if (with.jobs) one.with_jobs(seed);
   if (with.due_times) one.with_due_times(seed);
+  if (with.group_limits) one.with_group_limits(seed);
   auto wrong = one.run(150);
   if (wrong.empty()) wrong = one.rebuilt();
   REQUIRE_MESSAGE(wrong.empty(), "BURROW_SEED=" << seed << " burrow_unit -tc='*reference model*', versions "
@@ -414,6 +419,15 @@ TEST_CASE("outcomes, back-off and rates work as the reference model says") {
 TEST_CASE("due times work as the reference model says") {
   run_lives(12'000, 9, false, false, false, false, true, true);
   run_lives(13'000, 6, true, true, true, true, true, true);
+}
+
+TEST_CASE("holds and rates of groups work as the reference model says") {
+  for (const auto seed : test::seeds(30, 14'000)) {
+    const version_plan versions{seed % 5 == 0 ? version_0_5 : version_supported, version_supported};
+    run_life(
+        seed, versions,
+        {.cold = seed % 3 == 0, .groups = true, .sqs = seed % 4 == 0, .jobs = seed % 2 == 0, .group_limits = true});
+  }
 }
 
 TEST_CASE("lives that once went wrong go right") {

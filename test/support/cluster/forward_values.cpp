@@ -138,7 +138,9 @@ struct drawing {
     const activity minute{number(), number(), number(), number(), number(), number(),
                           number(), number(), number(), number(), digit()};
     const setback_counts setbacks{number(), number(), number(), duration{small()}};
-    return {summary(), minute, yes(), time(), number(), duration{small()}, setbacks};
+    group_waits groups{{number(), time()}, {number(), time()}};
+    if (yes()) groups.backlog_since = time();
+    return {summary(), minute, yes(), time(), number(), duration{small()}, setbacks, groups};
   }
   position from() {
     position out;
@@ -285,7 +287,7 @@ answer some_answer(random& chance) {
     return out;
   }
   case 1: {
-    message_answer out{std::nullopt, d.yes(), d.time()};
+    message_answer out{std::nullopt, d.yes(), d.time(), {d.time(), d.time()}};
     if (d.yes()) out.item = d.a_message();
     return out;
   }

@@ -59,7 +59,7 @@ struct checker {
     tenants[ref.tenant].bytes += r.bytes + r.surcharge.total() + (r.partition.layout.is_tombstone() ? 256 : 0);
     tenants[ref.tenant].messages += r.messages();
     tenants[ref.tenant].schedules += r.schedules.count;
-    tenants[ref.tenant].bytes += r.schedules.bytes;
+    tenants[ref.tenant].bytes += r.schedules.bytes + 256 * r.group_timers.count();
   }
 
   void queue_of(const std::string& key, const std::string& value) {
@@ -74,7 +74,7 @@ struct checker {
     expect(!r.partition.has_layout() || state.pairs.contains(key::wide(ref.tenant)), name + "no wide mark");
     expect(!r.partition.is_retired() || r.messages() == 0, name + "messages behind a tombstone");
     discards_of(key, r);
-    if (r.messages() == 0) {
+    if (r.messages() == 0 && r.group_timers.count() == 0) {
       expect(r.is_kept(), name + "empty queue without settings has a record");
       auto empty = r.emptied();
       empty.revision = r.revision;
@@ -202,6 +202,7 @@ struct checker {
         break;
       }
       case key::kind::message_group:
+      case key::kind::timer:
       case key::kind::follower: expect(groups.keys.erase(k) == 1, name + "a key of no group"); break;
       case key::kind::group: {
         expect(!v.empty(), name + "empty group");

@@ -29,6 +29,10 @@ group_mode stands_by(const queue_record& r, const message& m) {
   return static_cast<group_mode>(r.groups.was - 1);
 }
 
+bool has_only_timers(const group_record& group) {
+  return group.limits.has_timer() && group.next == place{} && group.turn == 0 && group.claimed == 0;
+}
+
 struct group_checker {
   const map_view& state;
   const queue_record& r;
@@ -65,7 +69,7 @@ struct group_checker {
     expect(g->next == all.front()->place && g->claimed == 0, "next message of group " + group);
     follow(group_mode::fifo, group, *g, {all.begin() + 1, all.end()});
     const auto visible = static_cast<std::uint64_t>(std::count_if(all.begin(), all.end(), is_visible));
-    const bool first = is_visible(all.front());
+    const bool first = is_visible(all.front()) && !g->limits.is_waiting();
     expect((g->turn != 0) == (first && g->passes == 1), "turn of group " + group);
     if (g->turn != 0)
       out.turns.emplace(key::ready(r.number, 0, {g->turn}), group);
@@ -80,17 +84,44 @@ struct group_checker {
     const auto claimed =
         static_cast<std::uint64_t>(std::count_if(all.begin(), all.end(), [](const message* m) { return m->claimed; }));
     const auto g = record_of(group_mode::fair, group);
-    if (visible.empty() && claimed == 0) return expect(!g, "a record of group " + group + ", which has nothing");
+    if (visible.empty() && claimed == 0)
+      return expect(!g || has_only_timers(*g), "a record of group " + group + ", which has nothing");
     if (!g) return expect(false, "no record of group " + group);
     expect(g->next == (visible.empty() ? place{} : visible.front()->place), "next message of group " + group);
     expect(g->claimed == claimed, "claimed messages of group " + group);
     follow(group_mode::fair, group, *g, {visible.begin() + (visible.empty() ? 0 : 1), visible.end()});
     behind += visible.size() - (g->turn != 0 ? 1 : 0);
     const auto most = r.rules.max_group_claimed.value_or(0);
-    const bool at_bound = most > 0 && claimed >= most;
+    const bool at_bound = (most > 0 && claimed >= most) || g->limits.is_waiting();
+    expect(g->turn == 0 || !g->limits.is_waiting(), "group " + group + " is in line while it waits");
     expect(g->turn == 0 || !visible.empty(), "group " + group + " is in line with nothing to give");
     expect(g->turn != 0 || visible.empty() || at_bound || r.groups.was != 0, "group " + group + " is not in line");
     if (g->turn != 0) out.turns.emplace(key::ready(r.number, 0, {g->turn}), group);
+  }
+
+  /// Every timer is indexed, and the shard looks at its queue in time. So every group that waits runs again.
+  void timers() {
+    queue_group_timers counted;
+    const std::string prefix = key::everything(r.number) + static_cast<char>(key::kind::message_group);
+    for (auto at = state.pairs.lower_bound(prefix); at != state.pairs.end() && at->first.starts_with(prefix); ++at) {
+      const auto mode = static_cast<group_mode>(at->first[prefix.size()]);
+      const std::string name = at->first.substr(prefix.size() + 1, at->first.size() - prefix.size() - 2);
+      const bool has_messages = out.keys.contains(at->first);
+      const group_record group = record_of(mode, name).value_or(group_record{});
+      expect(has_messages || has_only_timers(group), "a record of idle group " + name);
+      const group_limits& own = group.limits;
+      for (const auto& [kind, timer] : {std::pair{timer_kind::hold, own.hold}, {own.rate_kind(), own.rate}}) {
+        if (!timer.is_set()) continue;
+        ++counted.of(kind).count;
+        out.keys.insert(key::timer(r.number, kind, {timer, mode, name}));
+        const timer_index& index = r.group_timers.of(kind);
+        const bool is_registered =
+            r.registered != no_instant && (timer.epoch < index.epoch || r.registered <= timer.deadline);
+        expect(index.first <= timer && timer.epoch <= index.epoch && is_registered, "a late timer of group " + name);
+      }
+    }
+    for (const auto kind : {timer_kind::hold, timer_kind::limit, timer_kind::debt})
+      expect(counted.of(kind).count == r.group_timers.of(kind).count, "number of timers");
   }
 };
 
@@ -108,6 +139,7 @@ groups_check check_groups(const map_view& state, const queue_record& r, const st
     else
       c.in_turn(name.second, all);
   }
+  c.timers();
   c.expect(r.groups.behind == c.behind, "messages behind others of their group");
   const auto line = key::ready(r.number, 0, {}), end = key::ready(r.number, 0, place_end);
   for (auto at = state.pairs.lower_bound(line); at != state.pairs.end() && at->first < end; ++at) {

@@ -58,7 +58,38 @@ instant draw_due_time(instant now, random& chance) {
   return now + offset + std::chrono::seconds(chance.chance(50) ? limits::delay_s_max : 0);
 }
 
+queue::configure draw_group_limits(random& chance) {
+  using queue::setting;
+  queue::configure change;
+  change.action = queue::configure_action::merge;
+  change.to.named =
+      bit_of(setting::order) | bit_of(setting::priorities) | bit_of(setting::rate) | bit_of(setting::pause_take);
+  for (const auto which :
+       {setting::groups, setting::release_holds_group, setting::group_rate, setting::group_rate_period})
+    if (chance.chance(700)) change.to.named |= bit_of(which);
+  auto& rules = change.to.values.rules;
+  rules.groups = chance.chance(500) ? queue::group_mode::fair : queue::group_mode::fifo;
+  rules.release_holds_group = chance.chance(800);
+  const bool has_burst = chance.chance(300);
+  rules.group_rate = static_cast<std::uint32_t>(has_burst ? chance.between(11, 30) : chance.below(4));
+  rules.group_rate_period_s = static_cast<std::uint32_t>(has_burst ? 1 : chance.between(1, 30));
+  return change;
+}
+
 } // namespace
+
+void use_group_limits(queue::command& drawn, const queue_model& model, random& chance) {
+  if (model.version < queue::version_0_6 || drawn.request != queue::request_id{}) return;
+  if (!std::holds_alternative<queue::clock>(drawn.what) && !std::holds_alternative<queue::take>(drawn.what)) return;
+  if (chance.chance(model.rules_of(drawn.queue).limits_groups() ? 50 : 700)) {
+    drawn.what = draw_group_limits(chance);
+  } else if (const auto* const job = draw_received(model.of(drawn.queue), chance);
+             job != nullptr && chance.chance(600)) {
+    queue::settle_target release{job->shown_id(), {}, queue::job_outcome::release, duration(chance.below(5) * 4000)};
+    release.guard.receipt = job->claim;
+    drawn.what = queue::settle{{release}};
+  }
+}
 
 void use_due_times(queue::command& drawn, instant now, random& chance) {
   if (auto* const batch = std::get_if<queue::insert>(&drawn.what)) {

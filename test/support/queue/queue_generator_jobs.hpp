@@ -9,5 +9,7 @@ namespace burrow::test {
 void use_jobs(queue::command& drawn, const queue_model& model, random& chance);
 /// Often gives an insert or a change a due time: in the past, soon, or too far ahead.
 void use_due_times(queue::command& drawn, instant now, random& chance);
+/// Keeps most queues with groups, holds and group rates, and often releases jobs with a delay.
+void use_group_limits(queue::command& drawn, const queue_model& model, random& chance);
 
 } // namespace burrow::test

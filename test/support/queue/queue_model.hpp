@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cluster/queue/machine.hpp"
+#include "test/support/queue/group_limits_model.hpp"
 
 #include <functional>
 #include <map>
@@ -140,6 +141,7 @@ struct queue_model_state {
   std::map<shard_id, source> sources;
   std::set<queue_ref> deleted_by_sqs;
   std::map<queue_ref, credit> credits;
+  mutable std::map<queue_ref, group_limits_model> limits_of_groups; ///< reads add entries that have no limits
   std::map<queue_ref, std::vector<model_task>> tasks; ///< oldest first
   std::map<queue_ref, bool> regrouping;               ///< until the entry ends; whether takes have to wait for that
 };

@@ -34,7 +34,7 @@ std::vector<place> queue_model_state::takeable(const queue_ref& ref, const messa
     if (!alone && mode == group_mode::fifo && claims && most > 0 && given[name] >= most) g.is_blocked = true;
     if (!visible) g.is_blocked = true;
     const bool stopped = mode == group_mode::fifo ? g.is_blocked : most > 0 && g.claimed >= most;
-    if (!visible || (!alone && stopped)) continue;
+    if (!visible || (!alone && stopped) || given[name] >= limits_of_groups[ref].allowance(name)) continue;
     out.push_back(e.m.place);
     ++given[name];
   }
@@ -73,7 +73,8 @@ queue_model_state::line_rules queue_model_state::rules_for(const queue_ref& ref,
     out.problem = errc::invalid_parameter;
   const bool takes = claims || what.action == take_action::remove;
   out.from_line = (mode != group_mode::none || regrouping.contains(ref)) && takes && !what.match_hidden && !lifo;
-  out.by_place = !out.from_line || (what.action == take_action::remove && what.below); // the rest of a call
+  const bool is_rest = what.action == take_action::remove && what.below; // of a call
+  out.by_place = !out.from_line || (is_rest && !limits_of_groups[ref].is_active());
   return out;
 }
 
@@ -90,6 +91,7 @@ std::vector<place> queue_model_state::order_for(const queue_ref& ref, const mess
   if (rules.grouping() != group_mode::fair) return takeable(ref, list, claims);
   // The model knows who may come, and not whose turn it is.
   messages left = list;
+  const group_limits_model limits_before = limits_of_groups[ref];
   for (const auto& m : real.items) {
     const auto may = takeable(ref, left, claims);
     const auto next = std::find_if(left.begin(), left.end(), [&](const entry& e) {
@@ -102,6 +104,7 @@ std::vector<place> queue_model_state::order_for(const queue_ref& ref, const mess
     out.push_back(m.place);
     const auto at = std::find_if(left.begin(), left.end(), [&](const entry& e) { return e.m.place == m.place; });
     if (at == left.end()) break;
+    limits_of_groups[ref].deliver(m.attributes.group);
     if (claims)
       at->m.hidden_until = real.now + duration{1}, at->m.claimed = true;
     else
@@ -112,6 +115,7 @@ std::vector<place> queue_model_state::order_for(const queue_ref& ref, const mess
   const std::uint64_t allowed = std::min<std::uint64_t>(what.limit, rate_allows(ref, real.now));
   if (real.items.size() < allowed && !bounded && !takeable(ref, left, claims).empty())
     wrong += "a take leaves something that it could have had\n";
+  limits_of_groups[ref] = limits_before;
   return out;
 }
 

@@ -145,6 +145,8 @@ target_result queue_model::job_rules::settle_one(turn& t, messages::iterator at,
     if (item.hidden_until == no_instant) return {errc::ok, item, settled_state::visible};
     return {errc::ok, item, settled_state::delayed, item.hidden_until - t.now()};
   };
+  if (report.outcome == release && report.after)
+    model.limits_of_groups[t.ref].release(item.attributes.group, *report.after);
   if (item.rerun_at != no_instant && report.guard.receipt) {
     rerun(t.ref, *at, t.now());
     return staying();

@@ -60,6 +60,7 @@ std::uint64_t queue_model_state::memory_bytes(const tenant_id& tenant) const {
   std::uint64_t count = 0;
   for (const auto& [ref, memory] : memories)
     count += ref.tenant == tenant ? memory.keys.size() + memory.producers.size() : 0;
+  for (const auto& [ref, groups] : limits_of_groups) count += ref.tenant == tenant ? groups.records() : 0;
   return count * 256;
 }
 

@@ -141,6 +141,7 @@ void queue_model::forget_tasks(instant now) {
 
 void queue_model::settle_queue(const queue_ref& ref, instant now) {
   const auto rule = rules_of(ref).dead_letter;
+  limits_of_groups[ref].advance(now);
   auto& list = queues[ref];
   messages away;
   const auto ended_in_time = [&](const message& m) { return version >= 7 && m.hidden_until < m.expires; };

@@ -37,6 +37,7 @@ void queue_model::settle(instant now) {
   floor_ = highest_;
   for (const auto& [ref, list] : before) settle_queue(ref, now);
   std::erase_if(queues, [](const auto& q) { return q.second.empty(); });
+  for (auto& [ref, groups] : limits_of_groups) groups.advance(now);
   forget_old(now);
   forget_tasks(now);
 }
@@ -106,6 +107,9 @@ answer queue_model_state::list(instant now, const queue_ref& ref, const list_mes
       const auto& filter = what.filter;
       if (!filter.not_sender.empty() && m.attributes.sender == filter.not_sender) continue;
       if (m.hidden_until != no_instant && (m.claimed ? filter.skips_claimed : filter.skips_delayed)) continue;
+      const bool delivers =
+          what.taking == take_action::claim || (what.taking == take_action::remove && !what.match_hidden);
+      if (delivers && limits_of_groups[ref].allowance(m.attributes.group) == 0) continue;
       if (what.match_hidden || (m.hidden_until == no_instant && (next || !in_line))) a.items.push_back(m);
     }
   if (a.items.size() > what.limit) {
@@ -120,6 +124,7 @@ answer queue_model_state::stats(instant now, const queue_ref& ref) const {
   stats_answer a;
   a.now = now;
   a.queue_exists = list != nullptr;
+  a.groups = limits_of_groups[ref].waits();
   a.summary.moving = moving(ref);
   a.summary.bytes = moving_bytes(ref);
   if (list) a.summary.oldest_created = list->front().m.created;
@@ -214,6 +219,7 @@ reply queue_model::configure(turn& t, const queue::configure& what, const settin
   }
   if (!forget) deleted_by_sqs.erase(t.ref);
   job_rules{*this}.change_rate(t, next.rules);
+  limits_of_groups[t.ref].configure(next.rules, t.now());
   const queue_rules before = out.value.rules;
   const std::uint64_t created = had ? kept->second.created : version >= 5 ? real.revision : 0;
   static_cast<void>(regroup(t.ref, out.value.rules, next.rules, true));

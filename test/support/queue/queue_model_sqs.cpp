@@ -150,6 +150,7 @@ void queue_model::sqs_rules::put_back(const leaving_one& refused, instant now) c
 reply queue_model::sqs_rules::purge(turn& t, const queue::purge& what) const {
   if (what.unless_configured && model.version >= 5 && model.settings.contains(t.ref)) return purge_reply{};
   if (what.forget_ids) t.memory.ids.clear();
+  model.limits_of_groups[t.ref].purge();
   for (auto& [key, one] : model.leaving) one.purged = one.purged || one.from == t.ref;
   if (!t.list.empty()) {
     model.regrouping.erase(t.ref);

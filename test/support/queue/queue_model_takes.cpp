@@ -83,11 +83,12 @@ void queue_model::take_matches(turn& t, const queue::take& what, const take_repl
   for (const place p : order_for(t.ref, t.list, what, real, out.lifo, wrong)) {
     const auto at = t.at(p);
     const bool live = at != t.list.end() && in_range(at->m) && (what.match_hidden || at->m.hidden_until == no_instant);
+    const bool waits = live && counts_as_take && limits_of_groups[t.ref].allowance(at->m.attributes.group) == 0;
     if (out.count == what.limit) {
       beyond = beyond || live || !what.only.empty();
       continue;
     }
-    if (!live) continue;
+    if (!live || waits) continue;
     if (from_line && !what.only.empty() && !may_take(t.ref, t.list, at->m)) continue;
     if (what.batching == group_batching::one_per_group && claims && rules.grouping() == group_mode::fifo &&
         !may_take(t.ref, t.list, at->m))
@@ -102,6 +103,7 @@ void queue_model::take_matches(turn& t, const queue::take& what, const take_repl
     }
     bytes += at->m.body.size;
     ++out.count;
+    if (counts_as_take) limits_of_groups[t.ref].deliver(at->m.attributes.group);
     const bool goes = act(*at);
     out.items.push_back(at->m);
     if (goes) t.list.erase(at);
@@ -137,7 +139,7 @@ take_reply queue_model::take(turn& t, const queue::take& what, const take_reply&
     out.problem = errc::dedupe_full;
     return out;
   }
-  if (version >= 6 && what.action == take_action::remove && !by_place && what.only.empty()) {
+  if (version >= 6 && what.action == take_action::remove && from_line && !what.below && what.only.empty()) {
     const auto& from = what.from;
     const auto last = from.after ? t.at(*from.after) : from.marker.empty() ? t.list.end() : t.find(from.marker);
     if (last != t.list.end() && (!from.after || !from.lifo || last->m.hidden_until == no_instant)) {

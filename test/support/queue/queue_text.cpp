@@ -10,12 +10,37 @@ namespace {
 using namespace queue;
 
 /// By number (queue::setting).
-constexpr const char* setting_names[] = {
-    "default_ttl",   "default_hide",      "max_ttl",    "max_body",     "max_messages",    "max_bytes",
-    "max_claimed",   "overflow",          "durability", "lifo",         "priorities",      "require_receipt",
-    "dedupe_window", "pause_insert",      "pause_take", "zone",         "labels",          "dead_letter",
-    "groups",        "max_group_claimed", "partitions", "retry_delay",  "retry_delay_max", "rate",
-    "rate_period",   "rate_burst",        "topic",      "expected_wait"};
+constexpr const char* setting_names[] = {"default_ttl",
+                                         "default_hide",
+                                         "max_ttl",
+                                         "max_body",
+                                         "max_messages",
+                                         "max_bytes",
+                                         "max_claimed",
+                                         "overflow",
+                                         "durability",
+                                         "lifo",
+                                         "priorities",
+                                         "require_receipt",
+                                         "dedupe_window",
+                                         "pause_insert",
+                                         "pause_take",
+                                         "zone",
+                                         "labels",
+                                         "dead_letter",
+                                         "groups",
+                                         "max_group_claimed",
+                                         "partitions",
+                                         "retry_delay",
+                                         "retry_delay_max",
+                                         "rate",
+                                         "rate_period",
+                                         "rate_burst",
+                                         "topic",
+                                         "expected_wait",
+                                         "release_holds_group",
+                                         "group_rate",
+                                         "group_rate_period"};
 constexpr const char* settled_state_names[] = {"", " deleted", " delayed", " visible", " dead"};
 
 std::string left(instant deadline, instant now) {
@@ -106,6 +131,8 @@ struct answer_writer {
         << " claimed " << s.claimed << (s.moving > 0 ? " moving " + std::to_string(s.moving) : std::string())
         << " bytes " << s.bytes << " oldest " << left(s.oldest_created, a.now) << " visible "
         << left(s.oldest_visible_since, a.now);
+    for (const auto& [reason, groups] : {std::pair{" held ", a.groups.held}, {" limited ", a.groups.limited}})
+      if (groups.count > 0) out << reason << groups.count << " for " << left(groups.first_until, a.now);
   }
   void operator()(const look_answer& a) const {
     out << "look " << (a.maybe ? "maybe" : "no") << (a.queue_exists ? "" : " gone");

@@ -3,6 +3,7 @@
 #include "cluster/queue/commands/moves/moving.hpp"
 #include "cluster/queue/commands/takes/attempts.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
+#include "cluster/queue/indexes/group_limits.hpp"
 #include "cluster/queue/types/back_off.hpp"
 
 namespace burrow::queue {
@@ -120,6 +121,9 @@ class claim_ending {
 
 errc apply_outcome(work& txn, queue_state& queue, held& loaded, const settle_target& report, target_result& result) {
   message& item = loaded.item();
+  // The delay is about the group, so it applies in full even if this job is replaced, or expires sooner.
+  if (report.outcome == job_outcome::release && report.after)
+    hold_group(txn, queue, item.attributes.group, *report.after);
   if (is_replaced(item) && report.guard.receipt) { // the outcome is that of the previous body
     if (report.outcome == job_outcome::done)
       note_finished(queue);

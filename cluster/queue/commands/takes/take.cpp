@@ -57,7 +57,7 @@ void take_in_order(taking& t, walk_request range) {
     if (!range.match_hidden && !t.has_room(nullptr)) break;
     auto h = messages.next();
     if (!t.w.ok()) return;
-    if (!h || t.discard(*h)) {
+    if (!h || t.must_wait(h->item().attributes.group) || t.discard(*h)) {
       if (!t.w.ok()) return;
       finished = !h && !messages.stopped();
       covered = messages.last_lowest();
@@ -101,7 +101,7 @@ void take_only(taking& t, const walk_request& range) {
     if (!t.w.ok()) return;
     bool matches = h && covers(range, h->item()) && !h->item().is_gone(t.w.now()) &&
                    (t.what.match_hidden || shows(t.q.record, h->item(), t.w.now())) && t.has_room(&h->item()) &&
-                   (!t.is_from_line() || may_be_taken(t.w, t.q, h->item()));
+                   (!t.is_from_line() || may_be_taken(t.w, t.q, h->item())) && !t.must_wait(h->item().attributes.group);
     if (matches && t.discard(*h)) matches = false;
     if (!t.w.ok()) return;
     if (matches && !t.fits(h->item())) {
@@ -137,6 +137,8 @@ void note_what_is_left(take_reply& out, const queue_record& queue, instant now) 
   const auto& rule = queue.rules.dead_letter;
   if (!out.items.empty()) out.max_claims = rule ? rule->max_claims : std::uint16_t{0};
   if (queue.rules.has_rate() && queue.takeable() > 0) out.rate_wait = rate_wait(queue, now);
+  if (queue.group_timers.has_waiting() && queue.takeable() == 0)
+    out.rate_wait = std::max(queue.group_timers.next_return(now) - now, duration{0});
   out.visible_left = queue.takeable() > 0 && out.rate_wait.count() == 0;
 }
 
@@ -199,6 +201,12 @@ bool breaks_group_order(const queue_record& queue, const take& what, bool lifo) 
   return mode != group_mode::none && (lifo || (what.match_hidden && mode == group_mode::fifo)) && is_claim(what);
 }
 
+/// Whether a hide or the wait of a group may have ended, and is not processed yet.
+bool has_due_returns(const queue_state& queue, instant now) {
+  const instant due = earlier(queue.record.group_due, queue.record.group_timers.next_return(now));
+  return queue.exists() && due != no_instant && due <= now;
+}
+
 take_reply take_now(work& w, queue_state& q, const take& what) {
   take_reply out;
   out.now = w.now();
@@ -220,6 +228,8 @@ take_reply take_now(work& w, queue_state& q, const take& what) {
   taking t{.w = w, .q = q, .what = what, .out = out};
   t.claims = is_claim(what);
   if (q.record.rules.has_rate() && counts_towards_rate(what)) t.allowed = rate_allowance(q.record, w.now());
+  t.obeys_group_limits =
+      (q.record.rules.has_group_rate() || q.record.group_timers.has_waiting()) && counts_towards_rate(what);
   t.named = is_named_claim(w, what);
   if (t.named && q.record.takeable() > 0 && !has_room_for_name(w, q, what.bounds)) {
     out.problem = errc::dedupe_full;
@@ -240,12 +250,12 @@ take_reply take_now(work& w, queue_state& q, const take& what) {
                            .to = to,
                            .below = what.below.value_or(place_end)};
   if (!what.only.empty()) take_only(t, range);
-  else if (q.exists() && from_line && !t.is_rest())
+  else if (q.exists() && from_line && (!t.is_rest() || t.obeys_group_limits)) // only the line omits groups that wait
     take_in_line(t);
   else if (q.exists()) take_in_order(t, range);
   // Its share did not reach the messages whose hide has run out. The next step starts at the same position.
-  const bool is_behind = q.exists() && q.record.group_due != no_instant && q.record.group_due <= w.now();
-  if (out.count == 0 && !out.more && is_behind && what.only.empty() && w.version() >= version_shares) {
+  if (out.count == 0 && !out.more && has_due_returns(q, w.now()) && what.only.empty() &&
+      w.version() >= version_shares) {
     out.more = true;
     out.last = {};
   }

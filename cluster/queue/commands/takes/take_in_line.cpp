@@ -228,7 +228,7 @@ class line_taker {
   }
   /// With whoever follows that place.
   void go_on(group_run r, place after) {
-    if (t_.out.count == limit_) return;
+    if (t_.out.count == limit_ || t_.must_wait(r.group)) return;
     if (r.at == r.ahead.size() && r.left > 0) {
       r.ahead = followers_of(t_.w, t_.q, r.group, after, r.left);
       r.at = 0;

@@ -9,6 +9,7 @@
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/commands/takes/named_claims.hpp"
 #include "cluster/queue/commands/walk.hpp"
+#include "cluster/queue/indexes/group_limits.hpp"
 #include "cluster/queue/indexes/groups.hpp"
 #include "cluster/queue/records/rate_limit.hpp"
 
@@ -25,12 +26,14 @@ struct taking {
   std::uint64_t bytes = 0;
   bool awaits_move = false; ///< the first message of a fifo group has left for another shard, and may come back
   std::uint64_t allowed = no_rate_limit; ///< by the queue's rate
+  bool obeys_group_limits = false;       ///< the queue has some, and they apply to this kind of take
 
   bool has_room(const message* m) const {
     if (out.count >= allowed) return false;
     // A claim that takes over a claimed message needs no more room than that one had.
     return !claims || (m != nullptr && m->claimed) || claims_left(q.record, what.fallback) > 0;
   }
+  bool must_wait(const std::string& group) const { return obeys_group_limits && is_group_waiting(w, q, group); }
   bool fits(const message& m) const {
     return what.bytes_max == 0 || out.items.empty() || bytes + m.body.size <= what.bytes_max;
   }
@@ -74,6 +77,7 @@ struct taking {
     } else if (const auto move = change_attributes(w, q, h, what.ttl, what.hide)) {
       out.moves.push_back(*move);
     }
+    if (obeys_group_limits) spend_group_rate(w, q, h.item().attributes.group);
     bytes += h.item().body.size;
     ++out.count;
     out.items.push_back(as_seen(q.record, std::move(h.item()), w.now()));
