@@ -314,6 +314,7 @@ groups:
           and queue:burrow_queue_consumed:max == 0
           and queue:burrow_queue_dead_letters:max == 0
           unless max by (cluster, account, queue) (burrow_queue_rate_wait_seconds)
+          unless max by (cluster, account, queue) (burrow_queue_worker_wait_seconds) < 60
           unless max by (cluster, account, queue) (burrow_queue_unattended)
           unless queue:burrow_queue_oldest_visible_age_seconds:max < queue:burrow_queue_expected_wait_seconds:max
         for: 15m
@@ -338,6 +339,7 @@ groups:
           and deriv(queue:burrow_queue_oldest_visible_age_seconds:max[10m]) > 0
           and queue:burrow_queue_consumed:max > 0
           and queue:burrow_queue_dead_letters:max == 0
+          unless max by (cluster, account, queue) (burrow_queue_worker_wait_seconds) < 60
         for: 15m
         labels: {severity: warning}
         annotations:

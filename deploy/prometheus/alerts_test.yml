@@ -335,6 +335,20 @@ tests:
       - {expr: *firing, eval_time: 30m, exp_samples: []}
       - {expr: *firing, eval_time: 37m, exp_samples: [{labels: '{alertname="BurrowQueueHasNoConsumer"}', value: 1}]}
 
+  - name: messages of held or limited groups raise no alert until they wait for workers
+    interval: 1m
+    input_series:
+      - {series: 'burrow_queue_messages{instance="n1", account="a", queue="q", state="visible"}', values: '3x80'}
+      - {series: 'burrow_queue_last_minute_messages{instance="n1", account="a", queue="q", event="claimed"}', values: '0x20 5x60'}
+      - {series: 'burrow_queue_dead_letters{instance="n1", account="a", queue="q"}', values: '0x80'}
+      - {series: 'burrow_queue_oldest_visible_age_seconds{instance="n1", account="a", queue="q"}', values: '0+60x80'}
+      - {series: 'burrow_queue_worker_wait_seconds{instance="n1", account="a", queue="q"}', values: '0x50 60+60x30'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 19m, exp_samples: []}
+      - {expr: *firing, eval_time: 50m, exp_samples: []}
+      - {expr: *firing, eval_time: 70m, exp_samples: [{labels: '{alertname="BurrowQueueFallingBehind"}', value: 1}]}
+
   - name: the partitions of a queue add up, and one that two nodes report counts once
     interval: 1m
     input_series:

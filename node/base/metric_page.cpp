@@ -33,6 +33,11 @@ constexpr scraped_metric scraped_metric_rows[] = {
     {"burrow_queue_expected_wait_seconds", "account, queue, partition", "The setting expected_wait, if it is set."},
     {"burrow_queue_rate_wait_seconds", "account, queue, partition",
      "Time until the rate of a queue allows the next take. Only while the rate is used up."},
+    {"burrow_queue_waiting_groups", "account, queue, partition, reason",
+     "Groups that are held by a release, or limited by group_rate. Only for queues with such a setting."},
+    {"burrow_queue_worker_wait_seconds", "account, queue, partition",
+     "For a queue that limits its groups: the age of the oldest visible message, counted from when workers last "
+     "took all that they could."},
     {"burrow_queue_discarded_messages_total", "account, queue, partition, source, subscription, reason",
      "Messages that a queue has discarded: expired, dropped, given_up, subscription_expired or subscription_deleted. "
      "The series starts with the first one, and remains while the queue is empty. "

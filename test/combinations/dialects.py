@@ -156,6 +156,9 @@ class Native(Client):
     def _report_failures(self, failed):
         """Every other message is rejected, or released if the queue has no dead-letter rule."""
         for claim in failed:
+            if self.options.postpones and claim.message.number % 3 == 0:
+                self._statuses('~settle', [claim], {'outcome': 'release', 'after': 1})
+                continue
             outcome = 'reject' if claim.message.number % 2 else 'retry'
             if self._statuses('~settle', [claim], {'outcome': outcome, 'error': 'it failed'}) == [409]:
                 self._statuses('~settle', [claim], {'outcome': 'release'})

@@ -88,6 +88,14 @@ def limit_amply(overflow):
     return enable
 
 
+def limit_groups(**settings: int) -> typing.Callable:
+    """The groups are fair, unless another feature decides."""
+    def enable(scenario: typing.Any) -> None:
+        is_decided = scenario.has('fifo_groups') or scenario.has('priorities')
+        scenario.configure(**settings, **({} if is_decided else {'groups': 'fair'}))
+    return enable
+
+
 def subscribe(scenario, source, **fields):
     """Returns the name of the delivery queue."""
     path = scenario.path('/~subscriptions', source)
@@ -222,6 +230,10 @@ FEATURES = [
     Feature('back_off', settings={'retry_delay': 1, 'retry_delay_max': 1}, shape=sometimes(0.1, is_faulty=True)),
     Feature('take_rate', settings={'rate': 400, 'rate_period': 2, 'rate_burst': 8}),
     Feature('outcomes', options={'settles': True}, shape=sometimes(0.1, is_faulty=True)),
+    Feature('group_rate', enable=limit_groups(group_rate=120, group_rate_period=2), shapes='group',
+            shape=sometimes(0.9, group=any_group)),
+    Feature('group_holds', needs=('outcomes',), options={'postpones': True}, enable=limit_groups(release_holds_group=True),
+            shapes='group', shape=sometimes(0.9, group=any_group)),
     Feature('pause', step=operations.pause),
 
     DEAD_LETTER_RULE,
@@ -278,6 +290,9 @@ ALTERNATIVES = ['fifo_groups fair_groups', 'reject drop_oldest', 'roles worker_r
 
 # Burrow refuses whichever of the two is enabled second. The test checks that.
 REFUSED = [f'{PARTITIONED} priorities|queue_subscription|webhook', 'fifo_groups|fair_groups priorities']
+
+# These get 503 until the upgrade is finalized, which test/node/upgrade_from_test.py checks.
+NOT_RELEASED = ['unfinalized_upgrade group_rate|group_holds']
 
 # Known to be broken. Delete a row when its fault is fixed.
 LEFT_OUT: dict[str, str] = {}

@@ -25,6 +25,7 @@ class Options:
     separate_roles: bool = False
     worker_role: bool = False  # senders and workers have it
     settles: bool = False  # native workers report outcomes
+    postpones: bool = False  # and release some failed jobs with a delay
     due_times: bool = False  # native senders give a delay as `at`
     if_claimed: str = None
     queue_patterns: tuple = ()

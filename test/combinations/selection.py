@@ -2,7 +2,7 @@
 import itertools
 import random
 
-from .features import ALTERNATIVES, BY_NAME, LEFT_OUT, REFUSED
+from .features import ALTERNATIVES, BY_NAME, LEFT_OUT, NOT_RELEASED, REFUSED
 
 FEATURES_PER_SEED, SEEDS_CONSIDERED = 11, 1500
 
@@ -11,7 +11,7 @@ def expand(rows):
     return [names for row in rows for names in itertools.product(*(word.split('|') for word in row.split()))]
 
 
-EXCLUDED = [frozenset(names) for names in expand([*ALTERNATIVES, *REFUSED, *LEFT_OUT])]
+EXCLUDED = [frozenset(names) for names in expand([*ALTERNATIVES, *REFUSED, *NOT_RELEASED, *LEFT_OUT])]
 
 
 def with_needs(names):

@@ -92,6 +92,13 @@ def exports_pauses(c: Cluster) -> bool:
     return 'create_paused' in done.stdout
 
 
+def limit_groups(c: Cluster, name: str) -> set[tuple[int, bool]]:
+    """The distinct outcomes of settings that need version 9. Some of the queues have their leader on each node."""
+    responses = [c[0].client().call('PATCH', f'/v1.0/limited{n}/{name}/~settings', {'groups': 'fair', **setting})
+                 for n in range(8) for setting in ({'group_rate': 5}, {'group_rate_period': 5}, {'release_holds_group': True})]
+    return {(response.status, 'upgrade_pending' in response.json()) for response in responses}
+
+
 def use_version(c: Cluster, version: int, name: str) -> None:
     use_version_5(c, name)
     if version >= 6:
@@ -214,6 +221,7 @@ def upgrade(c: Cluster, release: str, name: str) -> None:
     refused = cli(c[0], 'upgrade', 'finalize', '--yes')
     checks.check('finalize names an old node', refused.returncode == 5 and f'n2 runs {release}' in refused.stderr, refused)
     use_version(c, old_version, name + '-mixed')
+    checks.equal('limits of groups are refused with the reason', limit_groups(c, name), {(503, True)})
     if old_version < 7:
         checks.equal('version 7 is refused with the reason', put_monthly_schedules(c, name), {(503, True)})
     if old_version < 6:
@@ -221,6 +229,7 @@ def upgrade(c: Cluster, release: str, name: str) -> None:
     replace(c, c[1], BINARY)
     replace(c, c[2], BINARY)
     use_version(c, old_version, name + '-pending')
+    checks.equal('limits of groups wait for the finalization', limit_groups(c, name), {(503, True)})
     repeated = c[0].admin_client().call('POST', '/admin/v1/upgrade', {'version': old_version})
     checks.check('repeating the last finalization succeeds', repeated.status == 200, repeated.body)
     state = c[0].ask('/admin/v1/upgrade')
@@ -250,6 +259,7 @@ def main(release: str, old_program: str) -> int:
         checks.check('every shard has switched', all(old_version not in machines(m) and NEW_VERSION in machines(m)
                                                      for m in c.members))
         use_version(c, NEW_VERSION, 'new')
+        checks.equal('limits of groups are accepted', limit_groups(c, 'new'), {(200, False)})
         if old_version >= 6:
             runs = len(stored(c[0].http, 'old-n1', 'reports', 'body'))
             c.wait(lambda: len(stored(c[0].http, 'old-n1', 'reports', 'body')) > runs, 60, 'a run of an old schedule')

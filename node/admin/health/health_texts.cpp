@@ -220,10 +220,20 @@ health_text explain_unknown(health_state state, const survey& all, const surveye
   return {"unknown", "The queue has not been examined recently.", "Examine it now: " + command_for("show", queue)};
 }
 
+std::string waiting_groups_sentence(const queue::waiting_groups& groups, std::string_view reason) {
+  if (groups.count == 1) return fmt::format("1 group is {} until {}.", reason, at_text(groups.first_until));
+  return fmt::format("{} groups are {}, the first until {}.", human_count(groups.count), reason,
+                     at_text(groups.first_until));
+}
+
 health_text explain_ok(health_state state, const surveyed_queue& queue) {
   switch (state) {
   case health_state::unattended: return {"no worker expected", "The queue is marked as having no worker."};
   case health_state::rate_limited: return {"rate limited", "The queue's rate limits its workers."};
+  case health_state::groups_held:
+    return {"groups held", waiting_groups_sentence(queue.stats.groups.held, "held by a release")};
+  case health_state::groups_limited:
+    return {"groups limited", waiting_groups_sentence(queue.stats.groups.limited, "limited by group_rate")};
   case health_state::blocked: return {"blocked", "All visible messages wait for earlier messages of their groups."};
   case health_state::working:
     return {"working", queue.is_topic() ? "Messages are being published." : "Messages are being processed."};

@@ -48,7 +48,7 @@ bool has_workers(const surveyed_queue& queue) {
 bool is_overdue(const surveyed_queue& queue, instant now) {
   const auto& summary = queue.summary();
   return summary.visible > summary.blocked && summary.rate_due <= now &&
-         queue.waited(now) >= queue.settings.expected_wait.value_or(idle_queue_age);
+         queue.waited_for_workers(now) >= queue.settings.expected_wait.value_or(idle_queue_age);
 }
 
 /// The setbacks since a job last finished, if they say anything about the workers. A busy queue has some between any
@@ -74,8 +74,9 @@ bool jobs_keep_failing(const surveyed_queue& queue, instant now) {
 }
 
 /// A single job may be waiting for something. But a worker with one slot gets the same job each time, while others
-/// wait.
+/// wait. Releases that hold their groups are intended, and have a state of their own.
 bool jobs_are_handed_back(const surveyed_queue& queue, instant now) {
+  if (queue.stats.groups.held.count > 0) return false;
   const auto setbacks = lasting_setbacks(queue);
   const bool runs_long_jobs = queue.summary().claimed > 0 && queue.stats.last_minute.claimed == 0;
   return setbacks.released_for >= handed_back_after && !runs_long_jobs &&
@@ -111,7 +112,7 @@ void add_backlog_states(queue_health& health, const surveyed_queue& queue, insta
        {health_state::stalled, health_state::no_workers, health_state::checking, health_state::handed_back})
     if (health.has(cause)) return;
 
-  const duration waited = queue.waited(now);
+  const duration waited = queue.waited_for_workers(now);
   const bool is_at_claim_limit = settings.max_claimed > 0 && summary.claimed >= settings.max_claimed;
   const bool has_grown = queue.rise() >= static_cast<double>(growth_in_60_s);
   health.add_if(is_at_claim_limit && is_overdue(queue, now), health_state::claim_limit);
@@ -125,6 +126,8 @@ void add_ordinary_states(queue_health& health, const surveyed_queue& queue, inst
                          0;
   health.add_if(queue.settings.is_unattended, health_state::unattended);
   health.add_if(queue.summary().visible > 0 && queue.summary().rate_due > now, health_state::rate_limited);
+  health.add_if(queue.stats.groups.held.count > 0 && queue.messages() > 0, health_state::groups_held);
+  health.add_if(queue.stats.groups.limited.count > 0 && queue.summary().blocked > 0, health_state::groups_limited);
   health.add_if(queue.summary().visible > 0 && queue.summary().blocked == queue.summary().visible,
                 health_state::blocked);
   health.add_if(is_in_use, health_state::working);
@@ -213,6 +216,8 @@ std::string_view health_name(health_state state) {
                                                                  "unknown",
                                                                  "unattended",
                                                                  "rate_limited",
+                                                                 "groups_held",
+                                                                 "groups_limited",
                                                                  "blocked",
                                                                  "working",
                                                                  "waiting",

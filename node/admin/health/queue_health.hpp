@@ -53,6 +53,8 @@ enum class health_state : std::uint8_t {
   // ok
   unattended,
   rate_limited,
+  groups_held,
+  groups_limited,
   blocked,
   working,
   waiting,

@@ -41,6 +41,22 @@ std::size_t selected_bytes(const queue::message& message) {
   return id.size() + static_cast<std::size_t>(escapes) + queue::stamp_digits + punctuation;
 }
 
+/// Returns when the hold and the rate of the message's group allow a delivery; no_instant = now.
+result<instant> add_group_waits(json& reasons, const message_scanner& scanner, const found_message& found,
+                                const queue::queue_rules& rules) {
+  if (!rules.limits_groups() || found.message.claimed) return no_instant;
+  const auto stored = scanner.shards.read_one<queue::message_answer>(
+      found.holder.query(found.partition, queue::get_message{found.message.shown_id()}));
+  if (!stored) return errc::not_leader;
+  const auto [held_until, limited_until] = stored->group;
+  if (held_until != no_instant) reasons.push_back(reason_json("group_held", at_text(held_until)));
+  if (limited_until != no_instant) {
+    reasons.push_back(reason_json("group_rate", at_text(limited_until), rules.group_rate.value_or(0)));
+    reasons.back()["period"] = rules.group_rate_period_s.value_or(1);
+  }
+  return std::max(held_until, limited_until);
+}
+
 } // namespace
 
 json inspected_message_json(const queue::message& m, instant now) {
@@ -289,6 +305,8 @@ result<json> message_views::explain_wait(const found_message& found, std::uint64
     reasons.push_back(reason_json("backoff", time_or_null(m.hidden_until), m.claims));
   if (m.rerun_at > found.now) reasons.push_back(reason_json("delayed", at_text(m.rerun_at)));
   instant due = state == "visible" ? no_instant : std::max(m.hidden_until, m.rerun_at);
+  const auto group_due = add_group_waits(reasons, scanner_, found, rules);
+  if (!group_due) return group_due.error();
   if (rules.pause_take.value_or(false)) reasons.push_back(reason_json("taking_paused"));
   const auto most = rules.max_claimed.value_or(claimed_max);
   if (most > 0 && status->claimed >= most) reasons.push_back(reason_json("claimed_max", {}, most));
@@ -298,7 +316,7 @@ result<json> message_views::explain_wait(const found_message& found, std::uint64
     reasons.push_back(reason_json("rate", at_text(rate_allows_at), rules.rate.value_or(0)));
     reasons.back()["period"] = rules.rate_period_s.value_or(1);
   }
-  if (status->minute.claimed + status->minute.deleted == 0 && !waits_for_rate)
+  if (status->minute.claimed + status->minute.deleted == 0 && !waits_for_rate && *group_due == no_instant)
     reasons.push_back(reason_json("nobody_takes"));
   bool exact = true;
   if (state == "visible") {
@@ -314,7 +332,7 @@ result<json> message_views::explain_wait(const found_message& found, std::uint64
     if (before->count > 0) reasons.push_back(reason_json("others_first", {}, before->count));
     if (!before->turns.empty()) reasons.push_back(reason_json("group_turns", {}, before->turns.size()));
   }
-  if (m.is_gone(due)) reasons.push_back(reason_json("expires_first", time_or_null(m.expires)));
+  if (m.is_gone(std::max(due, *group_due))) reasons.push_back(reason_json("expires_first", time_or_null(m.expires)));
   json explanation{{"state", state},
                    {"reasons", std::move(reasons)},
                    {"exact", exact},

@@ -54,6 +54,12 @@ void add_queue_series(metric_page& page, const surveyed_queue& record, instant n
   }
   if (summary.rate_due > now)
     page.add("burrow_queue_rate_wait_seconds", seconds_from(now, summary.rate_due), {account, name, partition});
+  if (const auto& groups = record.stats.groups; groups.backlog_since) {
+    page.add("burrow_queue_waiting_groups", groups.held.count, {account, name, partition, "held"});
+    page.add("burrow_queue_waiting_groups", groups.limited.count, {account, name, partition, "limited"});
+    page.add("burrow_queue_worker_wait_seconds", std::chrono::duration<double>(record.waited_for_workers(now)).count(),
+             {account, name, partition});
+  }
 }
 
 /// `alone` has only the time. A dead-letter queue or a delivery queue reports its own state, perhaps on another node.

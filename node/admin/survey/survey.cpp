@@ -34,6 +34,12 @@ duration surveyed_queue::waited(instant now) const {
   return stats.summary.visible == 0 || since == no_instant || since > now ? duration{0} : now - since;
 }
 
+duration surveyed_queue::waited_for_workers(instant now) const {
+  const auto& since = stats.groups.backlog_since;
+  if (!since) return waited(now);
+  return *since == no_instant ? duration{0} : std::clamp(now - *since, duration{0}, waited(now));
+}
+
 double surveyed_queue::rise() const {
   const auto& minute = stats.last_minute;
   const auto removed = minute.deleted + minute.expired + minute.dead;

@@ -65,11 +65,13 @@ struct surveyed_queue {
   }
   [[nodiscard]] bool is_topic() const { return stats.summary.topic.has_value(); }
   [[nodiscard]] bool is_partitioned() const { return stats.summary.partitions > 1; }
-  [[nodiscard]] bool is_active() const { return stats.last_minute != queue::activity{}; }
+  [[nodiscard]] bool is_active() const { return stats.last_minute != queue::activity{} || stats.groups.any(); }
   /// Whether only its counts of discarded messages are left, so that it does not count as a queue.
   [[nodiscard]] bool is_gone() const;
   /// For how long its oldest visible message has been visible.
   [[nodiscard]] duration waited(instant now) const;
+  /// The same, without the time that the holds and rates of groups account for.
+  [[nodiscard]] duration waited_for_workers(instant now) const;
   /// By how many messages it has grown in the last minute.
   [[nodiscard]] double rise() const;
 };

@@ -201,6 +201,13 @@ const std::vector<queue_situation> queue_situations{
     {"steady work with partitions", 0, work_on_partitions, {{0, 420, "ok"}}, [](auto& rules) { rules.partitions = 2; }},
     {"steady work with fifo", 0, steady_work, {{0, 420, "ok"}},
      [](auto& rules) { rules.groups = queue::group_mode::fifo; }},
+    {"every group is held again and again", 20, [](auto& jobs) { jobs.work(4, job_outcome::release, 100); },
+     {{0, 420, "groups_held", "2 groups are held"}},
+     [](auto& rules) { rules.groups = queue::group_mode::fair; rules.release_holds_group = true; }},
+    {"groups are limited, and then the workers stop", 20, [](auto& jobs) { if (jobs.time <= 400) jobs.work(4); },
+     {{0, 490, "groups_limited", "until"}, {500, 550, "ok"}, {590, 620, "no_workers"}},
+     [](auto& rules) { rules.groups = queue::group_mode::fifo; rules.group_rate = 1;
+                       rules.group_rate_period_s = 100; }},
     {"jobs of ten minutes", 0, run_for_ten_minutes, {{0, 1300, "ok"}}},
     {"long jobs during two deployments", 5, redeploy_twice, {{0, 190, "ok"}, {270, 420, "ok"}}},
     {"extended visibility", 5, keep_extending},

@@ -125,8 +125,20 @@ void warn_of_idle_settings(http_response& response, const queue::configure& chan
     if ((change.to.named & (bit_of(idle) | bit_of(cause))) != 0)
       add_warning(response, warning_code::setting_without_effect, text);
   };
-  if (rules.max_group_claimed.value_or(0) > 0 && rules.grouping() == queue::group_mode::none)
-    warn(setting::max_group_claimed, setting::groups, "max_group_claimed has no effect while groups is none.");
+  const auto needs_groups = [&](setting idle, bool is_on) {
+    const std::string name(queue::setting_rows.at(queue::row_index(idle)).name);
+    if (is_on && rules.grouping() == queue::group_mode::none)
+      warn(idle, setting::groups, name + " has no effect while groups is none.");
+  };
+  needs_groups(setting::max_group_claimed, rules.max_group_claimed.value_or(0) > 0);
+  needs_groups(setting::group_rate, rules.group_rate.value_or(0) > 0);
+  needs_groups(setting::release_holds_group, rules.release_holds_group.value_or(false));
+  if (rules.limits_groups() && rules.is_topic())
+    warn(rules.has_group_rate() ? setting::group_rate : setting::release_holds_group, setting::topic,
+         "A topic neither holds nor limits groups. Set that on the subscribed queues.");
+  if (rules.group_rate_period_s.value_or(1) > 1 && rules.group_rate.value_or(0) == 0)
+    warn(setting::group_rate_period, setting::group_rate_period,
+         "group_rate_period has no effect without a group_rate.");
   if (rules.rate_burst.value_or(1) > 1 && !rules.has_rate())
     warn(setting::rate_burst, setting::rate_burst, "rate_burst has no effect without a rate.");
   if (rules.rate_period_s.value_or(1) > 1 && !rules.has_rate())

@@ -52,6 +52,14 @@ void write_stat_discards(json_writer& json, const queue::queue_summary& summary,
   json.member("oldest_ttl", null_unless(!summary.next_expiry.empty(), seconds_left(summary.next_expiry.expires, now)));
 }
 
+void write_waiting_groups(json_writer& json, json_name name, const queue::waiting_groups& groups) {
+  if (groups.count == 0) return;
+  json.begin_object(name);
+  json.member("count", groups.count);
+  json.member("first_until", groups.first_until);
+  json.end_object();
+}
+
 void write_topic_stats(json_writer& json, const queue::topic_counts& counts) {
   json.begin_object("topic");
   json.member("published", counts.published);
@@ -84,6 +92,8 @@ std::string stats_json(const queue::stats_answer& stats, const operation_result&
   write_stat_ages(json, stats.summary, stats.now);
   write_stat_rates(json, stats.last_minute);
   if (stats.summary.rate_due > stats.now) json.member("rate_due", stats.summary.rate_due);
+  write_waiting_groups(json, "held_groups", stats.groups.held);
+  write_waiting_groups(json, "limited_groups", stats.groups.limited);
   write_stat_discards(json, stats.summary, stats.now);
   if (stats.summary.topic) write_topic_stats(json, *stats.summary.topic);
   json.member("leader_zone", outcome.zone.empty() ? own_zone : outcome.zone);

@@ -5,6 +5,7 @@
 #include "actors/text/timestamp.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 #include "node/base/text.hpp"
+#include "node/cli/client/unstored_defaults.hpp"
 #include "node/cli/commands/definitions/creation_pauses.hpp"
 #include "node/cli/commands/definitions/definitions.hpp"
 #include "node/cli/commands/definitions/kept_settings.hpp"
@@ -31,12 +32,11 @@ value_by_path set_values(const apply_json& object) {
   value_by_path out;
   const auto flat = object.flatten();
   for (const auto& leaf : flat.items()) {
-    // The flags within `paused` and `dead_letter` default to false, and one partition is stored as none.
+    // The flags within `paused` and `dead_letter` default to false.
     const bool is_unset_flag = leaf.value() == false && std::ranges::count(leaf.key(), '/') == 2;
-    const bool is_stored_as_none =
-        (leaf.key() == "/partitions" && leaf.value() == 1) || (leaf.key() == "/topic" && leaf.value() == false);
-    if (leaf.value().is_null() || is_unset_flag || is_stored_as_none) continue;
+    if (leaf.value().is_null() || is_unset_flag) continue;
     auto path = leaf.key().substr(1);
+    if (is_unstored_default(path, leaf.value())) continue;
     std::ranges::replace(path, '/', '.');
     out.emplace(std::move(path), leaf.value().dump());
   }

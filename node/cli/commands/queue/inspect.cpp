@@ -80,6 +80,11 @@ std::string reason_text(const cli_json& r, const cli_json& page) {
   if (reason == "rate")
     return fmt::format("the queue's rate of {} per {} s is used up; the next message is due at {}", count,
                        count_in(r, "period"), until);
+  if (reason == "group_held")
+    return fmt::format("its group is held until {}, because a job was released with a delay", until);
+  if (reason == "group_rate")
+    return fmt::format("its group is limited until {}, by the group_rate of {} per {} s", until, count,
+                       count_in(r, "period"));
   if (reason == "expires_first") return fmt::format("it will expire at {}, before it is due", until);
   if (reason == "taking_paused")
     return "taking is paused; resume it with: burrow queue settings QUEUE paused.take=false";

@@ -1,3 +1,4 @@
+#include "node/cli/client/unstored_defaults.hpp"
 #include "node/cli/commands/queue/lifecycle.hpp"
 
 #include "cluster/queue/types/queue_limits.hpp"
@@ -58,6 +59,7 @@ bool store_first_settings(cli_client& client, const named_queue& target, const c
 std::string first_other_setting(const cli_json& wanted, const cli_json& stored, const std::string& parent = {}) {
   for (const auto& field : wanted.items()) {
     const auto current = stored.contains(field.key()) ? stored.at(field.key()) : cli_json();
+    if (current.is_null() && is_unstored_default(parent + field.key(), field.value())) continue;
     if (field.value().is_object()) {
       if (auto inner = first_other_setting(field.value(), current, field.key() + '.'); !inner.empty()) return inner;
     } else if (!field.value().is_null() && field.value() != current) {

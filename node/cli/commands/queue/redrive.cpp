@@ -278,8 +278,11 @@ int retry_waiting_jobs(const cli_context& context) {
   const auto stats = read_stats(client, context.target);
   client.send("POST", path + "/~retry");
   const auto delayed = count_in(stats, "delayed");
-  if (print_json_list(context, cli_json{{"queue", context.words[0]}, {"delayed", delayed}}) || context.quiet)
-    return exit_done;
+  const auto held = count_in(stats.value("held_groups", cli_json::object()), "count");
+  cli_json report{{"queue", context.words[0]}, {"delayed", delayed}};
+  if (held > 0) report["held_groups"] = held;
+  if (print_json_list(context, report) || context.quiet) return exit_done;
+  if (held > 0) fmt::print("ending the hold of {}\n", human_count(held, "group"));
   if (delayed == 0)
     fmt::print("no job of {} waits for a retry\n", one_line(context.words[0], 511));
   else
@@ -302,7 +305,8 @@ std::vector<cli_command> redrive_commands() {
        "--rate 50\n  burrow queue redrive demo/jobs-dead --from jobs --reason max_claims --dry-run\n",
        redrive_flags, arg::list(arg::queue), redrive},
       {"queue retry", "burrow queue retry ACCOUNT/QUEUE",
-       "Make the jobs that wait in back-off visible now. Running jobs and other delayed messages stay as they are.",
+       "Make the jobs that wait in back-off visible now, and end the holds of groups. Running jobs and other delayed "
+       "messages stay as they are.",
        "  burrow queue retry demo/jobs\n", no_flags, arg::list(arg::queue), retry_waiting_jobs},
       {"queue tasks", "burrow queue tasks ACCOUNT/QUEUE", "List the last 50 redrives of a queue, newest first.",
        "  burrow queue tasks demo/jobs-dead\n  burrow queue tasks demo/jobs-dead --output json\n", no_flags,

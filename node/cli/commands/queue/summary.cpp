@@ -48,7 +48,14 @@ summary_lines backlog_summary(const cli_json& stats) {
     lines.push_back("the oldest visible message has waited " + duration_in(stats, "oldest_visible_age"));
   if (count_in(stats, "oldest_ttl") > 0)
     lines.push_back("the oldest message expires in " + duration_in(stats, "oldest_ttl"));
-  if (count_in(stats, "blocked") > 0) lines.push_back(count("blocked") + " blocked by earlier messages of their group");
+  const bool groups_wait = stats.contains("held_groups") || stats.contains("limited_groups");
+  if (count_in(stats, "blocked") > 0)
+    lines.push_back(count("blocked") +
+                    (groups_wait ? " blocked by their group" : " blocked by earlier messages of their group"));
+  for (const std::string reason : {"held", "limited"})
+    if (const auto groups = stats.find(reason + "_groups"); groups != stats.end())
+      lines.push_back(fmt::format("{} {}, the first until {}", human_count(count_in(*groups, "count"), "group"), reason,
+                                  text_of(*groups, "first_until")));
   if (count_in(stats, "moving") > 0) lines.push_back(count("moving") + " moving to another queue");
   return lines;
 }
@@ -93,6 +100,10 @@ summary_lines rule_summary(const optional_read& stored) {
   if (has("rate"))
     lines.push_back(
         fmt::format("at most {} taken per {}", number_of(rules, "rate"), duration_in(rules, "rate_period")));
+  if (has("group_rate"))
+    lines.push_back(fmt::format("at most {} of each group taken per {}", number_of(rules, "group_rate"),
+                                has("group_rate_period") ? duration_in(rules, "group_rate_period") : "second"));
+  if (rules.value("release_holds_group", false)) lines.emplace_back("a release with a delay holds its group");
   if (has("retry_delay"))
     lines.push_back(fmt::format("retries back off from {} to {}", duration_in(rules, "retry_delay"),
                                 duration_in(rules, "retry_delay_max")));

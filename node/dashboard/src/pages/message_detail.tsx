@@ -35,6 +35,10 @@ function reasons({ reasons: all, exact, taken_per_second: pace }: api.Why): stri
     nobody_takes: () => "No worker has taken a message from this queue in the last minute.",
     group_claimed: r => `This message is behind ${r.message} in its group, which is claimed until ${until(r.until)}.`,
     group_delayed: r => `This message is behind ${r.message} in its group, which is delayed until ${until(r.until)}.`,
+    group_held: r => `This message's group is held until ${until(r.until)}, because a job was released with a delay.`,
+    group_rate: r =>
+      `This message's group has used its rate of ${many(r.count!, "message")} per ${age(r.period!, true)}. ` +
+      `Its next message is due ${when(r.until!)}.`,
     group_turns: r => `This message's group is served in turn with ${many(r.count!, "other group")}.`,
     others_first: r =>
       `${exact ? "" : "At least "}${many(r.count!, "message")} ${r.count === 1 ? "is" : "are"} ahead of this one` +
