@@ -9,7 +9,7 @@ from support.burrow_node import Checks
 from combinations import progress, runner, selection
 from combinations.features import BY_NAME
 
-# Seeds with the features that they drew, so that a new feature changes none of them. Each fails on 0.2.0.
+# Seeds with the features that they drew, so that a new feature changes none of them. All but 3 fail on 0.2.0.
 QUICK = {
     1: 'pipelining idempotency_keys delays large_bodies dead_letters redrive webhook long_delays purge recreate '
        'tenant_delete',

@@ -120,8 +120,8 @@ class opened_group {
   void update_waiting() {
     const bool waits = record.limits.is_waiting();
     if (mode_ == group_mode::fair) return waits ? leave_line() : join_line();
-    const auto next = record.next == place{} ? std::nullopt : read(txn_, queue_, record.next);
-    if (!next || !is_shown(next->item())) return;
+    const auto oldest = record.next == place{} ? std::nullopt : read(txn_, queue_, record.next);
+    if (!oldest || !is_shown(oldest->item())) return;
     behind_ = waits ? behind_ + 1 : behind_ - 1;
     return waits ? erase_fifo_key() : put_fifo_key();
   }
