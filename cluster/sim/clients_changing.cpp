@@ -34,7 +34,7 @@ queue::configure draw_settings(random& chance, bool with_jobs) {
   what.action = chance.chance(500) ? queue::configure_action::merge : queue::configure_action::replace;
   auto& values = what.to.values;
   queue::each_rule([&]<class T>(setting which, std::optional<T> queue::queue_rules::*member) {
-    if (which == setting::partitions) return; // needs a router, and has a world of its own
+    if (which == setting::partitions) return;    // needs a router, and has a world of its own
     if (which >= setting::expected_wait) return; // drawing these would change the runs of recorded seeds
     if (which >= setting::retry_delay && !with_jobs) return;
     if (!chance.chance(which == setting::groups ? 700 : 150)) return;

@@ -288,7 +288,8 @@ answer list(work& w, const list_leaving& what) {
   const move_number from{what.after.life, what.after.number + 1};
   const auto page = w.state().scan({.from = key::leaving(what.to, from),
                                     .to = key::leaving(what.to, {~std::uint64_t{0}, ~std::uint64_t{0}}),
-                                    .order = direction::ascending, .items_max = std::max<std::size_t>(what.limit, 1)});
+                                    .order = direction::ascending,
+                                    .items_max = std::max<std::size_t>(what.limit, 1)});
   if (!w.ok()) return a;
   std::uint64_t bytes = 0;
   a.more = !page.complete;
@@ -343,8 +344,8 @@ answer list(work& w, const list_queues& what) {
   to.back() = static_cast<char>(to.back() + 1);
   const std::size_t limit = std::max<std::size_t>(what.limit, 1);
   for (bool complete = false; !complete;) {
-    const auto page = w.state().scan({.from = from, .to = to, .order = direction::ascending,
-                                      .items_max = std::min<std::size_t>(limit + 1, 256)});
+    const auto page = w.state().scan(
+        {.from = from, .to = to, .order = direction::ascending, .items_max = std::min<std::size_t>(limit + 1, 256)});
     if (!w.ok()) return a;
     for (const auto& [key, bytes] : page.items) {
       from = key + '\0';
@@ -374,7 +375,8 @@ answer list(work& w, const list_tenants& what) {
   if (!what.after.empty()) from = std::max(from, key::tenant(what.after) + '\0');
   const std::size_t limit = std::max<std::size_t>(what.limit, 1);
   for (bool complete = false; !complete && w.ok();) {
-    const auto page = w.state().scan({.from = from, .to = key::family_end(key::tenant_family),
+    const auto page = w.state().scan({.from = from,
+                                      .to = key::family_end(key::tenant_family),
                                       .order = direction::ascending,
                                       .items_max = std::min<std::size_t>(limit + 1, 256)});
     for (const auto& [key, bytes] : page.items) {

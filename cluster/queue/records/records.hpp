@@ -66,14 +66,14 @@ struct shard_dates {
 struct shard_record {
   instant due;
   std::uint64_t sweeps = 0;
-  std::uint64_t life = 1;   ///< in which moves are numbered (begin_life)
-  std::uint64_t moving = 0; ///< messages that leave for other shards
-  std::uint64_t lines = 0;  ///< queues with messages in line to move
-  bool line_moves = false;  ///< some in line may find room, or need not move any more
-  queue_number turn{};      ///< the queue whose line comes first
-  std::uint64_t steps = 0;  ///< tasks with a next step
-  std::uint64_t ended = 0;  ///< tasks that are to be forgotten one day
-  instant gateways_due{};   ///< when to look for silent gateways whose replies are kept; none = there are none
+  std::uint64_t life = 1;     ///< in which moves are numbered (begin_life)
+  std::uint64_t moving = 0;   ///< messages that leave for other shards
+  std::uint64_t lines = 0;    ///< queues with messages in line to move
+  bool line_moves = false;    ///< some in line may find room, or need not move any more
+  queue_number turn{};        ///< the queue whose line comes first
+  std::uint64_t steps = 0;    ///< tasks with a next step
+  std::uint64_t ended = 0;    ///< tasks that are to be forgotten one day
+  instant gateways_due{};     ///< when to look for silent gateways whose replies are kept; none = there are none
   bool gateways_lost = false; ///< the record of one is gone, though it may come again
   std::uint16_t version = version_first; ///< of the machine, in force
   std::uint64_t regrouping = 0; ///< queues whose messages are indexed anew; later versions than the first have some
@@ -87,10 +87,10 @@ struct shard_record {
 /// What moves have to do with a queue.
 struct queue_moves {
   std::uint64_t moving = 0, moving_bytes = 0; ///< leave for other shards: no messages of the queue, but bytes of it
-  std::uint64_t lined = 0;    ///< messages that are in line to leave; hidden, and counted as such
-  std::uint64_t lettered = 0; ///< messages that came from another queue
-  std::uint64_t tasks = 0;    ///< redrives that are remembered
-  std::uint64_t task = 0;     ///< the one that runs; 0 = none
+  std::uint64_t lined = 0;                    ///< messages that are in line to leave; hidden, and counted as such
+  std::uint64_t lettered = 0;                 ///< messages that came from another queue
+  std::uint64_t tasks = 0;                    ///< redrives that are remembered
+  std::uint64_t task = 0;                     ///< the one that runs; 0 = none
   bool operator==(const queue_moves&) const = default;
 };
 
@@ -267,15 +267,15 @@ struct queue_record {
   place first;                ///< no message lies below
   place head;
   place tail = place_end;
-  instant ttl_last;           ///< expiry of the last message in ttl order; none = nothing is in order
-  instant ttl_due;            ///< expiry of the first one in order, or earlier; none = no such message
-  place ttl_from;             ///< no message in ttl order lies below
-  instant group_due;          ///< earliest deadline with a key of its own, or earlier
-  instant registered;         ///< the deadline under which the shard knows this queue (0x12)
-  std::uint64_t raised = 0;   ///< messages of a priority above the lowest
-  std::uint64_t raised_ready = 0; ///< of these, visible ones; `ready` counts them too
+  instant ttl_last;                    ///< expiry of the last message in ttl order; none = nothing is in order
+  instant ttl_due;                     ///< expiry of the first one in order, or earlier; none = no such message
+  place ttl_from;                      ///< no message in ttl order lies below
+  instant group_due;                   ///< earliest deadline with a key of its own, or earlier
+  instant registered;                  ///< the deadline under which the shard knows this queue (0x12)
+  std::uint64_t raised = 0;            ///< messages of a priority above the lowest
+  std::uint64_t raised_ready = 0;      ///< of these, visible ones; `ready` counts them too
   std::uint64_t settings_revision = 0; ///< 0 = no settings; never repeats in the shard
-  queue_rules rules;          ///< what of the settings requests on messages go by
+  queue_rules rules;                   ///< what of the settings requests on messages go by
   queue_moves moves;
   queue_surcharge surcharge;
   queue_groups groups;

@@ -23,7 +23,7 @@ struct list_messages {
   bool lifo = false;
   position from;
   std::vector<std::pair<std::string, std::string>> match_meta; ///< all must be equal
-  std::uint32_t examine_max = 10'000; ///< stops there, `more` set
+  std::uint32_t examine_max = 10'000;                          ///< stops there, `more` set
   /// Looks for what such a take would find, in its order (`lifo` then does not count).
   std::optional<take_action> taking;
   take_order order = take_order::queue_default;
@@ -58,7 +58,7 @@ struct get_settings {
 /// GET on an account: its queues on this shard, in byte order.
 struct list_queues {
   tenant_id tenant;
-  std::string after;  ///< strictly beyond this name; empty = from the start
+  std::string after; ///< strictly beyond this name; empty = from the start
   std::string prefix;
   std::uint32_t limit = 1000;
   bool include_empty = false; ///< also queues that have only settings or subscriptions
@@ -72,8 +72,8 @@ struct list_tenants {
   tenant_id after;
   std::string prefix;
   std::uint32_t limit = 1000;
-  bool include_empty = false;    ///< also tenants whose queues have only settings
-  bool include_discards = false; ///< also tenants with counts of discarded messages
+  bool include_empty = false;         ///< also tenants whose queues have only settings
+  bool include_discards = false;      ///< also tenants with counts of discarded messages
   std::size_t failing_queues_max = 0; ///< for tenants_answer::failing_queues. Never forwarded
   bool operator==(const list_tenants&) const = default;
 };
@@ -167,16 +167,16 @@ struct claim_view {
 };
 struct messages_answer {
   std::vector<message> items;
-  burrow::place last;  ///< last one examined
+  burrow::place last; ///< last one examined
   bool more = false;
   bool queue_exists = false;
   std::optional<std::uint64_t> revision; ///< of the queue: weak ETag; nothing: nobody looked
   instant now;
-  bool lifo = false;           ///< the order that was in force, as in take_reply
+  bool lifo = false; ///< the order that was in force, as in take_reply
   bool by_priority = false;
   std::uint8_t last_priority = 0;
-  errc problem = errc::ok;     ///< queue_paused, invalid_cursor, when taking
-  bool remembered = false;     ///< the claim with this key was made before
+  errc problem = errc::ok;           ///< queue_paused, invalid_cursor, when taking
+  bool remembered = false;           ///< the claim with this key was made before
   std::optional<claim_view> claim{}; ///< of get_claim
   bool operator==(const messages_answer&) const = default;
 };
@@ -221,7 +221,7 @@ struct stats_answer {
 struct look_answer {
   bool maybe = false; ///< false: surely nothing to take at `now`
   bool queue_exists = false;
-  instant next_visible; ///< of this queue, when nothing is visible: earliest known deadline; no_instant = none known
+  instant next_visible;    ///< of this queue, when nothing is visible: earliest known deadline; no_instant = none known
   bool remembered = false; ///< the claim with this key was made before
   /// The partition may still remember idempotency keys that an earlier layout sent to it (layout::spreads).
   bool has_former_keys = false;
@@ -291,7 +291,7 @@ struct leaving_answer {
   bool operator==(const leaving_answer&) const = default;
 };
 struct look_ahead_answer {
-  bool runs = false;     ///< false: the task has no step to do
+  bool runs = false;      ///< false: the task has no step to do
   std::uint64_t upto = 0; ///< for redrive_step: everything below was looked at
   struct named {
     place at;
@@ -312,7 +312,7 @@ struct look_ahead_answer {
   bool operator==(const look_ahead_answer&) const = default;
 };
 struct names_answer {
-  std::vector<bool> taken; ///< one for each name
+  std::vector<bool> taken;                  ///< one for each name
   std::vector<shard_id> other_partitions{}; ///< they may have the names too (version_arrivals)
   bool operator==(const names_answer&) const = default;
 };

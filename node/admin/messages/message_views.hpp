@@ -19,7 +19,7 @@ struct message_choice {
   std::size_t limit = 50;
   read_position after{}; ///< only those behind it
   bool newest_first = false;
-  std::uint64_t search_bytes_max = 1; ///< a search ends its page after this many bytes of bodies
+  std::uint64_t search_bytes_max = 1;         ///< a search ends its page after this many bytes of bodies
   std::size_t selection_bytes_max = SIZE_MAX; ///< of the ids and stamps of a page
 };
 

@@ -48,7 +48,7 @@ class metrics_scrape {
   void add_refusal_metrics(metric_page& page) const;
 
   const scrape_options options_;
-  const double start_time_; ///< in Unix time; computed once, because alerts count its changes
+  const double start_time_;                    ///< in Unix time; computed once, because alerts count its changes
   const std::unique_ptr<queue_lister> lister_; ///< used only by the job of queues_
   // Separate, so that a slow one does not hold back the others.
   on_demand<node_status> status_;

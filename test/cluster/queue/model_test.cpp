@@ -43,63 +43,63 @@ version_plan draw_versions(std::uint64_t seed, std::uint16_t oldest) {
 
 /// One random life of a shard. Stops at the first thing that is wrong and says what.
 class life {
-public:
- life(std::uint64_t seed, version_plan versions, bool cold, bool groups)
-     : chance_(seed)
-     , draw_(chance_, model_)
-     , versions_(versions) {
-   if (groups) draw_.with_groups(seed + 1);
-   now_ = {1'700'000'000'000};
-   model_.own_shard = shard;
-   model_.learn = [this](const queue_ref& to, const body_ref& body) { return placed(to, body); };
-   model_.learn_leaving = [this](const body_ref& body) { return numbered(body); };
-   if (cold) view_.is_cold = [this] { return chance_.chance(200); };
- }
+ public:
+  life(std::uint64_t seed, version_plan versions, bool cold, bool groups)
+      : chance_(seed)
+      , draw_(chance_, model_)
+      , versions_(versions) {
+    if (groups) draw_.with_groups(seed + 1);
+    now_ = {1'700'000'000'000};
+    model_.own_shard = shard;
+    model_.learn = [this](const queue_ref& to, const body_ref& body) { return placed(to, body); };
+    model_.learn_leaving = [this](const body_ref& body) { return numbered(body); };
+    if (cold) view_.is_cold = [this] { return chance_.chance(200); };
+  }
 
- void with_sqs(std::uint64_t seed) { draw_.with_sqs(seed + 2); }
- void with_jobs(std::uint64_t seed) { draw_.with_jobs(seed + 4); }
- void with_due_times(std::uint64_t seed) { due_times_.emplace(seed + 5); }
- void with_group_limits(std::uint64_t seed) { group_limits_.emplace(seed + 6); }
- void with_named_claims(std::uint64_t seed) {
-   draw_.with_named_claims(seed + 3);
-   has_named_claims_ = true;
- }
+  void with_sqs(std::uint64_t seed) { draw_.with_sqs(seed + 2); }
+  void with_jobs(std::uint64_t seed) { draw_.with_jobs(seed + 4); }
+  void with_due_times(std::uint64_t seed) { due_times_.emplace(seed + 5); }
+  void with_group_limits(std::uint64_t seed) { group_limits_.emplace(seed + 6); }
+  void with_named_claims(std::uint64_t seed) {
+    draw_.with_named_claims(seed + 3);
+    has_named_claims_ = true;
+  }
 
- std::string run(std::size_t entries) {
-   for (std::size_t n = 0; n < entries; ++n) {
-     if (const auto wrong = step(); !wrong.empty()) return "entry " + std::to_string(n) + ": " + wrong;
-   }
-   return {};
- }
+  std::string run(std::size_t entries) {
+    for (std::size_t n = 0; n < entries; ++n) {
+      if (const auto wrong = step(); !wrong.empty()) return "entry " + std::to_string(n) + ": " + wrong;
+    }
+    return {};
+  }
 
- [[nodiscard]] const test::state_history& history() const { return history_; }
+  [[nodiscard]] const test::state_history& history() const { return history_; }
 
- /// What a repair would make of this state, of which nothing is lost, is whole.
- std::string rebuilt() {
-   test::map_view anew;
-   rebuilder from({shard, {index_ + 1000}, now_}, anew, [&](const body_ref& b) {
-     return bodies_.contains({b.index.value, b.n});
-   });
-   const auto take = [&] {
-     for (const auto& c : from.take()) {
-       if (c.value)
-         anew.pairs.insert_or_assign(c.key, *c.value);
-       else
-         anew.pairs.erase(c.key);
-     }
-   };
-   bool sweeping = false;
-   for (const auto& [k, v] : view_.pairs) {
-     sweeping |= k.front() == key::sweep_family;
-     from.pair(k, v);
-     if (chance_.chance(100)) take();
-   }
-   take(), take();
-   if (from.report().lost_messages > 0) return "a message is lost";
-   return sweeping ? std::string() : test::check_state(anew, bodies_); // who waits to be swept has its body still
- }
+  /// What a repair would make of this state, of which nothing is lost, is whole.
+  std::string rebuilt() {
+    test::map_view anew;
+    rebuilder from({shard, {index_ + 1000}, now_}, anew, [&](const body_ref& b) {
+      return bodies_.contains({b.index.value, b.n});
+    });
+    const auto take = [&] {
+      for (const auto& c : from.take()) {
+        if (c.value)
+          anew.pairs.insert_or_assign(c.key, *c.value);
+        else
+          anew.pairs.erase(c.key);
+      }
+    };
+    bool sweeping = false;
+    for (const auto& [k, v] : view_.pairs) {
+      sweeping |= k.front() == key::sweep_family;
+      from.pair(k, v);
+      if (chance_.chance(100)) take();
+    }
+    take(), take();
+    if (from.report().lost_messages > 0) return "a message is lost";
+    return sweeping ? std::string() : test::check_state(anew, bodies_); // who waits to be swept has its body still
+  }
 
-private:
+ private:
   std::string step() {
     const std::uint64_t long_step = chance_.chance(50) ? 30000 : 4000;
     now_ = now_ + duration(chance_.below(chance_.chance(600) ? 900 : long_step));
@@ -160,7 +160,7 @@ private:
   std::string apply_cold(const apply_meta& meta, const entry_command& entry, outcome& out) {
     view_.forget_loaded();
     for (const auto& known : keys(entry)) view_.load({known});
-    for (int tries = 0; ; ++tries) {
+    for (int tries = 0;; ++tries) {
       out = apply(meta, entry, view_);
       if (out.missing.empty()) break;
       if (!out.replies.empty() || !out.effects.empty() || !out.changes.changes.empty()) return "gave up with effect";
@@ -296,8 +296,7 @@ private:
       const instant at = q.queue.queue.empty() ? now_ : later;
       const auto wanted = test::to_text(model_.ask(at, q));
       const auto real = test::to_text(ask_cold(at, q));
-      if (wanted != real && !same_but_more(wanted, real))
-        return "answer should be\n" + wanted + "\nbut is\n" + real;
+      if (wanted != real && !same_but_more(wanted, real)) return "answer should be\n" + wanted + "\nbut is\n" + real;
     }
     look_answer seen = std::get<look_answer>(ask_cold(later, {ref, look{false, "A"}}));
     if (model_.is_remembered(later, ref, "A") && !seen.maybe) return "look does not see a remembered claim";

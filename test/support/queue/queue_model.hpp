@@ -142,8 +142,8 @@ struct queue_model_state {
   std::set<queue_ref> deleted_by_sqs;
   std::map<queue_ref, credit> credits;
   mutable std::map<queue_ref, group_limits_model> limits_of_groups; ///< reads add entries that have no limits
-  std::map<queue_ref, std::vector<model_task>> tasks; ///< oldest first
-  std::map<queue_ref, bool> regrouping;               ///< until the entry ends; whether takes have to wait for that
+  std::map<queue_ref, std::vector<model_task>> tasks;               ///< oldest first
+  std::map<queue_ref, bool> regrouping; ///< until the entry ends; whether takes have to wait for that
 };
 
 class queue_model : public queue_model_state {

@@ -99,7 +99,7 @@ void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide) {
   discount_abandoned_claim(w, q, h);
   message& m = h.item();
   if (m.claimed && m.hidden_until <= w.now()) note_abandoned(w, q, m); // no sweep has ended the expired claim
-  if (is_replaced(m)) reset_claims(m);                        // this is the first claim of the new body
+  if (is_replaced(m)) reset_claims(m);                                 // this is the first claim of the new body
   if (w.version() >= version_job_progress) {
     // Only a claim that has run out, or is taken over, leaves its number behind.
     if (m.claim.value != 0 && m.expired_claims < UINT8_MAX) ++m.expired_claims;

@@ -67,8 +67,8 @@ struct apply_step {
   std::string kind;   ///< tenant, key, queue, subscription or schedule
   std::string name, detail;
   std::string method, path;
-  definitions::json body; ///< null if there is none
-  std::string source{};   ///< ACCOUNT/QUEUE of a subscription or schedule that is created or changed
+  definitions::json body;   ///< null if there is none
+  std::string source{};     ///< ACCOUNT/QUEUE of a subscription or schedule that is created or changed
   std::string preference{}; ///< the value of the header Prefer, if any
 };
 
@@ -84,7 +84,7 @@ struct apply_plan {
   std::size_t not_in_file = 0;       ///< keys, queue settings, subscriptions and schedules that --prune would delete
   std::vector<std::string> notes{};  ///< what the file has, but is not meant to be created
   std::vector<key_to_review> keys_to_review{};
-  std::vector<std::string> kept_pauses{}; ///< plan_apply() adds them to the warnings, or to the notes
+  std::vector<std::string> kept_pauses{};    ///< plan_apply() adds them to the warnings, or to the notes
   std::set<std::string> deleted_receivers{}; ///< ACCOUNT/QUEUE of those that the file names, but does not create
 };
 

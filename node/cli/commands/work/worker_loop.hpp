@@ -79,7 +79,7 @@ class worker_loop {
     job_risk risk;
     bool is_declined = false;
     cancel_reason cancelled = cancel_reason::none;
-    instant confirmed;               ///< when the last request that claimed or extended it was sent
+    instant confirmed; ///< when the last request that claimed or extended it was sent
     instant received;
     instant started;                 ///< equal to `received` while it waits
     std::optional<duration> elapsed; ///< set if it ran
