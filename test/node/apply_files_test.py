@@ -63,7 +63,6 @@ def pasted_templates() -> None:
     with Node(arguments=['--shards=1']) as node:
         node.start()
         for file, code, advice in (
-                (topic + subscription % policy, 2, 'deadLetterTargetArn: orders-dead'),
                 ('queues: [{queue: shop/jobs, sqs: %s}]' % policy, 2, 'deadLetterTargetArn: orders-dead'),
                 (topic + subscription % '{RedrivePolicy: {deadLetterTargetArn: !GetAtt Dead.Arn}}', 2, 'for a queue its name'),
                 ('queues: [{queue: shop/jobs, sqs: {Tags: [{Key: a, Value: b}]}}]', 2, 'settings: {labels:'),
@@ -72,9 +71,7 @@ def pasted_templates() -> None:
                 (topic + subscription % '{Protocol: sqs}', 2, 'queue: NAME'),
                 (subscription % '{}', 2, '{queue: shop/news, sns: {}}')):
             fails(checks, f'{file!r} gets advice', apply(node, HEAD + file), code, advice)
-        as_before = """{RedrivePolicy: {deadLetterTargetArn: '["Dead","Arn"]}'}}"""
-        apply(node, HEAD + topic + subscription % as_before).check_returncode()
-        fails(checks, 'a function that 0.5.0 has stored only warns', apply(node, HEAD + topic + subscription % policy), 0, 'Fn::GetAtt')
+        fails(checks, 'a function that 0.5.0 accepts only warns', apply(node, HEAD + topic + subscription % policy), 0, 'deadLetterTargetArn: orders-dead')
 
 
 def pauses(node: Node | Member) -> None:

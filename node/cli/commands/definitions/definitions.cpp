@@ -16,6 +16,7 @@
 #include "node/cli/commands/definitions/file_references.hpp"
 #include "node/cli/commands/definitions/kept_settings.hpp"
 #include "node/cli/commands/definitions/schedule_definitions.hpp"
+#include "node/cli/commands/definitions/template_advice.hpp"
 #include "node/server/dialects.hpp"
 
 #include <fmt/format.h>
@@ -349,6 +350,8 @@ std::string section_mistake(document& file, const char* section, const definitio
     if (const auto why = field_mistake(items[index], defaults); !why.empty()) return mistake_at(item_line, why);
     if (const auto invalid = read_item_references(file, section, index, to.references))
       return mistake_at(invalid->line, invalid->reason);
+    if (const auto why = function_target_warning(items[index]); !why.empty())
+      to.warnings.push_back(mistake_at(item_line, why));
     if (const auto why = add(to, std::move(items[index])); !why.empty()) return mistake_at(item_line, why);
   }
   return {};

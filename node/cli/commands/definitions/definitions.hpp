@@ -20,7 +20,6 @@ struct file_reference {
   std::string account;
   reference value;
   std::int64_t line = 0;
-  std::string mistake{}; ///< set if the name is only the remainder of a CloudFormation function
 };
 
 /// A section without a value is absent from the file, and is left alone even with --prune.

@@ -4,7 +4,6 @@
 #include "node/base/files/document.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/commands/definitions/schedule_definitions.hpp"
-#include "node/cli/commands/definitions/template_advice.hpp"
 #include "node/cli/names/reference_check.hpp"
 #include "node/server/dialects.hpp"
 
@@ -42,17 +41,6 @@ void unquote_redrive_policies(cli_json& item) {
     if (policy == nullptr) continue;
     if (auto parsed = parse_json(policy->get<std::string>()); parsed.is_object()) *policy = std::move(parsed);
   }
-}
-
-/// Up to 0.5.0, the end of a function's JSON became the name of a subscription's dead-letter queue.
-std::optional<file_reference> function_as_reference(const cli_json& item, const std::string& account,
-                                                    std::int64_t line) {
-  const cli_json::json_pointer target{"/sns/RedrivePolicy/deadLetterTargetArn"};
-  const auto advice = item.contains(target) ? template_function_advice(item.at(target)) : "";
-  if (advice.empty()) return std::nullopt;
-  const auto text = exact_json_text(item.at(target));
-  return file_reference{
-      account, {reference_role::dead_letter, text.substr(text.rfind(':') + 1)}, line, "RedrivePolicy: " + advice};
 }
 
 /// The part of a field's text that the resolver gets.
@@ -145,12 +133,6 @@ void move_items_to_topics(definitions& wanted, const source_section& section, co
   items = std::move(moved);
 }
 
-bool has_dead_letter_queue(const definitions& current, const std::string& account, const std::string& name) {
-  return std::ranges::any_of(current.subscriptions.value(), [&](const auto& entry) {
-    return text_of(entry.second, "source").starts_with(account + '/') && text_of(entry.second, "dead_letter") == name;
-  });
-}
-
 /// A node before 0.5.0 would take an ARN for the name of a queue. A tenant cannot read the node's version.
 bool node_resolves_arns(cli_client& client, const named_queue& source) {
   const auto target =
@@ -166,8 +148,6 @@ std::optional<invalid_reference> read_item_references(document& file, const std:
   const bool is_subscription = section == "subscriptions";
   const auto account = named_queue::split(text_of(item, is_subscription ? "source" : "queue")).account;
   unquote_redrive_policies(item);
-  if (auto function = function_as_reference(item, account, file.line_of(fmt::format("/{}/{}", section, index))))
-    references.push_back(std::move(*function));
   for (const auto& field : reference_fields) {
     auto* const value = field.section == section ? find_text_field(item, field.path) : nullptr;
     if (value == nullptr) continue;
@@ -193,14 +173,8 @@ reference_report resolve_file_references(cli_client& client, const definitions& 
   for (const auto& text : wanted.warnings) report.warnings.push_back({{}, text});
   std::set<std::string> topics;
   std::set<std::tuple<std::string, reference_role, std::string>> seen;
-  for (const auto& [account, value, line, mistake] : wanted.references) {
+  for (const auto& [account, value, line] : wanted.references) {
     if (!seen.emplace(account, value.role, value.written).second) continue;
-    if (!mistake.empty()) {
-      report.warnings.push_back({{}, fmt::format("line {}: {}", line, mistake)});
-      // A file that an earlier release has applied must keep working, because a node may start with it.
-      if (has_dead_letter_queue(current, account, value.written)) continue;
-      throw cli_failure(exit_usage, report.warnings.back().text);
-    }
     const auto resolved = catalog_of_account(catalogs, account).resolve(value);
     if (resolved.is_unknown && is_polled_queue(reads, {account, resolved.name})) continue;
     if (!resolved.note.empty())

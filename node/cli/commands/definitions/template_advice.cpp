@@ -26,6 +26,19 @@ constexpr template_property template_properties[] = {
     {"FifoThroughputLimit", fifo_suffix_advice},
 };
 
+/// Empty unless the value is or contains a function such as Fn::GetAtt or Ref.
+std::string template_function_advice(const definitions::json& value) {
+  if (!value.is_structured()) return {};
+  for (const auto& field : value.items()) {
+    if (field.key() == "Ref" || field.key().starts_with("Fn::"))
+      return fmt::format("Burrow does not evaluate CloudFormation's {}; write the value itself, and for a queue its "
+                         "name, as in deadLetterTargetArn: orders-dead",
+                         one_line(field.key(), 40));
+    if (auto advice = template_function_advice(field.value()); !advice.empty()) return advice;
+  }
+  return {};
+}
+
 std::string refused_attribute_advice(const std::string& reason, const std::string& name,
                                      const definitions::json& value) {
   if (reason.find(name) == std::string::npos) return {};
@@ -38,16 +51,10 @@ std::string refused_attribute_advice(const std::string& reason, const std::strin
 
 } // namespace
 
-std::string template_function_advice(const definitions::json& value) {
-  if (!value.is_structured()) return {};
-  for (const auto& field : value.items()) {
-    if (field.key() == "Ref" || field.key().starts_with("Fn::"))
-      return fmt::format("Burrow does not evaluate CloudFormation's {}; write the value itself, and for a queue its "
-                         "name, as in deadLetterTargetArn: orders-dead",
-                         one_line(field.key(), 40));
-    if (auto advice = template_function_advice(field.value()); !advice.empty()) return advice;
-  }
-  return {};
+std::string function_target_warning(const definitions::json& item) {
+  const definitions::json::json_pointer target{"/sns/RedrivePolicy/deadLetterTargetArn"};
+  const auto advice = item.contains(target) ? template_function_advice(item.at(target)) : "";
+  return advice.empty() ? advice : "dead letters go to a queue that is named after a function's text. " + advice;
 }
 
 std::string with_template_advice(std::string reason, const definitions::json& attributes) {
