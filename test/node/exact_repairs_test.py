@@ -1,6 +1,7 @@
 #!/usr/bin/env test/python
 """A redrive, a deletion or an edit touches only what the user has seen and named.
 usage: exact_repairs_test.py [--full]    --full uses three nodes and more seeds"""
+import concurrent.futures
 import contextlib
 import itertools
 import json
@@ -242,6 +243,16 @@ def sqs_rule(node, port):
     checks.check('the new target exists, as such a rule requires', 'QueueUrl' in sqs(port, 'GetQueueUrl', QueueName='fresh'))
 
 
+def concurrent_rules(node):
+    def set_rule(_):
+        rule = {'queue': 'failed', 'max_claims': 3, 'expired': False}
+        with contextlib.closing(node.client()) as client:
+            return client.call('PATCH', '/v1.0/shop/shared/~settings', {'dead_letter': rule}).status
+
+    with concurrent.futures.ThreadPoolExecutor(32) as pool:
+        checks.equal('many clients can set a whole rule at once', set(pool.map(set_rule, range(128))), {200})
+
+
 def main():
     if '--full' in sys.argv:
         with Cluster(3, FLAGS) as cluster:
@@ -256,6 +267,7 @@ def main():
         node.start()
         statuses(node)
         sqs_rule(node, port)
+        concurrent_rules(node)
         message_ids(node, port)
         running_task(node)
         previews(node, 3)

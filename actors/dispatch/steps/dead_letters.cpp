@@ -73,6 +73,8 @@ step set_dead_letter_rule(const dispatch_request& request, const placement::rout
   };
   return with_settings_of(change->queue, [=, &request, &routing](const queue::settings_answer& current) -> step {
     if (!complete_rule(rule_in(*change), request.options, current.value)) return error{errc::invalid_settings};
+    // A whole rule needs no guard, with which the instances of an application that set it at their start would collide.
+    if (request.options.rule_kept == rule_behavior) return check_and_store(change, routing);
     auto& revisions = std::get<queue::configure>(change->what).guard.if_match;
     const bool is_conditional = !revisions.empty();
     if (is_conditional && std::ranges::count(revisions, current.revision) == 0)
