@@ -258,6 +258,22 @@ def sns_targets(node: Node, port: int) -> None:
     equal('a text that is no name is refused', client.call('GET', '/v1.0/default/~resolve?name=a/b').status, 400)
 
 
+def new_owner(node: Node, tenant: str, *limits: str) -> dict[str, str]:
+    """Returns the options with which the CLI acts as the owner of a new tenant."""
+    path = os.path.join(os.path.dirname(node.data), tenant + '.key')
+    run(node, 'tenant', 'create', tenant, *limits)
+    run(node, 'key', 'create', tenant, '--role', 'owner', '--out', path)
+    return {'key': path, 'endpoint': f'http://127.0.0.1:{node.http}'}
+
+
+def other_accounts(node: Node) -> None:
+    owner = new_owner(node, 'farm')
+    for line in 'queue dead shop', 'schedule pause shop --all --yes', 'subscription pause shop --all --yes':
+        equal(f"{line} is denied with another account's key", cli(node, *line.split(), **owner).returncode, 4)
+    run(node, 'topic', 'create', 'farm/news', '--sns')
+    equal('a bare name can mean an SNS topic', cli(node, 'subscription', 'list', 'news', **owner).returncode, 0)
+
+
 def key_patterns() -> None:
     with Node(arguments=['--shards', '2', '--auth', 'keys']) as node:
         node.start()
@@ -271,6 +287,7 @@ def key_patterns() -> None:
         equal('suggestions stay within the patterns of a key',
               [call(owner, 'GET', f'shop/~resolve?name={name}')['nearest'] for name in ('a-ordres', 'a-secret')],
               ['a-orders', None])
+        other_accounts(node)
 
 
 def main(directory: str) -> None:

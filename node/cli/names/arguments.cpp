@@ -4,6 +4,8 @@
 #include "node/cli/client/cluster_reader.hpp"
 #include "node/cli/client/endpoints.hpp"
 #include "node/cli/client/keys.hpp"
+#include "node/cli/names/names.hpp"
+#include "node/server/dialects.hpp"
 
 namespace burrow {
 namespace {
@@ -25,6 +27,16 @@ bool may_use_account(const cli_context& context, const std::string& name) {
   return client.send("GET", with_query("/admin/v1/endpoints", {{"account", name}}), {.expected = {403}}).status != 403;
 }
 
+/// The queue must exist. Otherwise a command for an account, given the wrong key, would succeed without doing anything.
+bool means_own_queue(const cli_context& context, const std::string& name) {
+  if (may_use_account(context, name)) return false;
+  const auto account = default_account(context, cli_client::retries::refusals);
+  cli_client client(context);
+  client.retry(cli_client::retries::refusals);
+  optional_reads reads(client);
+  return !is_unknown_queue(reads, {account, name}) || !is_unknown_queue(reads, {account, name + sns_topic_suffix()});
+}
+
 } // namespace
 
 void resolve_target(argument_kind kind, cli_context& context, cli_client::retries retries) {
@@ -39,12 +51,12 @@ void resolve_target(argument_kind kind, cli_context& context, cli_client::retrie
   case argument_kind::scope:
     if (has_slash || context.words.size() > 1) break;
     if (word.empty()) throw cli_failure(exit_usage, "ACCOUNT is empty");
-    if (!may_use_account(context, word)) break;
+    if (means_own_queue(context, word)) break;
     [[fallthrough]];
   case argument_kind::account:
   case argument_kind::tenant: context.target.account = word; return;
   case argument_kind::queue_filter:
-    if (!has_slash && !word.empty() && !may_use_account(context, word)) break;
+    if (!has_slash && !word.empty() && means_own_queue(context, word)) break;
     context.target = named_queue::split(word);
     return;
   default: return;
