@@ -274,6 +274,15 @@ def other_accounts(node: Node) -> None:
     equal('a bare name can mean an SNS topic', cli(node, 'subscription', 'list', 'news', **owner).returncode, 0)
 
 
+def low_rate(node: Node) -> None:
+    for tenant, rate, warns in ('slow', '50', False), ('fast', '1000', True):
+        owner = new_owner(node, tenant, '--requests', rate)
+        run(node, 'topic', 'create', tenant + '/news', '--sns')
+        sent = cli(node, 'queue', 'put', tenant + '/news', 'x', **owner)
+        equal(f'put looks for a topic only with requests to spare: {rate} per second',
+              (sent.returncode, 'SNS topic' in sent.stderr), (0, warns))
+
+
 def key_patterns() -> None:
     with Node(arguments=['--shards', '2', '--auth', 'keys']) as node:
         node.start()
@@ -288,6 +297,7 @@ def key_patterns() -> None:
               [call(owner, 'GET', f'shop/~resolve?name={name}')['nearest'] for name in ('a-ordres', 'a-secret')],
               ['a-orders', None])
         other_accounts(node)
+        low_rate(node)
 
 
 def main(directory: str) -> None:
