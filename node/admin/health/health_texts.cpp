@@ -14,10 +14,11 @@ namespace {
 
 std::string attempts_sentence(const surveyed_queue& queue) {
   const auto& minute = queue.stats.last_minute;
-  auto text = minute.failed > 0 ? fmt::format("In the last minute, {} failed and {} finished.",
-                                              human_count(minute.failed, "attempt"), human_count(minute.finished))
-                                : fmt::format("At least {} failed, and none has finished since.",
-                                              human_count(queue.stats.setbacks.failed, "job"));
+  auto text = minute.failed > 0 || queue.stats.setbacks.failed == 0
+                  ? fmt::format("In the last minute, {} failed and {} finished.", human_count(minute.failed, "attempt"),
+                                human_count(minute.finished))
+                  : fmt::format("At least {} failed, and none has finished since.",
+                                human_count(queue.stats.setbacks.failed, "job"));
   if (queue.stats.retrying > 0)
     text += fmt::format(" {} will be retried.", human_count(queue.stats.retrying, "failed job"));
   return text;

@@ -58,7 +58,10 @@ queue::setback_counts lasting_setbacks(const surveyed_queue& queue) {
   const bool is_only_inspected =
       (queue.settings.is_unattended || holds_dead_letters(queue)) && queue.stats.retrying == 0;
   if (queue.stats.last_minute.finished > 0 || queue.settings.take_paused || is_only_inspected) return {};
-  return queue.stats.setbacks;
+  // The record lacks the jobs that failed before the upgrade, or before a single success, and keeps only a few.
+  auto setbacks = queue.stats.setbacks;
+  setbacks.failed = std::max(setbacks.failed, queue.stats.retrying);
+  return setbacks;
 }
 
 bool most_attempts_fail(const queue::activity& minute) {

@@ -42,7 +42,7 @@ TEST_CASE("health: the share of failed attempts decides") {
     auto one = neglected_queue();
     one.stats.summary.claimed = 1;
     one.stats.last_minute = {.finished = finished, .failed = failed};
-    one.stats.retrying = one.stats.setbacks.failed = retrying;
+    one.stats.retrying = retrying; // without setbacks, as just after an upgrade
     return verdict_on(one);
   };
   CHECK(with_attempts(0, 1500, 0) == "failing");

@@ -107,6 +107,11 @@ void fail_until_fixed(watched_queue& jobs) {
   if (jobs.time >= 360) jobs.report(job_outcome::done);
 }
 
+void fail_all_but_the_last(watched_queue& jobs) {
+  jobs.work(10, job_outcome::retry, 3600);
+  jobs.work(1);
+}
+
 void send_too_much(watched_queue& jobs) {
   jobs.put(jobs.time <= 100 ? 5 : 1, 600);
   jobs.work(5);
@@ -177,6 +182,7 @@ const std::vector<queue_situation> queue_situations{
      [](auto& rules) { rules.retry_delay_s = 3600; }},
     {"many jobs report an error, and wait for an hour", 10, [](auto& jobs) { jobs.work(10, job_outcome::retry, 3600); },
      {{0, 420, "failing"}}},
+    {"one job finishes after many errors", 11, fail_all_but_the_last, {{0, 200, "failing", "will be retried"}}},
     {"the application is down", 20, [](auto& jobs) { jobs.work(1, job_outcome::release); }, {{70, 420, "handed_back"}}},
     {"every job exits with 75", 5, [](auto& jobs) { jobs.work(5, job_outcome::release, 10); },
      {{80, 420, "handed_back"}}},
