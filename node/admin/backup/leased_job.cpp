@@ -21,7 +21,7 @@ constexpr int scan_tries_max = 2, final_store_tries_max = 20;
 } // namespace
 
 leased_job::leased_job(leased_job_parts parts, nlohmann::ordered_json status)
-    : parts_(std::move(parts))
+    : parts_(parts)
     , status_(std::move(status)) {
   lease_.job = random_number();
   lease_.node = parts_.self;
