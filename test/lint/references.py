@@ -5,6 +5,7 @@ usage: references.py [--root DIR]     prints `file:line: what is wrong`; exit 1 
 
 A page is cited as `native.md section 7.2`, `cluster/README.md rule 4` or `cluster/storage/README.md, "Scans"`: a numbered
 heading, an item of the list under "Rules", a heading or bold words. README.md alone is the nearest one, upwards.
+The numbered sections of NAME.md can continue on pages whose names begin with NAME and a hyphen.
 """
 import fnmatch
 import os
@@ -72,6 +73,11 @@ class tree:
         same = [p for p in self.paths if p.endswith('/' + name)] if '/' not in name and name != 'README.md' else []
         return same[0] if len(same) == 1 else None
 
+    def with_parts(self, page: str) -> str:
+        """The text of a page, and of those on which its sections continue."""
+        parts = [p for p in self.paths if p.startswith(page.removesuffix('.md') + '-') and p.endswith('.md')]
+        return '\n'.join(self.texts[p] for p in [page, *parts])
+
     def has_file(self, name):
         """Whether some path ends in `name`, in which * and {a,b} stand for what they do in a shell."""
         m = re.match(r'(.*?)\{([^{}]*)\}(.*)', name)
@@ -114,7 +120,7 @@ def page_findings(t, path, text):
             yield m.start(1), f'{m[1]} is no page of this repository'
             continue
         for number in numbers_in(m[3] or ''):
-            if lacks(t.texts[page], m[2], number):
+            if lacks(t.with_parts(page), m[2], number):
                 yield m.start(1), f'{page} has no {m[2]} {number}'
         title = re.sub(r'\s+', ' ', m[4] or '')
         bold = re.findall(r'^#+ .*|\*\*.*?\*\*', t.texts[page], re.M | re.S)
@@ -138,6 +144,10 @@ def anchor(heading):
     return re.sub(r'[^\w -]', '', heading.lower()).replace(' ', '-')
 
 
+def anchors_of(page: str) -> list[str]:
+    return [*map(anchor, re.findall(r'^#+ (.*)', page, re.M)), *re.findall(r'<a id="([^"]+)">', page)]
+
+
 def document_findings(t, path, text):
     for m in LINK.finditer(text):
         target, _, part = m[1].partition('#')
@@ -146,7 +156,7 @@ def document_findings(t, path, text):
         full = os.path.normpath(os.path.join(os.path.dirname(path), target)) if target else path
         if full not in t.texts and full not in t.folders:
             yield m.start(1), f'the link to {m[1]} leads nowhere'
-        elif part and part not in [anchor(h) for h in re.findall(r'^#+ (.*)', t.texts.get(full, ''), re.M)]:
+        elif part and part not in anchors_of(t.texts.get(full, '')):
             yield m.start(1), f'{full} has no heading #{part}'
     prose = re.sub(r'^(```|~~~).*?^\1', lambda m: re.sub(r'[^\n]', ' ', m[0]), text, flags=re.M | re.S)
     for m in QUOTED.finditer(prose):
