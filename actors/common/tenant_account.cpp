@@ -159,6 +159,14 @@ result<account_share> tenant_account::ask(shard_id shard, queue::change_schedule
   return share.contended() ? errc::quota_contended : errc::quota_exceeded;
 }
 
+void tenant_account::limit_results(shard_id shard, queue::settle& command) {
+  std::uint64_t& limit = command.fallback.tenant_bytes_max;
+  if (limit == 0 || !command.has_results()) return;
+  const std::lock_guard lock(guard_);
+  const auto slot = reported_slot_of(shard);
+  limit -= std::min(limit - 1, bytes_.held() - bytes_.held_by(slot)); // 0 would mean no limit
+}
+
 std::uint64_t tenant_account::subscriptions(shard_id shard) const {
   const auto slot = static_cast<std::size_t>(std::ranges::find(homes_, shard) - homes_.begin());
   return slot < homes_.size() ? subscriptions_held_[slot].load(std::memory_order_relaxed) : 0;

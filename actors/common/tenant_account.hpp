@@ -39,6 +39,9 @@ class tenant_account {
   [[nodiscard]] result<account_share> ask(shard_id shard, queue::subscribe& what);
   /// The same for the put of a schedule.
   [[nodiscard]] result<account_share> ask(shard_id shard, queue::change_schedule& command);
+  /// Lowers the limit for results by what the other shards hold. A job must be able to end at any time, so this never
+  /// waits, and reserves nothing: results that are in flight on several shards can exceed the limit together.
+  void limit_results(shard_id shard, queue::settle& command);
   /// How many subscriptions the tenant has on the shard, as far as this node knows. Takes no lock.
   [[nodiscard]] std::uint64_t subscriptions(shard_id shard) const;
   /// These inserts are applied (or never will be), and this is what the shard holds if that changed.

@@ -238,6 +238,8 @@ void replica_shell::propose(const clock_reading& at, const caf::actor& from,
     p.from = callers_.add({from, p.from, account, *reserved});
     return core_->propose(at, std::move(p));
   }
+  if (auto* const outcomes = std::get_if<queue::settle>(&what); outcomes != nullptr && account)
+    account->limit_results(o_.shard.shard, *outcomes);
   auto* insert = std::get_if<queue::insert>(&what);
   if (insert != nullptr && account && !insert->skips_copies)
     insert->copies = expected_copies(*core_, p.what.queue, *insert, account->subscriptions(o_.shard.shard));

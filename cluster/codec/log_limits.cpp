@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::size_t revisions_max = limits::batch_entries_max;
 constexpr std::size_t selected_max = limits::meta_scan_messages_max;
+constexpr std::size_t results_bytes_max = limits::batch_entries_max * queue::job_result_bytes_max; ///< of a command
 constexpr std::uint8_t priority_max = 9;
 constexpr std::int64_t ttl_start_ms_max = std::int64_t{1} << 62; ///< adding a ttl cannot overflow
 
@@ -91,7 +92,8 @@ bool fits(const queue::take& c) {
 
 bool fits(const std::vector<queue::target>& targets) {
   for (const auto& t : targets) {
-    if (!fits(t.id, limits::name_bytes_max) || !fits(t.guard)) return false;
+    if (!fits(t.id, limits::name_bytes_max) || !fits(t.guard) || !fits(t.progress, queue::job_progress_bytes_max))
+      return false;
   }
   return targets.size() <= limits::entry_messages_max;
 }
@@ -100,12 +102,16 @@ bool fits(const queue::change& c) {
   return fits(c.targets) && fits(c.ttl, limits::ttl_s_max) && fits(c.hide, limits::hide_s_max) && fits(c.due);
 }
 bool fits(const queue::settle& c) {
+  std::size_t results_bytes = 0;
   for (const auto& one : c.targets) {
     if (!fits(one.id, limits::name_bytes_max) || !fits(one.guard) || one.outcome > queue::job_outcome::release ||
         !fits(one.after, limits::hide_s_max) || !fits(one.error, queue::job_error_bytes_max))
       return false;
+    if (!fits(one.result, queue::job_result_bytes_max) || one.result_omitted > queue::result_omission::invalid)
+      return false;
+    results_bytes += one.result.size();
   }
-  return c.targets.size() <= limits::entry_messages_max;
+  return c.targets.size() <= limits::entry_messages_max && results_bytes <= results_bytes_max && fits(c.fallback);
 }
 bool fits(const queue::remove& c) { return fits(c.targets); }
 bool fits(const queue::unclaim& c) {

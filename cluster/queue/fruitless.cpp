@@ -68,7 +68,10 @@ answer_if_idle try_it(work& w, queue_state& q, const take& what) {
 change only(const change& what, const target& one) { return {{one}, what.ttl, what.hide, what.due}; }
 remove only(const remove& what, const target& one) { return {.targets = {one}, .is_purge = what.is_purge}; }
 settle only(const settle&, const settle_target& one) { return {{one}}; }
-bool changes_what_it_finds(const change& what) { return what.ttl || what.hide || what.due; }
+bool changes_what_it_finds(const change& what) {
+  const auto has_progress = [](const target& one) { return !one.progress.empty(); };
+  return what.ttl || what.hide || what.due || std::ranges::any_of(what.targets, has_progress);
+}
 bool changes_what_it_finds(const one_of<remove, settle> auto&) { return true; }
 
 // One after the other, since the first that is met settles it.

@@ -4,6 +4,7 @@
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
 #include "cluster/queue/records/discards.hpp"
+#include "cluster/queue/records/endings.hpp"
 #include "cluster/queue/records/idempotency_records.hpp"
 #include "cluster/queue/records/rehash.hpp"
 #include "cluster/queue/records/retry_records.hpp"
@@ -18,7 +19,7 @@ constexpr char shard_family = 0x10, messages_family = 0x30;
 constexpr int number_bits = 16;
 
 /// As it was, with nothing in it but what leaves, if that was there first.
-void begin(queue_state& q, const queue_record& was) {
+void begin(queue_state& q, const queue_record& was, instant now) {
   const auto moves = q.record.moves;
   const std::uint64_t moving_surcharge = q.record.surcharge.moving;
   q.record = was.emptied();
@@ -26,6 +27,8 @@ void begin(queue_state& q, const queue_record& was) {
   q.record.fanout = {};                                // the records of the subscriptions bring it back
   q.record.discards = {.counts = was.discards.counts}; // storing it registers the deadline again
   q.record.schedules = {};                             // as for the subscriptions
+  // A damaged store may hold the ending of an earlier job with the same id, so none is kept.
+  if (was.rules.keeps_endings()) q.record.endings = {.horizon = std::max(now, was.endings.horizon)};
   q.record.number = was.number;
   q.record.moves = moves;
   q.record.bytes = moves.moving_bytes;
@@ -63,7 +66,8 @@ void rebuilder::pair(std::string_view key, std::string_view value) {
       return;
     case key::due_family:
       // A queue whose record is lost may have its name here.
-      if (key.size() == 17 && is_queue_name(value) && !is_subscription_deadline(value) && !is_discard_deadline(value))
+      if (key.size() == 17 && is_queue_name(value) && !is_subscription_deadline(value) && !is_discard_deadline(value) &&
+          !is_about_endings(value))
         registered_.emplace(key::last_number(key),
                             key::queue_of(std::string(1, key::queue_family) + std::string(value)));
       return;
@@ -97,6 +101,7 @@ void rebuilder::pair(std::string_view key, std::string_view value) {
 void rebuilder::take_queue(std::string_view key, std::string_view value) {
   const auto read = decode_queue(value);
   if (!read || !is_queue_name(key.substr(1))) return void(++report_.lost_records);
+  if (read->endings.count > 0) ++report_.lost_records;
   auto ref = key::queue_of(key);
   const bool outlives_messages = read->has_settings() || read->partition.has_layout() || !read->discards.counts.empty();
   // One that holds nothing has no number.
@@ -193,7 +198,7 @@ void rebuilder::put_leaving(work& w) {
 
 std::vector<delta::change> rebuilder::take() {
   work w(at_, into_, pending_.size() * 4 + 1);
-  for (const auto& one : bare_) begin(w.open(one.ref), one.record);
+  for (const auto& one : bare_) begin(w.open(one.ref), one.record, at_.now);
   report_.queues += bare_.size();
   bare_.clear();
   ++at_.index.value;
@@ -201,7 +206,7 @@ std::vector<delta::change> rebuilder::take() {
     auto& old = queues_.at(number);
     auto& q = w.open(old.ref);
     if (!old.opened) {
-      begin(q, old.record);
+      begin(q, old.record, at_.now);
       old.opened = true;
       ++report_.queues;
     }
@@ -217,7 +222,7 @@ std::vector<delta::change> rebuilder::take() {
         lose(q.ref, message.item.name, "a later message has the same id");
         report_.bytes -= h->item().body.size;
         --report_.messages;
-        remove_message(w, q, *h, removal_reason::deleted);
+        remove_message(w, q, *h, removal_reason::replaced);
       }
     report_.bytes += message.item.body.size;
     ++report_.messages;

@@ -39,6 +39,7 @@ decltype(queue::query::what) read_query_body(reader& r, const proto::query& in) 
   switch (in.what_case()) {
   case proto::query::kListMessages: return read(r, in.list_messages());
   case proto::query::kGetMessage: return read(r, in.get_message());
+  case proto::query::kGetJobs: return read(r, in.get_jobs());
   case proto::query::kGetClaim: return read(in.get_claim());
   case proto::query::kQueueStats: return queue::queue_stats{};
   case proto::query::kLook: return read(r, in.look());
@@ -151,6 +152,7 @@ queue::answer read(reader& r, const proto::answer& in) {
   switch (in.what_case()) {
   case proto::answer::kMessages: return read(r, in.messages());
   case proto::answer::kMessage: return read(r, in.message());
+  case proto::answer::kJobs: return read(r, in.jobs());
   case proto::answer::kStats: return read(r, in.stats());
   case proto::answer::kLook: return read(in.look());
   case proto::answer::kQueues: return read(r, in.queues());

@@ -114,7 +114,8 @@ queue::body_ref read(const proto::body_reference& in) {
 void write(proto::message_view& out, const queue::message& in) {
   const auto& [id, position, name, body, attributes, created, expires, hidden_until, claim, claimed, claims,
                claims_total, revision, in_ttl_order, dead_letter, ttl_from, ttl_restarted, first_claimed, last_error,
-               rerun_at, rejected, due_date, expired_claims, lateness, outlives_ttl, overrun_from, redriven] = in;
+               rerun_at, rejected, due_date, expired_claims, lateness, outlives_ttl, overrun_from, redriven, progress] =
+      in;
   stays_local(rejected, due_date, lateness, outlives_ttl, overrun_from); // only the machine uses them
   out.set_id_high(id.high);
   out.set_id_low(id.low);
@@ -141,6 +142,7 @@ void write(proto::message_view& out, const queue::message& in) {
   if (last_error) write(*out.mutable_last_error(), *last_error);
   out.set_rerun_at_ms(rerun_at.ms);
   out.set_expired_claims(expired_claims);
+  if (!progress.empty()) out.set_progress(progress);
 }
 
 queue::message read(reader& r, const proto::message_view& in) {
@@ -167,6 +169,7 @@ queue::message read(reader& r, const proto::message_view& in) {
   if (in.has_last_error()) out.last_error = read(in.last_error());
   out.rerun_at = {in.rerun_at_ms()};
   out.expired_claims = r.narrow<std::uint8_t>(in.expired_claims());
+  if (!in.progress().empty()) out.progress = read_name(r, in.progress(), queue::job_progress_bytes_max);
   if (!within_limits(out)) r.ok = false;
   return out;
 }

@@ -38,6 +38,12 @@ void write(proto::query& out, const queue::get_message& in);
 void write(proto::answer& out, const queue::message_answer& in);
 [[nodiscard]] queue::message_answer read(reader& r, const proto::message_answer& in);
 
+// jobs.cpp
+void write(proto::query& out, const queue::get_jobs& in);
+[[nodiscard]] queue::get_jobs read(reader& r, const proto::get_jobs& in);
+void write(proto::answer& out, const queue::jobs_answer& in);
+[[nodiscard]] queue::jobs_answer read(reader& r, const proto::jobs_answer& in);
+
 // inserts.cpp
 void write(proto::defaults& out, const queue::defaults& in);
 [[nodiscard]] queue::defaults read(reader& r, const proto::defaults& in);

@@ -35,7 +35,7 @@ queue::discard_counts read_discards(const proto::queue_summary& in) {
 void write(proto::queue_summary& out, const queue::queue_summary& in) {
   const auto& [name, visible, delayed, claimed, moving, bytes, oldest_created, oldest_visible_since, has_settings,
                blocked, is_delivery_queue, subscriptions, partition, partitions, keyed, layout_revision, discards,
-               next_expiry, delivery, rate_due, schedules, topic] = in;
+               next_expiry, delivery, rate_due, schedules, topic, endings] = in;
   out.set_name(name);
   out.set_visible(visible);
   out.set_delayed(delayed);
@@ -62,6 +62,10 @@ void write(proto::queue_summary& out, const queue::queue_summary& in) {
     counts.set_filtered(filtered);
     counts.set_dropped(dropped);
   }
+  const auto& [ending_count, ending_bytes, kept_since] = endings;
+  out.set_endings(ending_count);
+  out.set_ending_bytes(ending_bytes);
+  out.set_endings_kept_since_ms(kept_since.ms);
   if (layout_revision == 0) return;
   out.set_layout_revision(layout_revision);
   out.set_partition(partition);
@@ -90,6 +94,7 @@ queue::queue_summary read(reader& r, const proto::queue_summary& in) {
   out.next_expiry = {{in.oldest_ttl_start_ms()}, {in.oldest_expires_ms()}};
   if (in.has_topic())
     out.topic = queue::topic_counts{in.topic().published(), in.topic().filtered(), in.topic().dropped()};
+  out.endings = {in.endings(), in.ending_bytes(), {in.endings_kept_since_ms()}};
   if (in.layout_revision() == 0) return out;
   out.layout_revision = in.layout_revision();
   out.partition = r.narrow<std::uint8_t>(in.partition());

@@ -9,17 +9,18 @@ namespace {
 template <class Message>
 void write_targets(Message& out, const std::vector<queue::target>& in) {
   for (const auto& one : in) {
-    const auto& [id, guard] = one;
+    const auto& [id, guard, progress] = one;
     auto& target = *out.add_targets();
     target.set_id(id);
     if (!is_plain(guard)) write(*target.mutable_guard(), guard);
+    if (!progress.empty()) target.set_progress(progress);
   }
 }
 
 template <class Message>
 std::vector<queue::target> read_targets(const Message& in) {
   std::vector<queue::target> out;
-  for (const auto& t : in.targets()) out.push_back({t.id(), read(t.guard())});
+  for (const auto& t : in.targets()) out.push_back({t.id(), read(t.guard()), t.progress()});
   return out;
 }
 
@@ -121,7 +122,7 @@ queue::take read(reader& r, const proto::take& in) {
 
 void write(proto::reply& out, const queue::take_reply& in) {
   const auto& [items, count, last, more, next_place, lifo, by_priority, last_priority, queue_exists, visible_left,
-               replayed, first_count, problem, now, moves, groups, rate_wait, max_claims] = in;
+               replayed, first_count, problem, now, moves, groups, rate_wait, max_claims, keep_finished_s] = in;
   stays_local(rate_wait); // for the leader's own timers
   auto& encoded = *out.mutable_take();
   for (const auto& item : items) write(*encoded.add_items(), item);
@@ -138,6 +139,7 @@ void write(proto::reply& out, const queue::take_reply& in) {
   encoded.set_first_count(first_count);
   encoded.set_groups(static_cast<std::uint32_t>(groups));
   if (max_claims) encoded.set_max_claims(*max_claims);
+  encoded.set_keep_finished_s(keep_finished_s);
   encoded.set_problem(write_code(problem));
   encoded.set_now_ms(now.ms);
   write_moves(*encoded.mutable_moves(), moves);
@@ -160,6 +162,7 @@ queue::take_reply read(reader& r, const proto::take_reply& in) {
   out.first_count = in.first_count();
   out.groups = r.one_of(in.groups(), queue::group_mode::fifo);
   if (in.has_max_claims()) out.max_claims = r.narrow<std::uint16_t>(in.max_claims());
+  out.keep_finished_s = in.keep_finished_s();
   out.problem = read_code(r, in.problem());
   out.now = {in.now_ms()};
   out.moves = read_moves(r, in.moves());
@@ -206,16 +209,19 @@ void write(proto::command& out, const queue::remove& in) {
 queue::remove read(const proto::remove& in) { return {read_targets(in), in.gives_up(), in.is_purge()}; }
 
 void write(proto::command& out, const queue::settle& in) {
-  const auto& [targets] = in;
+  const auto& [targets, fallback] = in;
   auto& encoded = *out.mutable_settle();
+  if (in.has_results()) write(*encoded.mutable_fallback(), fallback); // any other must stay readable for 0.5.0
   for (const auto& one : targets) {
-    const auto& [id, guard, outcome, after, error_text] = one;
+    const auto& [id, guard, outcome, after, error_text, result_text, result_omitted] = one;
     auto& target = *encoded.add_targets();
     target.set_id(id);
     write(*target.mutable_guard(), guard);
     target.set_outcome(static_cast<std::uint32_t>(outcome));
     if (after) target.set_after_ms(ms(*after));
     if (!error_text.empty()) target.set_error(error_text);
+    if (!result_text.empty()) target.set_result(result_text);
+    target.set_result_omitted(static_cast<std::uint32_t>(result_omitted));
   }
 }
 
@@ -223,9 +229,10 @@ queue::settle read(reader& r, const proto::settle& in) {
   queue::settle out;
   for (const auto& one : in.targets()) {
     const auto after = one.has_after_ms() ? std::optional(r.time(one.after_ms())) : std::nullopt;
-    out.targets.push_back(
-        {one.id(), read(one.guard()), r.one_of(one.outcome(), queue::job_outcome::release), after, one.error()});
+    out.targets.push_back({one.id(), read(one.guard()), r.one_of(one.outcome(), queue::job_outcome::release), after,
+                           one.error(), one.result(), r.one_of(one.result_omitted(), queue::result_omission::invalid)});
   }
+  if (out.has_results()) out.fallback = read(r, in.fallback());
   return out;
 }
 

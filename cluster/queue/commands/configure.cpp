@@ -12,6 +12,7 @@
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
 #include "cluster/queue/commands/subscriptions/upkeep.hpp"
 #include "cluster/queue/commands/topics/publish.hpp"
+#include "cluster/queue/records/endings.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
 #include "cluster/queue/indexes/group_limits.hpp"
@@ -95,6 +96,7 @@ void store_settings(work& w, queue_state& q, const settings& next) {
   if (!r.rules.is_topic()) r.incarnation.topic = {};
   if (regroups) begin_regroup(w, q, was);
   adapt_group_limits(w, q, before);
+  adapt_endings(w, q, before);
   if (other) {
     q.shown += r.takeable();
     q.altered = q.altered || r.delayed + r.claimed > 0;
@@ -108,7 +110,8 @@ void delete_queue(work& w, queue_state& q) {
   delete_contents(w, q);
   if (!w.ok()) return;
   erase_discards(q);
-  q.record.rules = {};
+  const queue_rules before = std::exchange(q.record.rules, {});
+  adapt_endings(w, q, before);
   q.record.rate = {};
   q.record.incarnation.topic = {};
   q.record.settings_revision = q.record.incarnation.created = 0;

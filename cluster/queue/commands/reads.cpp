@@ -2,6 +2,7 @@
 // would, by the same code, and changes nothing.
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/commands/commands.hpp"
+#include "cluster/queue/commands/job_lookup.hpp"
 #include "cluster/queue/commands/moves/tasks.hpp"
 #include "cluster/queue/commands/partitions/layout_changes.hpp"
 #include "cluster/queue/commands/partitions/revision_check.hpp"
@@ -17,6 +18,7 @@
 #include "cluster/queue/indexes/group_limits.hpp"
 #include "cluster/queue/records/deleted_queues.hpp"
 #include "cluster/queue/records/discards.hpp"
+#include "cluster/queue/records/endings.hpp"
 #include "cluster/queue/records/rate_limit.hpp"
 
 #include <algorithm>
@@ -145,7 +147,9 @@ answer read_queue(work& w, queue_state& q, const get_message& what) {
 
 answer read_queue(work& w, queue_state& q, const get_claim& what) { return read_named_claim(w, q, what.claim); }
 
-queue_summary summary_of(const queue_state& q) {
+answer read_queue(work& txn, queue_state& queue, const get_jobs& request) { return read_jobs(txn, queue, request); }
+
+queue_summary summary_of(const queue_state& q, instant now) {
   queue_summary s;
   s.name = q.ref.queue;
   s.visible = q.record.visible;
@@ -165,6 +169,7 @@ queue_summary summary_of(const queue_state& q) {
   s.partitions = static_cast<std::uint8_t>(own.layout.partitions());
   s.keyed = own.layout.keyed;
   s.layout_revision = own.layout.revision;
+  s.endings = totals_of_endings(q.record, now);
   // Before version_discards only this read's own are known here, and the leader adds those that it has applied.
   s.discards = q.record.discards.counts.empty() ? q.discarded : q.record.discards.counts;
   return s;
@@ -205,11 +210,11 @@ void add_ages(work& w, queue_state& q, queue_summary& s) {
 answer read_queue(work& w, queue_state& q, const queue_stats&) {
   stats_answer a;
   a.now = w.now();
-  a.summary = summary_of(q);
+  a.summary = summary_of(q, w.now());
   if (q.exists()) {
     add_ages(w, q, a.summary); // removes expired ones on its way, so the counts come after it
     const auto ages = a.summary;
-    a.summary = summary_of(q);
+    a.summary = summary_of(q, w.now());
     a.summary.oldest_created = ages.oldest_created;
     a.summary.oldest_visible_since = ages.oldest_visible_since;
     a.summary.next_expiry = ages.next_expiry;
@@ -359,7 +364,7 @@ answer list(work& w, const list_queues& what) {
         a.more = true;
         return a;
       }
-      a.items.push_back(summary_of(q));
+      a.items.push_back(summary_of(q, w.now()));
       if (w.budget() > 0) add_oldest(w, q, a.items.back());
       if (!w.ok()) return a;
     }
@@ -431,8 +436,8 @@ concept shard_query = requires(work& txn, const Query& request) {
 };
 
 /// Whether the query first processes the queue's due deadlines. A `look` must be cheap, and says "maybe" instead.
-constexpr bool
-needs_deadlines(const one_of<list_messages, get_message, get_claim, queue_stats, look_ahead, names_taken> auto&) {
+constexpr bool needs_deadlines(
+    const one_of<list_messages, get_message, get_jobs, get_claim, queue_stats, look_ahead, names_taken> auto&) {
   return true;
 }
 constexpr bool

@@ -12,6 +12,7 @@
 #include "cluster/queue/commands/takes/outcomes.hpp"
 #include "cluster/queue/indexes/group_limits.hpp"
 #include "cluster/queue/records/discards.hpp"
+#include "cluster/queue/records/endings.hpp"
 
 #include <algorithm>
 
@@ -138,6 +139,11 @@ void work_off_queues(work& w, std::size_t floor) {
         if (!w.ok()) return;
         continue;
       }
+      if (is_about_endings(name)) {
+        if (!expire_endings(w, name, retention_floor)) is_last_page = true;
+        if (!w.ok()) return;
+        continue;
+      }
       if (is_subscription_deadline(name)) {
         expire_subscription(w, name, floor);
         if (!w.ok()) return;
@@ -162,6 +168,31 @@ void work_off_queues(work& w, std::size_t floor) {
   }
 }
 
+/// False if some keys remain.
+bool sweep_purged_queue(work& w, queue_number number) {
+  std::string from = key::everything(number);
+  const std::string to = key::everything({number.value + 1});
+  for (bool complete = false; !complete;) {
+    const auto page = w.state().scan({.from = from,
+                                      .to = to,
+                                      .order = direction::ascending,
+                                      .items_max = std::clamp<std::size_t>(w.budget(), 1, 256)});
+    if (!w.ok()) return false;
+    for (const auto& [key, value] : page.items) {
+      if (!w.spend()) return false;
+      if (key::kind_of(key) == key::kind::message) {
+        const auto x = decode_message({key::last_number(key)}, value);
+        BURROW_ASSERT(x);
+        w.body_gone(x->item.body);
+      }
+      w.state().erase(key, value);
+      from = key + '\0';
+    }
+    complete = page.complete;
+  }
+  return true;
+}
+
 } // namespace
 
 void work_off_shard(work& w, std::size_t messages_max) {
@@ -181,28 +212,12 @@ void sweep(work& w) {
         {.from = next, .to = key::family_end(key::sweep_family), .order = direction::ascending, .items_max = 1});
     if (!w.ok()) return;
     BURROW_ASSERT(!open.items.empty());
-    const queue_number number{key::last_number(open.items.front().first)};
-    std::string from = key::everything(number);
-    const std::string to = key::everything({number.value + 1});
-    for (bool complete = false; !complete;) {
-      const auto page = w.state().scan({.from = from, .to = to, .order = direction::ascending,
-                                        .items_max = std::clamp<std::size_t>(w.budget(), 1, 256)});
-      if (!w.ok()) return;
-      for (const auto& [key, value] : page.items) {
-        if (!w.spend()) return;
-        if (key::kind_of(key) == key::kind::message) {
-          const auto x = decode_message({key::last_number(key)}, value);
-          BURROW_ASSERT(x);
-          w.body_gone(x->item.body);
-        }
-        w.state().erase(key, value);
-        from = key + '\0';
-      }
-      complete = page.complete;
-    }
-    w.state().erase(open.items.front().first, {});
+    const auto& [sweep_key, value] = open.items.front();
+    const queue_number number{key::last_number(sweep_key)};
+    if (!(is_about_endings(value) ? sweep_endings(w, number) : sweep_purged_queue(w, number))) return;
+    w.state().erase(sweep_key, value);
     --w.edit_shard().sweeps;
-    next = open.items.front().first + '\0';
+    next = sweep_key + '\0';
   }
 }
 

@@ -12,6 +12,7 @@
 #include "cluster/queue/commands/takes/outcomes.hpp"
 #include "cluster/queue/commands/walk.hpp"
 #include "cluster/queue/indexes/group_limits.hpp"
+#include "cluster/queue/records/endings.hpp"
 #include "cluster/queue/records/rate_limit.hpp"
 #include "cluster/queue/types/compat/implied_rules.hpp"
 #include "cluster/queue/types/retention.hpp"
@@ -86,6 +87,16 @@ bool would_shorten_replacement(const message& item, const target& one, const ttl
   return item.expires == no_instant || item.ttl_end() > now + bounded_ttl(ttl, {});
 }
 
+/// The worker of a replaced body still has a valid receipt, but its progress is not that of the job.
+bool accepts_progress(const queue_record& queue, const message& job, const target& report) {
+  return !report.progress.empty() && report.guard.receipt && queue.rules.keeps_endings() && !is_replaced(job);
+}
+
+removal_reason reason_to_remove(const remove& command, const target& one) {
+  if (command.gives_up) return removal_reason::given_up;
+  return one.guard.receipt && !command.is_purge ? removal_reason::done : removal_reason::deleted;
+}
+
 } // namespace
 
 targets_reply run(work& w, queue_state& q, const change& what) {
@@ -93,6 +104,10 @@ targets_reply run(work& w, queue_state& q, const change& what) {
   return each(w, q, what, too_long ? errc::ttl_too_long : errc::ok,
               [&](held& h, const target& one, targets_reply& out) {
                 if (what.due) return reschedule(w, q, h, *what.due, what.ttl);
+                if (accepts_progress(q.record, h.item(), one)) {
+                  set_progress(q, h, one.progress);
+                  if (!what.ttl && !what.hide) save(w, q, h);
+                }
                 const auto ttl = would_shorten_replacement(h.item(), one, what.ttl, w.now()) ? ttl_choice{} : what.ttl;
                 if (const auto move = change_attributes(w, q, h, ttl, what.hide)) out.moves.push_back(*move);
                 if (expires_while_delayed(h.item(), w.now())) out.items.back().caveats |= caveat::expires_before_due;
@@ -101,7 +116,6 @@ targets_reply run(work& w, queue_state& q, const change& what) {
 }
 
 targets_reply run(work& w, queue_state& q, const remove& what) {
-  const auto reason = what.gives_up ? removal_reason::given_up : removal_reason::deleted;
   return each(w, q, what, errc::ok, [&](held& h, const target& one, targets_reply&) {
     const bool ends_attempt = !what.is_purge && (h.item().claimed || one.guard.receipt);
     if (ends_attempt && what.gives_up)
@@ -112,7 +126,7 @@ targets_reply run(work& w, queue_state& q, const remove& what) {
     if (is_replaced(h.item()) && one.guard.receipt)
       rerun(w, q, h);
     else
-      remove_message(w, q, h, reason);
+      remove_message(w, q, h, reason_to_remove(what, one));
     return errc::ok;
   });
 }
@@ -121,6 +135,10 @@ targets_reply run(work& txn, queue_state& queue, const settle& command) {
   return each(txn, queue, command, errc::ok, [&](held& loaded, const settle_target& one, targets_reply& out) {
     target_result& result = out.items.back();
     const errc problem = apply_outcome(txn, queue, loaded, one, result);
+    const bool is_done =
+        one.outcome == job_outcome::done && one.guard.receipt && result.state == settled_state::deleted;
+    if (is_done && one.has_result() && !add_result(txn, queue, one, command.fallback))
+      result.caveats |= caveat::result_omitted;
     if (!result.move) return problem;
     out.moves.push_back(*result.move);
     // The result depends on the move only if the other shard can refuse it.

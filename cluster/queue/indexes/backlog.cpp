@@ -2,7 +2,7 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/indexes/groups.hpp"
-#include "cluster/queue/records/discards.hpp"
+#include "cluster/queue/records/endings.hpp"
 #include "cluster/queue/types/stored_size.hpp"
 
 #include <algorithm>
@@ -284,6 +284,7 @@ void replace_contents(message& item, message& incoming) {
   item.ttl_from = incoming.ttl_from;
   item.ttl_restarted = incoming.ttl_restarted;
   item.last_error = std::move(incoming.last_error);
+  item.progress.clear();
   item.rejected = false;
   item.rerun_at = incoming.rerun_at;
   if (!is_replaced(item)) reset_claims(item);
@@ -316,6 +317,7 @@ bool is_free(work& txn, queue_state& queue, std::string_view id) {
   if (auto named = find_by_name(txn, queue, id)) {
     if (!txn.ok() || !named->item().is_gone(txn.now())) return false;
     // Dead-lettering it now could require a free name in yet another queue, and so on.
+    note_ending(txn, queue, named->now, job_state::expired);
     unindex_name(txn, queue, named->now);
     named->now.unnamed = true;
     save(txn, queue, *named);
@@ -331,6 +333,7 @@ errc append(work& txn, queue_state& queue, message item, held& added) {
   for (int tries = 0; tries < 4; ++tries) {
     assign_id(txn, item);
     if (is_id_in_use_as_name(txn, queue.record, item)) continue;
+    if (!item.name.empty()) erase_ending(queue, item);
     add_message(txn, queue, std::move(item), added, true);
     return errc::ok;
   }
@@ -350,6 +353,7 @@ void append_moved(work& txn, queue_state& queue, message item, held& added) {
     if (!is_id_in_use(txn, queue, item.id) && !is_id_in_use_as_name(txn, record, item)) break;
     assign_id(txn, item);
   }
+  erase_ending(queue, item);
   if (txn.ok()) add_message(txn, queue, std::move(item), added, true);
 }
 
@@ -362,6 +366,7 @@ void put_back(work& txn, queue_state& queue, message item, held& added) {
   if (record.number.value == 0) record.number = {txn.number()};
   record.first = std::min(record.first, item.place);
   queue.line_begins = std::min(queue.line_begins, item.place.value);
+  erase_ending(queue, item);
   add_message(txn, queue, std::move(item), added, false);
 }
 
@@ -432,6 +437,15 @@ void set_last_error(queue_state& queue, held& loaded, job_error failure) {
   stored.surcharge -= std::min(stored.surcharge, error_bytes(stored.item.last_error));
   stored.item.last_error = std::move(failure);
   stored.surcharge += error_bytes(stored.item.last_error);
+  count_message(queue.record, stored, 1);
+}
+
+void set_progress(queue_state& queue, held& loaded, const std::string& progress) {
+  stored_message& stored = loaded.now;
+  count_message(queue.record, stored, -1);
+  stored.surcharge -= std::min(stored.surcharge, static_cast<std::uint32_t>(stored.item.progress.size()));
+  stored.item.progress = progress;
+  stored.surcharge += static_cast<std::uint32_t>(progress.size());
   count_message(queue.record, stored, 1);
 }
 
@@ -528,42 +542,9 @@ void reindex_group(work& txn, queue_state& queue, held& loaded) {
 
 void remove_message(work& txn, queue_state& queue, const held& loaded, removal_reason reason) {
   erase_message(txn, queue, loaded);
+  if (queue.record.rules.keeps_endings())
+    if (const auto state = ending_state_of(reason)) note_ending(txn, queue, loaded.now, *state);
   finish_removal(txn, queue, loaded.item(), reason);
-}
-
-void finish_removal(work& txn, queue_state& queue, const message& item, removal_reason reason) {
-  if (reason != removal_reason::moved) txn.body_gone(item.body);
-  switch (reason) {
-  case removal_reason::moved:
-  case removal_reason::replaced: return;
-  case removal_reason::deleted: ++queue.did.deleted; return note_consumer(txn, queue);
-  case removal_reason::expired: ++queue.did.expired; return note_discard(txn, queue, discard_reason::expired, item);
-  case removal_reason::dropped: ++queue.did.deleted; return note_discard(txn, queue, discard_reason::dropped, item);
-  case removal_reason::given_up: ++queue.did.deleted; return note_discard(txn, queue, discard_reason::given_up, item);
-  }
-}
-
-std::uint64_t empty_queue(work& txn, queue_state& queue) {
-  queue_record& record = queue.record;
-  if (record.moves.moving > 0 && txn.version() >= version_existence) {
-    record.incarnation.purged = txn.next_place();
-    queue.changed = true;
-  }
-  const std::uint64_t count = record.messages();
-  if (count == 0 && record.group_timers.count() == 0) return 0;
-  txn.groups().store(); // otherwise they would be written again after the sweep
-  txn.state().put(key::sweep(record.number), {}, std::nullopt);
-  ++txn.edit_shard().sweeps;
-  if (record.moves.lined > 0) remove_line(txn, queue, record.number);
-  if (record.groups.was != 0) txn.note_regroup(queue, false);
-  if (record.registered != no_instant)
-    txn.state().erase(key::due(record.registered, record.number), std::string_view(queue.key).substr(1));
-  record = record.emptied();
-  queue.changed = true;
-  queue.shown = 0;
-  queue.altered = false;
-  queue.did.deleted += count;
-  return count;
 }
 
 void advance_first(queue_state& queue, place removed) {

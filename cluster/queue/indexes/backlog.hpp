@@ -12,6 +12,7 @@
 // A message is in exactly one of the states visible, hidden and waiting to move. Check txn.ok() after each function.
 #pragma once
 
+#include "cluster/queue/indexes/removal.hpp"
 #include "cluster/queue/records/loaded_message.hpp"
 #include "cluster/queue/types/retention.hpp"
 
@@ -56,6 +57,7 @@ void set_priority(work& txn, queue_state& queue, held& loaded, std::uint8_t prio
 /// Makes the message one that was never claimed. The caller also sets its hide.
 void reset_claims(message& item);
 void set_last_error(queue_state& queue, held& loaded, job_error failure);
+void set_progress(queue_state& queue, held& loaded, const std::string& progress);
 void save(work& txn, queue_state& queue, held& loaded);
 
 // ---- changing: these save the message -------------------------------------------------------------------------------
@@ -73,22 +75,8 @@ void reindex_group(work& txn, queue_state& queue, held& loaded);
 
 // ---- removing -------------------------------------------------------------------------------------------------------
 
-enum class removal_reason : std::uint8_t {
-  deleted,  ///< by an acknowledgement or a requested deletion
-  replaced, ///< it is appended again with another body
-  moved,    ///< the caller passes it on with its body, and counts it
-  // These are reported as discards.
-  expired,
-  dropped,  ///< by drop_oldest
-  given_up, ///< by the webhook sender
-};
 /// The only way for a single message to leave its queue.
 void remove_message(work& txn, queue_state& queue, const held& loaded, removal_reason reason);
-/// The part of remove_message() that releases the body and counts. For a move that was refused and cannot return.
-void finish_removal(work& txn, queue_state& queue, const message& item, removal_reason reason);
-/// Removes all messages in constant time, and returns their number. The queue gets a new number with its next message,
-/// and clock entries delete the keys under the old one.
-std::uint64_t empty_queue(work& txn, queue_state& queue);
 
 // ---- the fresh part -------------------------------------------------------------------------------------------------
 

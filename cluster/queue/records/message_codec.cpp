@@ -52,7 +52,7 @@ constexpr std::uint64_t valid_claim_flag = std::uint64_t{1} << 51;
 // No field follows these.
 constexpr std::uint64_t outlives_ttl_flag = std::uint64_t{1} << 52, postponed_flag = std::uint64_t{1} << 53;
 constexpr unsigned lateness_shift = 54; // two bits
-constexpr std::uint64_t redriven_flag = std::uint64_t{1} << 56;
+constexpr std::uint64_t redriven_flag = std::uint64_t{1} << 56, progress_text_flag = std::uint64_t{1} << 57;
 
 std::int64_t made_ms(const message_id& id) { return static_cast<std::int64_t>(id.high >> 16); }
 
@@ -209,7 +209,7 @@ std::string encode(const stored_message& x) {
   out.varint(flags | job_flags_of(m) | (is_copied ? copied_flag : 0) |
              (x.visible_since == no_instant ? 0 : visible_since_flag) | (m.attributes.topic ? topic_flag_bit : 0) |
              (m.due_date == no_instant ? 0 : due_date_flag) | progress_flags_of(x) |
-             (m.redriven.count == 0 ? 0 : redriven_flag));
+             (m.redriven.count == 0 ? 0 : redriven_flag) | (m.progress.empty() ? 0 : progress_text_flag));
   // The mark takes the top bit of the time, which is always clear. A flag would lengthen every record.
   out.u64(m.id.high | (m.id.low & message_id::mark));
   if (flags & own_number) out.u64(m.id.number());
@@ -249,6 +249,7 @@ std::string encode(const stored_message& x) {
     out.varint(ms(m.redriven.at));
     out.u8(m.redriven.count);
   }
+  if (!m.progress.empty()) out.sized(m.progress);
   return bytes;
 }
 
@@ -308,6 +309,7 @@ bool decode_message(place at, std::string_view bytes, stored_message& x) {
   if (all_flags & due_date_flag) m.due_date = read_instant(in);
   read_progress_fields(in, x, all_flags);
   if (all_flags & redriven_flag) m.redriven = {read_instant(in), in.u8()};
+  if (all_flags & progress_text_flag) m.progress = in.sized();
   x.reprieved = (flags & reprieved) != 0;
   return in.done() && m.attributes.trailer_bytes <= m.body.size;
 }

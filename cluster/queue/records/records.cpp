@@ -104,7 +104,8 @@ bool is_of_most_entries(std::string_view key) {
 bool is_asked_for(std::string_view key) {
   if (key.size() <= kind_bytes || key[0] != number_family) return true;
   const auto what = kind_of(key);
-  return what != kind::ready && what != kind::line && what != kind::follower && what != kind::timer;
+  return what != kind::ready && what != kind::line && what != kind::follower && what != kind::timer &&
+         what != kind::ending_time;
 }
 std::string_view series_of(std::string_view key) {
   if (is_message(key)) return key.substr(0, kind_bytes);
@@ -337,8 +338,12 @@ std::string encode(const queue_record& x) {
   return bytes;
 }
 std::optional<queue_record> decode_queue(std::string_view bytes) {
+  std::optional<queue_record> record(std::in_place);
+  if (!decode_queue(bytes, *record)) record.reset();
+  return record;
+}
+bool decode_queue(std::string_view bytes, queue_record& x) {
   byte_reader in(bytes);
-  queue_record x;
   x.number = {in.varint()};
   for (auto* n : {&x.revision, &x.visible, &x.delayed, &x.claimed, &x.bytes, &x.ready, &x.id_like, &x.first.value,
                   &x.head.value, &x.tail.value})
@@ -351,7 +356,7 @@ std::optional<queue_record> decode_queue(std::string_view bytes) {
   x.registered = read_instant(in);
   if (in.ok() && in.left() > 0) {
     for (auto* n : {&x.raised, &x.raised_ready, &x.settings_revision}) *n = in.varint();
-    if (x.has_settings() && !read_rules(in, x.rules)) return std::nullopt;
+    if (x.has_settings() && !read_rules(in, x.rules)) return false;
     queue_moves& m = x.moves;
     const bool has_moves = in.ok() && in.left() > 0;
     if (has_moves)
@@ -361,18 +366,17 @@ std::optional<queue_record> decode_queue(std::string_view bytes) {
       x.groups.behind = in.varint();
       x.groups.sorted = {in.varint()};
       const auto was = in.varint();
-      if (was > static_cast<std::uint64_t>(group_mode::fifo) + 1) return std::nullopt;
+      if (was > static_cast<std::uint64_t>(group_mode::fifo) + 1) return false;
       x.groups.was = static_cast<std::uint8_t>(was);
     }
     const bool has_more = in.ok() && in.left() > 0;
-    if (has_more && !read_version_5_fields(in, x)) return std::nullopt;
-    if (has_more && !has_version_5_fields(x)) return std::nullopt;
-    if (!has_more && has_groups == (x.groups == queue_groups{})) return std::nullopt;
-    if (!has_groups && has_moves == (m == queue_moves{})) return std::nullopt;
-    if (x.raised == 0 && !x.has_settings() && !has_moves) return std::nullopt;
+    if (has_more && !read_version_5_fields(in, x)) return false;
+    if (has_more && !has_version_5_fields(x)) return false;
+    if (!has_more && has_groups == (x.groups == queue_groups{})) return false;
+    if (!has_groups && has_moves == (m == queue_moves{})) return false;
+    if (x.raised == 0 && !x.has_settings() && !has_moves) return false;
   }
-  if (!in.done()) return std::nullopt;
-  return x;
+  return in.done();
 }
 
 std::string encode(const tenant_record& x) {

@@ -3,8 +3,10 @@
 //
 //   0x10                                     shard record: earliest deadline, open sweeps
 //   0x11 number:8                            a purged queue number whose keys are still to be swept; value empty
+//                                            With the value 0x02: the number of forgotten endings (endings.hpp)
 //   0x12 deadline:8 number:8                 the queue's earliest deadline or earlier; value: its queue key's rest
 //                                            After 0x01: the deadline of its counts of discards (discards.hpp)
+//                                            After 0x02: that of its endings (endings.hpp)
 //   0x13 number:8                            a queue whose messages are indexed anew; value: as of 0x12
 //   0x20 tenant 0x00 queue                   queue record
 //   0x21 tenant                              tenant record: counters of this shard
@@ -21,6 +23,7 @@
 //   0x30 number:8 0x05 place:8               is in line to move to another shard; value empty
 //   0x30 number:8 0x06 id:16                 place of the message of that id, if its number is not the place (varint)
 //   0x30 number:8 0x07 to 0x09               groups of messages (group_records.hpp)
+//   0x30 number:8 0x0A, 0x0B                 endings of jobs, under a number of their own (ending_records.hpp)
 //   0x31 to 0x39                             moves and tasks (move_records.hpp)
 //   0x3A, 0x3B                               subscriptions and shared bodies (subscription_records.hpp)
 //   0x3C                                     purges by age (move_records.hpp)
@@ -253,6 +256,15 @@ struct queue_schedules {
   bool operator==(const queue_schedules&) const = default;
 };
 
+/// The endings that a queue keeps (endings.hpp). Empty without keep_finished.
+struct queue_endings {
+  queue_number number{}; ///< not that of the queue, which changes whenever it is empty; 0 = none is drawn yet
+  std::uint64_t count = 0, bytes = 0;
+  instant horizon{}; ///< earlier endings are never shown again; it only advances
+  instant due{};     ///< of the next sweep; set while count is above 0
+  bool operator==(const queue_endings&) const = default;
+};
+
 /// One queue that holds messages or has settings, or tasks, or of which something is moving. Messages of the lowest
 /// priority in [head, tail) are fresh: a visible one has no ready key there, and has one everywhere else, as every
 /// visible one of a higher priority has.
@@ -288,6 +300,7 @@ struct queue_record {
   queue_rate rate;
   queue_schedules schedules;
   queue_setbacks setbacks;
+  queue_endings endings;
   bool operator==(const queue_record&) const = default;
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] bool has_settings() const { return settings_revision != 0; }
@@ -332,6 +345,7 @@ struct queue_record {
     r.discards = discards;
     r.rate = rate;
     r.schedules = schedules;
+    r.endings = endings;
     r.bytes = moves.moving_bytes;
     r.moves = moves;
     r.surcharge = surcharge;
@@ -402,7 +416,9 @@ enum class kind : std::uint8_t {
   id = 6,
   message_group = 7,
   follower = 8,
-  timer = 9
+  timer = 9,
+  ending = 10,
+  ending_time = 11
 };
 [[nodiscard]] kind kind_of(std::string_view key);
 /// Of any key of the state.
@@ -438,6 +454,7 @@ inline constexpr std::size_t kind_bytes = 10; ///< of a series: all that begin l
 [[nodiscard]] std::optional<stored_message> decode_message(place at, std::string_view bytes);
 /// The same into a new `x`.
 [[nodiscard]] bool decode_message(place at, std::string_view bytes, stored_message& x);
+[[nodiscard]] bool decode_queue(std::string_view bytes, queue_record& x);
 /// Adds labels, properties and zone to `to`; false if the bytes are malformed.
 [[nodiscard]] bool decode_more(std::string_view bytes, settings& to);
 /// Places one after another, as names (one) and groups (several) keep them.

@@ -7,6 +7,7 @@
 #include "cluster/base/ids.hpp"
 #include "cluster/queue/types/progress.hpp"
 
+#include <optional>
 #include <vector>
 
 namespace burrow::queue {
@@ -21,7 +22,7 @@ class queue_setbacks {
   /// The job has left the queue.
   void erase(place job);
 
-  [[nodiscard]] bool empty() const { return failed_.empty() && released_.empty(); }
+  [[nodiscard]] bool empty() const { return !jobs_; }
   [[nodiscard]] setback_counts counts() const;
   bool operator==(const queue_setbacks&) const = default;
 
@@ -30,9 +31,15 @@ class queue_setbacks {
   [[nodiscard]] bool read(byte_reader& in);
 
  private:
-  std::vector<place> failed_, released_;
-  std::vector<place> failed_twice_;      ///< a subset of failed_
-  instant first_release_, last_release_; ///< no_instant while released_ is empty
+  struct job_lists {
+    std::vector<place> failed, released; ///< never both empty
+    std::vector<place> failed_twice;     ///< a subset of `failed`
+    instant first_release, last_release; ///< no_instant while `released` is empty
+    bool operator==(const job_lists&) const = default;
+  };
+  [[nodiscard]] job_lists& edit();
+
+  std::optional<job_lists> jobs_; ///< optional, because every entry copies the record of its queue
 };
 
 } // namespace burrow::queue

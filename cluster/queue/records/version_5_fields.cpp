@@ -225,6 +225,22 @@ bool read_group_timers(byte_reader& in, queue_group_timers& timers) {
   return timers.is_stored();
 }
 
+constexpr std::uint8_t queue_endings_marker = 0x8a;
+
+void write_queue_endings(byte_writer& out, const queue_endings& endings) {
+  out.u8(queue_endings_marker);
+  for (const std::uint64_t n :
+       {endings.number.value, endings.count, endings.bytes, ms(endings.horizon), ms(endings.due)})
+    out.varint(n);
+}
+
+bool read_queue_endings(byte_reader& in, queue_endings& endings) {
+  static_cast<void>(in.u8());
+  for (auto* n : {&endings.number.value, &endings.count, &endings.bytes}) *n = in.varint();
+  for (instant* time : {&endings.horizon, &endings.due}) *time = read_instant(in);
+  return endings.horizon != no_instant;
+}
+
 } // namespace
 
 void write_version_5_fields(byte_writer& out, const queue_record& x) {
@@ -246,6 +262,7 @@ void write_version_5_fields(byte_writer& out, const queue_record& x) {
   if (x.retention.began != no_instant) write_ttl_raise(out, x.retention);
   if (!x.setbacks.empty()) write_setbacks(out, x.setbacks);
   if (x.group_timers.is_stored()) write_group_timers(out, x.group_timers);
+  if (x.endings.horizon != no_instant) write_queue_endings(out, x.endings);
   if (x.fanout.is_used()) write_fanout(out, x.fanout);
 }
 
@@ -264,6 +281,7 @@ bool read_version_5_fields(byte_reader& in, queue_record& x) {
   if (is_next(in, ttl_raise_marker) && !read_ttl_raise(in, x.retention)) return false;
   if (is_next(in, setbacks_marker) && !read_setbacks(in, x.setbacks)) return false;
   if (is_next(in, group_timers_marker) && !read_group_timers(in, x.group_timers)) return false;
+  if (is_next(in, queue_endings_marker) && !read_queue_endings(in, x.endings)) return false;
   return !in.ok() || in.left() == 0 || read_fanout(in, x.fanout);
 }
 

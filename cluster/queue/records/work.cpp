@@ -2,6 +2,7 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/records/discards.hpp"
+#include "cluster/queue/records/endings.hpp"
 #include "cluster/queue/records/group_records.hpp"
 #include "cluster/queue/records/rehash.hpp"
 #include "cluster/queue/records/shared_bodies.hpp"
@@ -41,6 +42,7 @@ void add_change(tenant_record& sum, const queue_state& q) {
   sum.subscriptions += std::uint64_t{q.record.fanout.is_delivery} - std::uint64_t{q.before.fanout.is_delivery};
   sum.schedules += q.record.schedules.count - q.before.schedules.count;
   sum.bytes += q.record.schedules.bytes - q.before.schedules.bytes;
+  sum.bytes += q.record.endings.bytes - q.before.endings.bytes;
   sum.discarding_queues +=
       std::uint64_t{!q.record.discards.counts.empty()} - std::uint64_t{!q.before.discards.counts.empty()};
   if (q.memory) sum.bytes += q.memory->record.bytes() - q.memory->before.bytes();
@@ -107,9 +109,9 @@ queue_state& work::open(const queue_ref& ref) {
   q.ref = ref;
   q.key = std::move(key);
   if (auto bytes = draft_.get(q.key)) {
-    const auto read = decode_queue(*bytes);
-    BURROW_ASSERT(read && read->is_kept());
-    q.before = q.record = *read;
+    const bool is_decoded = decode_queue(*bytes, q.record);
+    BURROW_ASSERT(is_decoded && q.record.is_kept());
+    q.before = q.record;
     q.stored = std::move(*bytes);
   }
   return q;
@@ -332,6 +334,7 @@ void work::store_pairs() {
 void work::finish(outcome& out) {
   groups_.store();
   for (auto& [key, q] : queues_) {
+    store_endings(*this, q);
     if (q.changed || q.passed) store(q);
     if (q.memory) store_memory(q);
   }
@@ -345,13 +348,14 @@ void work::finish(outcome& out) {
   if (!ok()) return;
   out.version = shard_state().version;
   out.leaving_to.assign(leaving_to_.begin(), leaving_to_.end());
-  for (const auto& [key, q] : queues_) {
+  for (auto& [key, q] : queues_) {
     if (q.shown > 0) out.effects.emplace_back(became_visible{q.ref, q.shown, q.record.takeable()});
     if (q.altered) out.effects.emplace_back(became_visible{q.ref, 0});
     if (q.may_overflow) out.effects.emplace_back(overflow_possible{q.ref});
     if (q.did != activity{}) out.activity.push_back({q.ref, q.did});
     if (!q.discarded.empty() || q.discards_erased) out.discards.push_back({q.ref, q.discarded, q.discards_erased});
     if (q.before.settings_revision != q.record.settings_revision) report_subscription_change(q, out.effects);
+    report_endings(q, out.effects);
   }
   out.changes.changes = draft_.take();
   out.changes.bodies_erased = std::move(bodies_erased_);

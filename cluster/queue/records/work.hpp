@@ -25,6 +25,18 @@ struct memory_state {
   memory_record before, record;
 };
 
+struct ending_change {
+  std::string id;
+  std::optional<job_status> ending{}; ///< nothing erases it
+  bool is_correction = false;         ///< it applies only if the stored ending is that of the same message
+};
+
+/// What this entry does to the endings of a queue when it finishes (endings.hpp).
+struct pending_endings {
+  std::vector<ending_change> changes; ///< in order
+  std::uint64_t result_bytes = 0;     ///< in `changes`; work::usage() does not count them yet
+};
+
 /// A queue as this entry sees it. number 0: it holds nothing yet, and has a record only if it has settings.
 struct queue_state {
   queue_ref ref;
@@ -33,7 +45,7 @@ struct queue_state {
   queue_record before;     ///< the same, decoded
   queue_record record;
   bool changed = false;
-  bool passed = false;     ///< only where its fresh part lies is another: nothing that a reader could see
+  bool passed = false;     ///< the record has changed, but nothing that a list of messages shows
   std::uint64_t shown = 0; ///< messages that became visible in this entry
   bool altered = false;    ///< some came in hidden or are others now: who asks for just that may match
   bool diverted = false;   ///< a claim dead-lettered a message in this entry
@@ -44,6 +56,8 @@ struct queue_state {
   std::uint64_t line_from = ~std::uint64_t{0}; ///< the first number at which a group got in line, for takes
   std::uint64_t line_begins = 0;               ///< takes of this entry have left nobody in line before it
   std::optional<memory_state> memory; ///< only if somebody has asked for it
+  pending_endings endings;
+  bool was_purged = false; ///< by this entry
   [[nodiscard]] bool exists() const { return record.messages() > 0; }
 };
 

@@ -9,6 +9,7 @@
 #include "cluster/base/error.hpp"
 #include "cluster/base/large_variant.hpp"
 #include "cluster/queue/types/defaults.hpp"
+#include "cluster/queue/types/jobs/status.hpp"
 #include "cluster/queue/types/layout.hpp"
 #include "cluster/queue/types/message.hpp"
 #include "cluster/queue/types/moves.hpp"
@@ -16,6 +17,7 @@
 #include "cluster/queue/types/settings.hpp"
 #include "cluster/queue/types/subscription.hpp"
 
+#include <algorithm>
 #include <concepts>
 #include <cstdint>
 #include <optional>
@@ -172,6 +174,7 @@ struct renew {
 struct target {
   std::string id;
   condition guard;
+  std::string progress{}; ///< of a `change` with a receipt; empty keeps the last one (version_0_6)
   bool operator==(const target&) const = default;
 };
 
@@ -208,14 +211,22 @@ struct settle_target {
   job_outcome outcome = job_outcome::done;
   std::optional<duration> after{}; ///< of retry and release; at most limits::hide_s_max
   std::string error{};             ///< of retry and reject; empty keeps the last one. At most job_error_bytes_max
+  // Of `done` with a receipt, if the queue keeps endings (version_0_6).
+  std::string result{}; ///< empty = none
+  result_omission result_omitted = result_omission::none;
   bool operator==(const settle_target&) const = default;
+
+  [[nodiscard]] bool has_result() const { return !result.empty() || result_omitted != result_omission::none; }
 };
 
 /// ~settle: ends claims with an outcome (version_jobs). Reply: targets_reply. An item fails as for `remove`, or with
 /// no_dead_letter.
 struct settle {
   std::vector<settle_target> targets; ///< each stands alone
+  defaults fallback{};                ///< for the account's quota. Encoded only with results
   bool operator==(const settle&) const = default;
+
+  [[nodiscard]] bool has_results() const { return std::ranges::any_of(targets, &settle_target::has_result); }
 };
 
 /// ~retry: ends the back-off of the queue's messages (version_job_progress). Later entries do the work. Reply:
@@ -404,7 +415,7 @@ enum class insert_status : std::uint8_t { created = 0, replaced = 1, duplicate =
 /// Parts of a request for one message that had no effect, as bits. They are forwarded, so never renumber them. They are
 /// not stored, so the reply to a retry has none.
 namespace caveat {
-inline constexpr std::uint8_t priority_lowered = 1, expires_before_due = 2, copies_remain = 4;
+inline constexpr std::uint8_t priority_lowered = 1, expires_before_due = 2, copies_remain = 4, result_omitted = 8;
 }
 
 struct insert_result {
@@ -455,6 +466,7 @@ struct take_reply {
   duration rate_wait{0}; ///< if only the rate holds messages back: until it allows the next. Never forwarded
   /// Of the dead-letter rule, or 0 without one. Absent if there are no items, or if the leader is older than 0.4.0.
   std::optional<std::uint16_t> max_claims{};
+  std::uint32_t keep_finished_s = 0; ///< the queue's setting; reliable only if there are items
   bool operator==(const take_reply&) const = default;
 };
 

@@ -6,7 +6,9 @@
 #include "cluster/queue/types/progress.hpp"
 
 #include <cstdint>
+#include <string>
 #include <variant>
+#include <vector>
 
 namespace burrow::queue {
 
@@ -36,8 +38,15 @@ struct overflow_possible {
   queue_ref queue;
 };
 
-using effect =
-    std::variant<became_visible, subscriptions_changed, messages_discarded, schedules_due, overflow_possible>;
+/// Clients that wait for these jobs must read them again. Only a queue with keep_finished reports this.
+struct jobs_ended {
+  queue_ref queue;
+  std::vector<std::string> ids;
+  bool affects_all = false; ///< the queue was purged or deleted, or its settings have changed
+};
+
+using effect = std::variant<became_visible, subscriptions_changed, messages_discarded, schedules_due, overflow_possible,
+                            jobs_ended>;
 
 /// What one entry did to the messages of a queue, counted where it happens: for rates, no part of the state.
 struct activity {

@@ -142,6 +142,7 @@ struct message {
   bool outlives_ttl = false; ///< its last claim postpones `expires` while it lasts (retention.hpp)
   instant overrun_from{};    ///< the end of its ttl if `expires` is postponed; otherwise no_instant
   redrive_stamp redriven{};  ///< kept through moves and replacements, like the id
+  std::string progress{};    ///< the last that a worker reported (jobs/status.hpp); a move or a replacement clears it
   bool operator==(const message&) const = default;
 
   [[nodiscard]] bool is_gone(instant now) const { return expires != no_instant && expires <= now; }

@@ -104,6 +104,7 @@ BURROW_OPERATION(hold_arrivals, writes, on_shard,   refused_last,  runs_again,  
 BURROW_OPERATION(list_messages, reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  version_of);
 BURROW_OPERATION(get_claim,     reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  version_of);
 BURROW_OPERATION(get_message,   reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
+BURROW_OPERATION(get_jobs,      reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  version_of);
 BURROW_OPERATION(queue_stats,   reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(look,          reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(get_settings,  reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);

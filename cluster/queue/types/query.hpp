@@ -127,10 +127,10 @@ struct names_taken {
 
 struct query {
   queue_ref queue;
-  large_variant<
-      std::variant<list_messages, get_message, queue_stats, look, list_queues, list_tenants, tenant_total, registry_get,
-                   get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken, get_claim,
-                   list_subscriptions, list_shard_subscriptions, list_purges, list_schedules, list_due_schedules>>
+  large_variant<std::variant<list_messages, get_message, queue_stats, look, list_queues, list_tenants, tenant_total,
+                             registry_get, get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken,
+                             get_claim, list_subscriptions, list_shard_subscriptions, list_purges, list_schedules,
+                             list_due_schedules, get_jobs>>
       what;
   std::uint64_t revision = 0; ///< as in a command
   bool operator==(const query&) const = default;
@@ -205,6 +205,7 @@ struct queue_summary {
   instant rate_due{};         ///< when the queue's rate allows the next message; no_instant = now, or it has no rate
   std::uint32_t schedules = 0;
   std::optional<topic_counts> topic{}; ///< set if it is a topic
+  ending_totals endings{};
   bool operator==(const queue_summary&) const = default;
 };
 struct stats_answer {
@@ -317,9 +318,10 @@ struct names_answer {
   bool operator==(const names_answer&) const = default;
 };
 
-using answer = large_variant<std::variant<messages_answer, message_answer, stats_answer, look_answer, queues_answer,
-                                          tenants_answer, registry_answer, settings_answer, tasks_answer, task_answer,
-                                          leaving_answer, look_ahead_answer, names_answer, subscriptions_answer,
-                                          layout_mismatch, purges_answer, schedules_answer, due_schedules_answer>>;
+using answer =
+    large_variant<std::variant<messages_answer, message_answer, stats_answer, look_answer, queues_answer,
+                               tenants_answer, registry_answer, settings_answer, tasks_answer, task_answer,
+                               leaving_answer, look_ahead_answer, names_answer, subscriptions_answer, layout_mismatch,
+                               purges_answer, schedules_answer, due_schedules_answer, jobs_answer>>;
 
 } // namespace burrow::queue

@@ -57,12 +57,15 @@ enum class setting : std::uint8_t {
   release_holds_group = 28,
   group_rate = 29,
   group_rate_period = 30,
+  keep_finished = 31,
+  keep_finished_bytes = 32,
 };
 /// A set of settings. It is stored and logged as a varint, so its width is not part of a format.
 using setting_bits = std::uint64_t;
 [[nodiscard]] constexpr setting_bits bit_of(setting s) { return setting_bits{1} << static_cast<unsigned>(s); }
 
 inline constexpr std::uint32_t retry_delay_max_default_s = 3600;
+inline constexpr std::uint64_t keep_finished_bytes_default = 256 * limits::mib;
 
 /// The messages of a tenth of a second, rounded up. `rate` must be above 0.
 [[nodiscard]] constexpr std::uint32_t default_burst(std::uint32_t rate, std::uint32_t period_s) {
@@ -88,10 +91,13 @@ struct queue_rules {
   std::optional<bool> release_holds_group;                       ///< indexes/group_limits.hpp
   std::optional<std::uint32_t> group_rate, group_rate_period_s;  ///< likewise; a rate of 0 = no limit
   std::optional<std::uint32_t> expected_wait_s;                  ///< only the verdict and the alerts use it
+  std::optional<std::uint32_t> keep_finished_s;                  ///< records/endings.hpp; 0 = off
+  std::optional<std::uint64_t> keep_finished_bytes;              ///< 0 = no limit
   bool operator==(const queue_rules&) const = default;
 
   [[nodiscard]] bool is_topic() const { return topic.value_or(false); }
   [[nodiscard]] bool refuses_takes() const { return pause_take.value_or(false) || is_topic(); }
+  [[nodiscard]] bool keeps_endings() const { return keep_finished_s.value_or(0) > 0; }
   [[nodiscard]] bool has_back_off() const { return retry_delay_s.value_or(0) > 0; }
   [[nodiscard]] bool has_rate() const { return rate.value_or(0) > 0; }
   [[nodiscard]] std::uint32_t burst() const {

@@ -181,6 +181,16 @@ inline constexpr std::array setting_rows = {
                 .unset_means = "workers run all the time", .version = version_0_6,
                 .description = "How long a message may wait for a worker before the verdict and the alerts report it.",
                 .form = {"Messages may wait for", setting_group::workers}},
+    setting_row{.number = setting::keep_finished, .name = "keep_finished", .type = setting_type::seconds,
+                .field = &queue_rules::keep_finished_s, .range = {0, 1'209'600}, .zero_means = "off",
+                .version = version_0_6,
+                .description = "How long the state and result of a job are kept after it has ended.",
+                .form = {"Keep finished jobs for", setting_group::workers}},
+    setting_row{.number = setting::keep_finished_bytes, .name = "keep_finished_bytes", .type = setting_type::bytes,
+                .field = &queue_rules::keep_finished_bytes, .range = {0, setting_unlimited},
+                .default_value = keep_finished_bytes_default, .zero_means = "no limit", .version = version_0_6,
+                .description = "Maximum size of the kept states and results. Beyond it, the oldest are removed.",
+                .form = {"Size limit of finished jobs", setting_group::limits}},
     setting_row{.number = setting::dedupe_window, .name = "dedupe_window", .type = setting_type::seconds,
                 .field = &queue_rules::dedupe_window_s, .range = {0, limits::dedupe_window_s_max},
                 .default_value = limits::dedupe_window_default_s,
@@ -241,8 +251,8 @@ inline constexpr std::array setting_rows = {
 
 namespace table_detail {
 
-/// A setting is one bit of a 32-bit mask.
-inline constexpr std::size_t numbers = 32;
+/// A setting is one bit of setting_bits.
+inline constexpr std::size_t numbers = 64;
 
 inline constexpr auto ranges = [] {
   std::array<setting_range, numbers> out{};

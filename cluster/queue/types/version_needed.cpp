@@ -22,6 +22,7 @@ std::uint16_t version_for(const defaults& fallback) {
 }
 
 std::uint16_t version_for(const std::vector<target>& targets) {
+  if (std::ranges::any_of(targets, [](const target& one) { return !one.progress.empty(); })) return version_0_6;
   if (std::ranges::any_of(targets, [](const target& one) { return one.guard.accepts_earlier_claim; }))
     return version_job_progress;
   return version_if(std::ranges::any_of(targets, [](const target& t) { return t.guard.held; }), version_groups);
@@ -128,14 +129,16 @@ std::uint16_t version_of(const change_schedule& command) {
 }
 std::uint16_t version_of(const list_schedules&) { return version_schedules; }
 std::uint16_t version_of(const get_claim&) { return version_named_claims; }
+std::uint16_t version_of(const get_jobs&) { return version_0_6; }
 std::uint16_t version_of(const list_messages& read) {
   return version_if(read.filter != message_filter{}, version_list_filters);
 }
 std::uint16_t version_of(const change& command) {
-  return command.due ? version_long_delays : version_for(command.targets);
+  return std::max(version_if(command.due.has_value(), version_long_delays), version_for(command.targets));
 }
 std::uint16_t version_of(const retry_jobs&) { return version_job_progress; }
 std::uint16_t version_of(const settle& command) {
+  if (command.has_results()) return version_0_6;
   const auto has_receipt = [](const settle_target& one) { return one.guard.receipt.has_value(); };
   return std::ranges::all_of(command.targets, has_receipt) ? version_jobs : version_job_progress;
 }

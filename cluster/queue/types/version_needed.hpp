@@ -34,6 +34,7 @@ inline constexpr std::uint16_t version_trailers = 5, version_properties = 5;
 /// A query is never logged, but the node that runs it must know all of it.
 [[nodiscard]] std::uint16_t version_of(const list_messages& read);
 [[nodiscard]] std::uint16_t version_of(const get_claim& read);
+[[nodiscard]] std::uint16_t version_of(const get_jobs& read);
 [[nodiscard]] std::uint16_t version_of(const list_subscriptions& read);
 [[nodiscard]] std::uint16_t version_of(const change_schedule& command);
 [[nodiscard]] std::uint16_t version_of(const list_schedules& read);

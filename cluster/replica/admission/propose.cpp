@@ -47,6 +47,15 @@ bool is_tenant_restore(const queue::action& command) {
   return arrival != nullptr && arrival->from.value == 0;
 }
 
+/// The jobs still end, which frees their space.
+void omit_results_for_low_disk(queue::settle& command) {
+  for (auto& report : command.targets) {
+    if (report.result.empty()) continue;
+    report.result.clear();
+    report.result_omitted = queue::result_omission::low_disk;
+  }
+}
+
 /// Until the machine starts the ttl of a long delay at its end, the leader gives such a message an explicit ttl.
 /// Errors: not_leader (retry in a moment), unavailable.
 result<void> protect_long_delays(replica_context& shard, proposal_queue& proposals, const queue_ref& name,
@@ -80,6 +89,9 @@ void replica::impl::propose(proposal what) {
       rates.add_refusal(now.steady, what.what.queue, queue::room_limit::disk);
     return refuse(errc::no_space);
   }
+  if (auto* const outcomes = std::get_if<queue::settle>(&what.what.what);
+      outcomes != nullptr && outcomes->has_results() && (disk_is_low || reports.most_are_low()))
+    omit_results_for_low_disk(*outcomes);
   if (auto fine = check(what); !fine) return refuse(fine.error());
   if (const auto needed = queue::version_needed(what.what);
       needed > queue::version_first && version.in_force < needed) {

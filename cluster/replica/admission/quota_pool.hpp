@@ -38,6 +38,7 @@ public:
   [[nodiscard]] bool complete() const;
   /// What the shards hold together.
   [[nodiscard]] std::uint64_t held() const;
+  [[nodiscard]] std::uint64_t held_by(std::size_t shard) const { return shards_[shard].held.value_or(0); }
 
   /// A share for a command on this shard that adds at most `amount`. `perhaps_none`: it will probably add nothing, so
   /// near the maximum it keeps nobody else from what is left. O(shards).

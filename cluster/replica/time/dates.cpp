@@ -42,6 +42,7 @@ class time_shift {
   }
   void operator()(queue::queue_summary& summary) const {
     all(summary.oldest_created, summary.oldest_visible_since, summary.rate_due, summary.delivery);
+    all(summary.endings.kept_since);
     all(summary.next_expiry.ttl_start, summary.next_expiry.expires, summary.discards.unexpected.last);
     for (auto& tally : summary.discards.by_reason) all(tally.last);
   }
@@ -62,6 +63,8 @@ class time_shift {
   void operator()(queue::message_answer& found) const {
     all(found.item, found.now, found.group.held_until, found.group.limited_until);
   }
+  void operator()(queue::job_status& job) const { all(job.created, job.ended, job.due, job.expires, job.last_error); }
+  void operator()(queue::jobs_answer& found) const { all(found.items, found.now, found.kept_since); }
   void operator()(queue::stats_answer& stats) const {
     all(stats.summary, stats.now, stats.groups.held.first_until, stats.groups.limited.first_until,
         stats.groups.backlog_since);

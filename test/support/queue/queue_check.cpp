@@ -1,6 +1,7 @@
 #include "test/support/queue/queue_check.hpp"
 
 #include "cluster/queue/records/discards.hpp"
+#include "cluster/queue/records/ending_records.hpp"
 #include "cluster/queue/records/group_records.hpp"
 #include "cluster/queue/records/idempotency_records.hpp"
 #include "cluster/queue/records/move_records.hpp"
@@ -54,6 +55,35 @@ struct checker {
     if (stored.due != no_instant) due[key::due(stored.due, {stored.due_number})] = discard_deadline_value(key);
   }
 
+  /// Each ending agrees with its key in the index by time.
+  ending_totals endings_under(queue_number number) {
+    ending_totals sum;
+    std::map<std::string, std::string> wanted, indexed;
+    each(key::everything(number), key::everything({number.value + 1}), [&](const std::string& k, const std::string& v) {
+      if (key::kind_of(k) == key::kind::ending_time) indexed[k] = v;
+      if (key::kind_of(k) != key::kind::ending) return;
+      const job_status ending = decode_ending(v).value();
+      expect(encode(ending) == v, "an ending is not canonical");
+      const std::string id = k.substr(key::kind_bytes);
+      const ending_index_entry entry{ending_bytes(id, ending), hash_of(k, v)};
+      wanted[key::ending_time(number, ending.ended, id)] = encode(entry);
+      sum += {1, entry.bytes};
+    });
+    expect(wanted == indexed, "the index of endings");
+    return sum;
+  }
+
+  void endings_of(const std::string& key, const queue_record& r) {
+    const queue_endings& endings = r.endings;
+    expect(r.rules.keeps_endings() == (endings != queue_endings{}), "endings do not follow their setting");
+    if (endings.number.value == 0) return;
+    expect(numbers.insert(endings.number.value).second, "the number of endings is used twice");
+    expect(endings_under(endings.number) == ending_totals{endings.count, endings.bytes}, "counters of endings");
+    expect(endings.count == 0 || endings.due != no_instant, "endings without a sweep");
+    if (endings.due != no_instant) due[key::due(endings.due, endings.number)] = '\2' + key.substr(1);
+    tenants[key::queue_of(key).tenant].bytes += endings.bytes;
+  }
+
   void add_to_tenant(const queue_ref& ref, const queue_record& r) {
     tenants[ref.tenant].queues += r.is_in_use() && r.partition.index == 0 ? 1 : 0;
     tenants[ref.tenant].bytes += r.bytes + r.surcharge.total() + (r.partition.layout.is_tombstone() ? 256 : 0);
@@ -74,12 +104,13 @@ struct checker {
     expect(!r.partition.has_layout() || state.pairs.contains(key::wide(ref.tenant)), name + "no wide mark");
     expect(!r.partition.is_retired() || r.messages() == 0, name + "messages behind a tombstone");
     discards_of(key, r);
+    endings_of(key, r);
+    moves[key] = r.moves;
     if (r.messages() == 0 && r.group_timers.count() == 0) {
       expect(r.is_kept(), name + "empty queue without settings has a record");
       auto empty = r.emptied();
       empty.revision = r.revision;
       expect(r == empty, name + "an empty queue remembers messages");
-      moves[key] = r.moves;
       return;
     }
     expect(numbers.insert(r.number.value).second, name + "number used twice");
@@ -109,7 +140,6 @@ struct checker {
     expect(r.moves.lettered == sum.moves.lettered, name + "messages from elsewhere");
     expect(lines.empty(), name + "line keys missing");
     expect(ids.empty(), name + "keys of ids missing");
-    moves[key] = r.moves;
     if (r.moves.lined > 0 || r.has_backlog_to_forward()) lined[key::line_of(r.number)] = key.substr(1);
     expect(r.ready == sum.ready, name + "number of ready keys");
     expect(r.raised == sum.raised && r.raised_ready == sum.raised_ready, name + "messages of higher priorities");
@@ -201,6 +231,8 @@ struct checker {
         groups.turns.erase(turn);
         break;
       }
+      case key::kind::ending:
+      case key::kind::ending_time: expect(false, name + "an ending among the messages"); break;
       case key::kind::message_group:
       case key::kind::timer:
       case key::kind::follower: expect(groups.keys.erase(k) == 1, name + "a key of no group"); break;
@@ -392,6 +424,7 @@ struct checker {
       ++sweeps;
       const queue_number number{key::last_number(k)};
       expect(numbers.insert(number.value).second, "a queue is live and swept");
+      endings_under(number);
       each(key::everything(number), key::everything({number.value + 1}), [&](const auto& key, const auto& v) {
         if (key::kind_of(key) == key::kind::message) see_body(decode_message({key::last_number(key)}, v)->item.body);
       });

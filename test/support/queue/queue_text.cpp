@@ -40,7 +40,9 @@ constexpr const char* setting_names[] = {"default_ttl",
                                          "expected_wait",
                                          "release_holds_group",
                                          "group_rate",
-                                         "group_rate_period"};
+                                         "group_rate_period",
+                                         "keep_finished",
+                                         "keep_finished_bytes"};
 constexpr const char* settled_state_names[] = {"", " deleted", " delayed", " visible", " dead"};
 
 std::string left(instant deadline, instant now) {
@@ -53,6 +55,18 @@ std::string problem(errc code) { return code == errc::ok ? "ok" : std::string(to
 template <class List>
 void lines(std::ostream& out, const List& items, instant now) {
   for (const auto& m : items) out << "\n  " << to_text(m, now);
+}
+
+std::string job_text(const job_status& job, instant now) {
+  std::ostringstream out;
+  out << name_of(job.state) << " attempts " << job.attempts << " created " << left(job.created, now);
+  if (job.has_ended()) out << " ended " << left(job.ended, now);
+  if (!job.progress.empty()) out << " progress " << job.progress;
+  if (!job.result.empty()) out << " result " << job.result;
+  if (job.result_omitted != result_omission::none) out << " omitted " << name_of(job.result_omitted);
+  if (job.last_error) out << " error " << job.last_error->text;
+  if (job.state == job_state::dead) out << " in " << job.dead_queue << ' ' << job.dead_reason;
+  return out.str();
 }
 
 struct reply_writer {
@@ -124,6 +138,10 @@ struct answer_writer {
   }
   void operator()(const message_answer& a) const {
     out << "get " << (a.item ? to_text(*a.item, a.now) : "nothing");
+  }
+  void operator()(const jobs_answer& found) const {
+    out << "jobs since " << left(found.kept_since, found.now);
+    for (const auto& job : found.items) out << "\n  " << (job ? job_text(*job, found.now) : "unknown");
   }
   void operator()(const stats_answer& a) const {
     const auto& s = a.summary;
@@ -212,6 +230,7 @@ std::string to_text(const message& m, instant now) {
   if (m.attributes.priority > 0) out << " priority " << int{m.attributes.priority};
   if (m.first_claimed != no_instant) out << " first claimed " << left(m.first_claimed, now);
   if (m.last_error) out << " error " << m.last_error->text << " at " << left(m.last_error->at, now);
+  if (!m.progress.empty()) out << " progress " << m.progress;
   if (m.rerun_at != no_instant) out << " reruns " << left(m.rerun_at, now);
   if (const auto& d = m.dead_letter)
     out << " from " << d->queue << '@' << d->shard.value << '/' << d->id << ' ' << d->reason << ' ' << d->claims
@@ -252,6 +271,7 @@ std::string to_text(const outcome& o) {
   std::ostringstream out;
   for (const auto& r : o.replies) out << to_text(r) << '\n';
   for (const auto& e : o.effects) {
+    if (std::holds_alternative<jobs_ended>(e)) continue;
     const auto& shown = std::get<became_visible>(e);
     out << "effect " << shown.queue.tenant << '/' << shown.queue.queue << ' ' << shown.count << '\n';
   }

@@ -7,6 +7,7 @@
 #include "cluster/queue/commands/subscriptions/copies.hpp"
 #include "cluster/queue/commands/topics/missing_targets.hpp"
 #include "cluster/queue/records/discards.hpp"
+#include "cluster/queue/records/endings.hpp"
 #include "cluster/queue/types/retention.hpp"
 
 #include <algorithm>
@@ -34,6 +35,7 @@ void take_back(work& txn, queue_state& source, const leaving_message& refused) {
     item.place = {txn.number()};
   if (item.place < source.record.incarnation.purged) {
     if (is_copy) note_copy_without_subscription(txn, source);
+    correct_ending(source, item, job_state::deleted);
     return txn.body_gone(item.body);
   }
   const instant due = is_copy && !item.claimed ? item.hidden_until : no_instant;
@@ -46,7 +48,10 @@ void take_back(work& txn, queue_state& source, const leaving_message& refused) {
     if (is_copy || retained == no_instant || retained > item.expires) item.expires = retained;
   }
   // Otherwise its expiry would send it to the same queue again.
-  if (refused.task == 0 && item.is_gone(txn.now())) return finish_removal(txn, source, item, removal_reason::expired);
+  if (refused.task == 0 && item.is_gone(txn.now())) {
+    correct_ending(source, item, job_state::expired);
+    return finish_removal(txn, source, item, removal_reason::expired);
+  }
   item.expires = not_yet_due(item.expires, txn.now());
   held stored;
   put_back(txn, source, std::move(item), stored);

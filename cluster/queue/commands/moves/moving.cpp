@@ -5,6 +5,7 @@
 #include "cluster/queue/commands/moves/receiving.hpp"
 #include "cluster/queue/commands/subscriptions/copies.hpp"
 #include "cluster/queue/indexes/message_iterator.hpp"
+#include "cluster/queue/records/endings.hpp"
 #include "cluster/queue/types/back_off.hpp"
 #include "cluster/queue/types/compat/implied_rules.hpp"
 #include "cluster/queue/types/retention.hpp"
@@ -74,8 +75,16 @@ void move_or_drop(work& w, queue_state& q, held& h) {
 
 const char* reason_of(const message& item, dead_letter_cause why) {
   if (item.rejected) return "rejected"; // also if it has waited to move since
+  if (item.lateness == late_retry::given_up) return "expired";
   if (why == dead_letter_cause::max_backlog) return "max_backlog";
   return why == dead_letter_cause::expired ? "expired" : "max_claims";
+}
+
+void note_dead(work& txn, queue_state& source, const held& loaded, const std::string& target, dead_letter_cause why) {
+  job_status* const ending = note_ending(txn, source, loaded.now, job_state::dead);
+  if (ending == nullptr) return;
+  ending->dead_queue = target;
+  ending->dead_reason = reason_of(loaded.item(), why);
 }
 
 /// 0 means never.
@@ -217,6 +226,7 @@ std::optional<move_key> send_off(work& w, queue_state& q, held& h, dead_letter_c
   const bool waits = q.record.rules.grouping() == group_mode::fifo && q.record.moves.lined > 0 && !h.now.lined;
   const move_route route = route_of_dead_letter(w, q, h.item());
   if (route.shard != w.shard() && (waits || lacks_room(w, q, route.shard))) {
+    if (h.item().is_gone(w.now())) note_dead(w, q, h, rule.queue, why); // no lookup finds it while it waits
     if (w.ok()) wait_to_move(w, q, h);
     return move_key{route.shard, {}};
   }
@@ -224,6 +234,7 @@ std::optional<move_key> send_off(work& w, queue_state& q, held& h, dead_letter_c
   moved_message moved = as_dead_letter(w, q, rule, h.item(), why);
   if (!w.ok()) return std::nullopt;
   ++q.did.dead;
+  note_dead(w, q, h, rule.queue, why);
   return move_on(w, q, h, std::move(moved), route, {});
 }
 

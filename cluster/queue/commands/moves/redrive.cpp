@@ -9,6 +9,7 @@
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/commands/walk.hpp"
 #include "cluster/queue/indexes/groups.hpp"
+#include "cluster/queue/records/endings.hpp"
 #include "cluster/queue/types/tasks/stamp.hpp"
 
 #include <algorithm>
@@ -165,6 +166,7 @@ bool step_one(work& w, queue_state& q, task_record& t, const held& h, const std:
   if (w.version() >= version_0_5 && is_sqs_task(t)) moved.what.redriven = m.redriven.next(w.now());
   moved.needs_queue = needs_queue;
   restart_ttl(moved, duration{t.fallback_ttl_ms});
+  note_ending(w, q, h.now, job_state::deleted);
   if (move_on(w, q, h, std::move(moved), v.route, t.view.id)) ++t.open;
   ++t.view.moved;
   return w.ok();

@@ -136,7 +136,7 @@ errc apply_outcome(work& txn, queue_state& queue, held& loaded, const settle_tar
   switch (report.outcome) {
   case job_outcome::done:
     if (item.claimed || report.guard.receipt) note_finished(queue);
-    remove_message(txn, queue, loaded, removal_reason::deleted);
+    remove_message(txn, queue, loaded, report.guard.receipt ? removal_reason::done : removal_reason::deleted);
     result.state = settled_state::deleted;
     break;
   case job_outcome::release:

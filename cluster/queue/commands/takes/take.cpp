@@ -134,6 +134,7 @@ message as_seen(const queue_record& q, message&& m, instant now) {
 
 void note_what_is_left(take_reply& out, const queue_record& queue, instant now) {
   out.groups = queue.rules.grouping();
+  out.keep_finished_s = queue.rules.keep_finished_s.value_or(0);
   const auto& rule = queue.rules.dead_letter;
   if (!out.items.empty()) out.max_claims = rule ? rule->max_claims : std::uint16_t{0};
   if (queue.rules.has_rate() && queue.takeable() > 0) out.rate_wait = rate_wait(queue, now);

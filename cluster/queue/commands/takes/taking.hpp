@@ -64,7 +64,7 @@ struct taking {
   void act(held& h) {
     if (what.action == take_action::remove) {
       if (!what.match_hidden) note_finished(q);
-      remove_message(w, q, h, removal_reason::deleted);
+      remove_message(w, q, h, what.match_hidden ? removal_reason::deleted : removal_reason::done);
     } else if (claims) {
       if (claim.value == 0) claim = {w.number()};
       if (what.ttl) set_own_ttl(w, q, h, *what.ttl);

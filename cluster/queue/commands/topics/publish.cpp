@@ -108,6 +108,7 @@ errc check_topic_change(work& txn, const queue_state& queue, const configure& co
   if (next.is_topic()) {
     // The last three act on takes, but a user would expect them to act on deliveries.
     if (next.partitions || next.has_rate() || next.has_back_off() || next.dead_letter) return errc::is_topic;
+    if (next.keeps_endings()) return errc::is_topic;
     if (record.rules.is_topic()) return errc::ok;
     // A message that is moving comes back if its target refuses it.
     if ((queue.exists() && !is_former_topic(txn, queue)) || record.moves.moving > 0) return errc::queue_not_empty;

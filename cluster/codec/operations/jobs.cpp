@@ -1,0 +1,84 @@
+// The lookup of jobs.
+#include "cluster/codec/operations/operations.hpp"
+
+namespace burrow::codec {
+namespace {
+
+void write_job_status(proto::job_status& out, const queue::job_status& in) {
+  const auto& [state, id, attempts, created, ended, due, expires, progress, result_text, result_omitted, last_error,
+               dead_queue, dead_reason] = in;
+  out.set_state(static_cast<std::uint32_t>(state));
+  out.set_id_high(id.high);
+  out.set_id_low(id.low);
+  out.set_attempts(attempts);
+  out.set_created_ms(created.ms);
+  out.set_ended_ms(ended.ms);
+  out.set_due_ms(due.ms);
+  out.set_expires_ms(expires.ms);
+  out.set_progress(progress);
+  out.set_result(result_text);
+  out.set_result_omitted(static_cast<std::uint32_t>(result_omitted));
+  if (last_error) write(*out.mutable_last_error(), *last_error);
+  out.set_dead_queue(dead_queue);
+  out.set_dead_reason(dead_reason);
+}
+
+queue::job_status read_job_status(reader& r, const proto::job_status& in) {
+  read_name(r, in.last_error().text(), queue::job_error_bytes_max);
+  return {.state = r.one_of(in.state(), queue::job_state::dropped),
+          .id = {in.id_high(), in.id_low()},
+          .attempts = in.attempts(),
+          .created = {in.created_ms()},
+          .ended = {in.ended_ms()},
+          .due = {in.due_ms()},
+          .expires = {in.expires_ms()},
+          .progress = read_name(r, in.progress(), queue::job_progress_bytes_max),
+          .result = read_name(r, in.result(), queue::job_result_bytes_max),
+          .result_omitted = r.one_of(in.result_omitted(), queue::result_omission::invalid),
+          .last_error = in.has_last_error() ? std::optional(read(in.last_error())) : std::nullopt,
+          .dead_queue = read_name(r, in.dead_queue()),
+          .dead_reason = read_name(r, in.dead_reason())};
+}
+
+} // namespace
+
+void write(proto::query& out, const queue::get_jobs& in) {
+  const auto& [ids, with_results] = in;
+  auto& encoded = *out.mutable_get_jobs();
+  for (const auto& id : ids) encoded.add_ids(id);
+  encoded.set_with_results(with_results);
+}
+
+queue::get_jobs read(reader& r, const proto::get_jobs& in) {
+  queue::get_jobs out;
+  bounded(r, in.ids_size(), queue::job_lookup_ids_max);
+  for (const auto& id : in.ids()) out.ids.push_back(read_name(r, id));
+  out.with_results = in.with_results();
+  return out;
+}
+
+void write(proto::answer& out, const queue::jobs_answer& in) {
+  const auto& [items, now, kept_since, keep_finished_s] = in;
+  auto& encoded = *out.mutable_jobs();
+  for (const auto& item : items) {
+    auto& added = *encoded.add_items();
+    if (item) write_job_status(added, *item);
+  }
+  encoded.set_now_ms(now.ms);
+  encoded.set_kept_since_ms(kept_since.ms);
+  encoded.set_keep_finished_s(keep_finished_s);
+}
+
+queue::jobs_answer read(reader& r, const proto::jobs_answer& in) {
+  queue::jobs_answer out;
+  bounded(r, in.items_size(), queue::job_lookup_ids_max);
+  if (!r.ok) return out;
+  for (const auto& item : in.items())
+    out.items.push_back(item.has_state() ? std::optional(read_job_status(r, item)) : std::nullopt);
+  out.now = {in.now_ms()};
+  out.kept_since = {in.kept_since_ms()};
+  out.keep_finished_s = in.keep_finished_s();
+  return out;
+}
+
+} // namespace burrow::codec

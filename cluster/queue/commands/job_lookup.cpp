@@ -1,0 +1,53 @@
+#include "cluster/queue/commands/job_lookup.hpp"
+
+#include "cluster/queue/commands/commands.hpp"
+#include "cluster/queue/commands/walk.hpp"
+#include "cluster/queue/records/endings.hpp"
+
+namespace burrow::queue {
+namespace {
+
+std::optional<job_status> find_live_job(work& txn, queue_state& queue, std::string_view id) {
+  auto loaded = find(txn, queue, id);
+  if (!loaded) return std::nullopt;
+  const message job = as_seen(queue.record, std::move(loaded->item()), txn.now());
+  job_status status = status_of(job, job_state::visible);
+  if (job.hidden_until != no_instant) status.state = job.claimed ? job_state::claimed : job_state::delayed;
+  status.due = job.hidden_until;
+  status.expires = job.expires;
+  return status;
+}
+
+/// After a failed read, this lets all ids load together.
+void request_keys_of_job(work& txn, const queue_state& queue, std::string_view id) {
+  static_cast<void>(find_by_name(txn, queue, id));
+  if (const auto generated = message_id::parse26(id)) {
+    static_cast<void>(read(txn, queue, {generated->number()}));
+    static_cast<void>(txn.state().get(key::id(queue.record.number, *generated)));
+  }
+}
+
+} // namespace
+
+jobs_answer read_jobs(work& txn, queue_state& queue, const get_jobs& request) {
+  jobs_answer found;
+  found.now = txn.now();
+  for (const std::string& id : request.ids) {
+    if (txn.ok())
+      found.items.push_back(find_live_job(txn, queue, id));
+    else
+      request_keys_of_job(txn, queue, id);
+  }
+  if (!txn.ok()) return found;
+  store_endings(txn, queue); // of the messages that this query has expired
+  for (std::size_t i = 0; i < found.items.size(); ++i) {
+    auto& job = found.items[i];
+    if (!job) job = find_ending(txn, queue, request.ids[i]);
+    if (job && !request.with_results) std::string().swap(job->result);
+  }
+  found.kept_since = totals_of_endings(queue.record, txn.now()).kept_since;
+  found.keep_finished_s = queue.record.rules.keep_finished_s.value_or(0);
+  return found;
+}
+
+} // namespace burrow::queue

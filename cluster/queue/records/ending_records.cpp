@@ -1,0 +1,90 @@
+#include "cluster/queue/records/ending_records.hpp"
+
+#include "cluster/queue/records/times.hpp"
+#include "cluster/queue/types/stored_size.hpp"
+
+namespace burrow::queue {
+namespace {
+
+constexpr std::uint64_t ending_fixed_bytes = 96;
+
+std::string ending_key_prefix(queue_number number, key::kind kind, std::size_t rest_bytes) {
+  std::string prefix = key::everything(number);
+  prefix.reserve(key::kind_bytes + rest_bytes);
+  prefix.push_back(static_cast<char>(kind));
+  return prefix;
+}
+
+} // namespace
+
+std::string key::ending(queue_number number, std::string_view id) {
+  std::string bytes = ending_key_prefix(number, kind::ending, id.size());
+  bytes.append(id);
+  return bytes;
+}
+
+std::string key::ending_time(queue_number number, instant ended, std::string_view id) {
+  std::string bytes = ending_key_prefix(number, kind::ending_time, sizeof(std::uint64_t) + id.size());
+  byte_writer out(bytes);
+  out.u64(ms(ended));
+  out.raw(id);
+  return bytes;
+}
+
+std::pair<instant, std::string_view> key::split_ending_time(std::string_view key) {
+  byte_reader in(key.substr(kind_bytes));
+  const instant ended{static_cast<std::int64_t>(in.u64())};
+  return {ended, in.rest()};
+}
+
+std::uint64_t ending_bytes(std::string_view id, const job_status& ending) {
+  return ending_fixed_bytes + 2 * id.size() + ending.progress.size() + ending.result.size() +
+         error_bytes(ending.last_error) + ending.dead_queue.size() + ending.dead_reason.size();
+}
+
+std::string encode(const job_status& ending) {
+  std::string bytes;
+  bytes.reserve(ending_bytes({}, ending));
+  byte_writer out(bytes);
+  out.u8(static_cast<std::uint8_t>(ending.state));
+  out.u8(static_cast<std::uint8_t>(ending.result_omitted));
+  out.u64(ending.id.high);
+  out.u64(ending.id.low);
+  out.varint(ending.attempts);
+  for (const instant time : {ending.created, ending.ended}) out.varint(ms(time));
+  for (const auto* text : {&ending.progress, &ending.result, &ending.dead_queue, &ending.dead_reason}) out.sized(*text);
+  out.sized(ending.last_error ? std::string_view(ending.last_error->text) : std::string_view{});
+  if (ending.last_error) out.varint(ms(ending.last_error->at));
+  return bytes;
+}
+
+std::optional<job_status> decode_ending(std::string_view bytes) {
+  byte_reader in(bytes);
+  job_status ending;
+  ending.state = static_cast<job_state>(in.u8());
+  ending.result_omitted = static_cast<result_omission>(in.u8());
+  ending.id = {in.u64(), in.u64()};
+  ending.attempts = static_cast<std::uint32_t>(in.varint());
+  for (instant* time : {&ending.created, &ending.ended}) *time = read_instant(in);
+  for (auto* text : {&ending.progress, &ending.result, &ending.dead_queue, &ending.dead_reason}) *text = in.sized();
+  if (const auto text = in.sized(); !text.empty()) ending.last_error = job_error{std::string(text), read_instant(in)};
+  const bool is_known = ending.state <= job_state::dropped && ending.result_omitted <= result_omission::invalid;
+  if (!in.done() || !is_known || !ending.has_ended()) return std::nullopt;
+  return ending;
+}
+
+std::string encode(const ending_index_entry& entry) {
+  std::string bytes;
+  byte_writer out(bytes);
+  out.varint(entry.bytes);
+  out.hash(entry.hash);
+  return bytes;
+}
+
+std::optional<ending_index_entry> decode_ending_index(std::string_view bytes) {
+  byte_reader in(bytes);
+  const ending_index_entry entry{in.varint(), in.hash()};
+  return in.done() ? std::optional(entry) : std::nullopt;
+}
+
+} // namespace burrow::queue
