@@ -65,7 +65,8 @@ actor_metrics::actor_metrics(std::shared_ptr<prometheus::Registry> registry)
   batch_persists_ = add_histogram(r, "burrow_log_batch_persists", {1, 2, 4, 8, 16, 32, 64, 128, 256, 1024, 4096});
   disk_free_ = add_gauge(r, "burrow_disk_free_bytes");
   queue_actors_ = add_gauge(r, "burrow_queue_actors");
-  waiters_ = add_gauge(r, "burrow_waiters");
+  held_ = {add_gauge(r, "burrow_waiters"), add_gauge(r, "burrow_partition_watches"),
+           add_gauge(r, "burrow_job_waiters")};
   damaged_ = add_gauge(r, "burrow_shards_damaged");
   quarantined_ = add_gauge(r, "burrow_shards_quarantined");
   time_ahead_ = add_gauge(r, "burrow_shard_time_ahead_seconds");
@@ -105,7 +106,6 @@ actor_metrics::actor_metrics(std::shared_ptr<prometheus::Registry> registry)
   for (std::size_t i = 0; i < restarts_.size(); ++i)
     restarts_[i] = add_counter(r, "burrow_restarts_total", {{"kind", kinds[i]}});
   partition_events_ = add_partition_counters(r);
-  watches_ = add_gauge(r, "burrow_partition_watches");
 }
 
 void actor_metrics::wrote(std::size_t persists, std::size_t bytes) {
@@ -121,7 +121,7 @@ void actor_metrics::shard_took(std::size_t proposals, std::size_t questions) {
   if (questions > 0) questions_->Increment(static_cast<double>(questions));
 }
 void actor_metrics::queue_actors(int change) { queue_actors_->Increment(change); }
-void actor_metrics::waiters(int change) { waiters_->Increment(change); }
+void actor_metrics::held(held_kind kind, int change) { held_.at(static_cast<std::size_t>(kind))->Increment(change); }
 void actor_metrics::refused(refusal why) { refused_.at(static_cast<std::size_t>(why))->Increment(); }
 void actor_metrics::refused_by(rule which) { rules_.at(static_cast<std::size_t>(which))->Increment(); }
 void actor_metrics::dropped(std::uint64_t messages) { messages_.dropped->Increment(static_cast<double>(messages)); }
@@ -164,11 +164,14 @@ void actor_metrics::forward_failed(forward_failure why) {
 void actor_metrics::partition_events(partition_event which, std::uint64_t count) {
   if (count > 0) partition_events_.at(static_cast<std::size_t>(which))->Increment(static_cast<double>(count));
 }
-void actor_metrics::watches(int change) { watches_->Increment(change); }
 
 std::size_t actor_metrics::queue_actors_now() const { return rounded(queue_actors_->Value()); }
-std::size_t actor_metrics::waiters_now() const { return rounded(waiters_->Value()); }
-std::size_t actor_metrics::watches_now() const { return rounded(watches_->Value()); }
+std::size_t actor_metrics::waiters_now() const {
+  return rounded(held_[static_cast<std::size_t>(held_kind::long_poll)]->Value());
+}
+std::size_t actor_metrics::watches_now() const {
+  return rounded(held_[static_cast<std::size_t>(held_kind::watch)]->Value());
+}
 std::size_t actor_metrics::partition_events_now(partition_event which) const {
   return rounded(partition_events_.at(static_cast<std::size_t>(which))->Value());
 }

@@ -32,6 +32,7 @@ enum class rule : unsigned char { paused, full, ttl, receipt, durability };
 enum class dedupe : unsigned char { replayed, duplicate, reused, running, full };
 /// What became of commands that a gateway sent once more.
 enum class repeated : unsigned char { answered, lost };
+enum class held_kind : unsigned char { long_poll, watch, job_waiter };
 enum class restarted : unsigned char { queue, tenant, replica, reader, ticker };
 enum class forward_kind : unsigned char { operation, question, proposal };
 enum class forward_failure : unsigned char { no_leader, busy, lost, malformed };
@@ -51,7 +52,7 @@ public:
   void disk_free(std::uint64_t bytes);
   void shard_took(std::size_t proposals, std::size_t questions);
   void queue_actors(int change);
-  void waiters(int change);
+  void held(held_kind kind, int change);
   void refused(refusal why);
   void refused_by(rule which);
   void dropped(std::uint64_t messages);
@@ -78,7 +79,6 @@ public:
   void forward_failed(forward_failure why);
 
   void partition_events(partition_event which, std::uint64_t count);
-  void watches(int change);
 
   [[nodiscard]] std::size_t queue_actors_now() const;
   [[nodiscard]] std::size_t waiters_now() const;
@@ -100,7 +100,7 @@ private:
  prometheus::Counter *writes_, *persists_, *bytes_, *proposals_, *questions_, *moves_left_, *moves_resent_;
  prometheus::Counter* peer_refused_;
  prometheus::Histogram *sync_seconds_, *batch_persists_;
- prometheus::Gauge *disk_free_, *queue_actors_, *waiters_;
+ prometheus::Gauge *disk_free_, *queue_actors_;
  prometheus::Gauge *damaged_, *quarantined_, *time_ahead_, *moves_open_;
  std::mutex ahead_mutex_;
  std::map<shard_id, duration> ahead_; ///< of the shards that raised the alarm
@@ -120,7 +120,7 @@ private:
   std::array<prometheus::Counter*, 4> forward_failed_;
   std::array<prometheus::Counter*, 2> repeats_;
   std::array<prometheus::Counter*, 5> partition_events_{};
-  prometheus::Gauge* watches_ = nullptr;
+  std::array<prometheus::Gauge*, 3> held_{}; ///< by held_kind
 };
 
 } // namespace burrow

@@ -71,11 +71,12 @@ struct routed_work {
   shard_work work;
 };
 /// queue actor → replica actor: tell me (by `became_takeable`) when something in this queue may have become takeable,
-/// until `watch` with on = false or my end.
+/// until `watch` with on = false or my end. Each one replaces the sender's previous one.
 struct watch {
   queue_ref queue;
   bool on = true;
   caf::actor from;
+  bool endings = false; ///< send queue::jobs_ended, whatever `on` is
 };
 struct became_takeable {
   queue_ref queue;
@@ -180,6 +181,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::shard_results)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::routed_work)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::watch)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::became_takeable)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::queue::jobs_ended)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::account_open)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::account_opened)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(burrow::leadership)

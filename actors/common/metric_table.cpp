@@ -20,6 +20,8 @@ constexpr std::array rows{
     metric_row{"burrow_shard_questions_total", counter, "", "", "Reads submitted to replicas."},
     metric_row{"burrow_queue_actors", gauge, "", "", "Open queues. Each has one actor."},
     metric_row{"burrow_waiters", gauge, "", "", "Long polls that are waiting for a message."},
+    metric_row{"burrow_job_waiters", gauge, "", "",
+               "Requests that wait for a job to end, in queues that this node leads."},
     metric_row{"burrow_shards_damaged", gauge, "", "",
                "Shards that are out of service because they read corrupt data."},
     metric_row{"burrow_shards_quarantined", gauge, "", "",

@@ -16,8 +16,9 @@ namespace burrow {
 using tenant_weight = std::function<std::uint32_t(const std::string& tenant)>;
 
 struct tenant_budget {
-  std::size_t inflight_max = 1000, waiters_max = 1000;
+  std::size_t inflight_max = 1000, waiters_max = 1000, job_waiters_max = 1000;
   std::atomic<std::size_t> inflight{0}, waiters{0};
+  std::atomic<std::size_t> job_waiters{0}, job_reads{0}; ///< job lookups with and without a wait
   std::atomic<std::size_t> remote_watches{0}; ///< reads that its dispatchers have waiting at partitions on other nodes
   std::atomic<std::size_t> partition_reads{
       0}; ///< reads without bodies, of which one request sends one to each partition

@@ -1,5 +1,6 @@
 // The dispatcher's traffic with other nodes: forwarded operations, and the bodies that leaders leave out.
 #include "actors/dispatch/dispatcher_state.hpp"
+#include "cluster/routing/operation_rules.hpp"
 
 namespace burrow {
 namespace {
@@ -19,7 +20,8 @@ node_id dispatcher_state::another_holder(shard_id shard, node_id avoided, std::s
 void dispatcher_state::carry_out(const dispatching::forward_operation& effect) {
   if (effect.is_watch && !reserve_watch(effect.number, effect.op->queue.tenant))
     return core_.send_failed(effect.number, errc::too_many_waiters);
-  const errc sent = calls_->ask({effect.number, effect.to, effect.shard, effect.hops, effect.patience}, *effect.op);
+  const errc sent = calls_->ask(
+      {effect.number, effect.to, effect.shard, effect.hops, effect.patience, is_job_lookup(*effect.op)}, *effect.op);
   if (sent != errc::ok) {
     if (sent != errc::unavailable) net().metrics().forward_failed(forward_failure::busy);
     remote_watches_.erase(effect.number);

@@ -3,6 +3,7 @@
 #include "actors/forwarding/forward_calls.hpp"
 #include "actors/dispatch/dispatcher_state.hpp"
 #include "actors/replica/replica_handles.hpp"
+#include "cluster/routing/operation_rules.hpp"
 
 #include <caf/all.hpp>
 
@@ -62,6 +63,9 @@ private:
     call_ptr dispatched; ///< or a replica's:
     bool proposes = false;
     bool is_held = false; ///< the operation has a `wait`
+    bool is_job_lookup = false;
+
+    [[nodiscard]] std::pair<node_id, bool> budget() const { return {from, is_job_lookup}; }
   };
   using name = std::tuple<node_id, std::uint32_t, std::uint64_t>;
 
@@ -94,8 +98,10 @@ private:
     auto* const proposed = std::get_if<proposal>(&got->what);
     entry e{m.from, head, nullptr, proposed != nullptr};
     e.is_held = what != nullptr && (*what)->wait > duration{0};
+    e.is_job_lookup = what != nullptr && is_job_lookup(**what);
     if (what != nullptr) e.dispatched = call_of(m.from, head, std::move(*what));
-    if (flight_[m.from] >= o_.flight_max) return refuse(e, errc::busy);
+    if (flight_[e.budget()] >= (e.is_job_lookup ? limits::forward_lookups_max : o_.flight_max))
+      return refuse(e, errc::busy);
     if (auto* const read = std::get_if<body_read>(&got->what)) return read_bodies(std::move(e), std::move(*read));
     const bool here = o_.net->table().leads_here(head.shard);
     const auto replica = replicas_.of(head.shard);
@@ -104,7 +110,7 @@ private:
     if (what == nullptr && (!here || !replica)) return refuse(e, errc::not_leader);
     o_.net->metrics().forward_served();
     const auto id = ++last_id_;
-    ++flight_[m.from];
+    ++flight_[e.budget()];
     if (what != nullptr) {
       e.dispatched->forward_id = id;
       if (arrived_.empty()) self_->send(self_, flush_atom_v);
@@ -130,7 +136,7 @@ private:
     const auto replica = replicas_.of(e.head.shard);
     if (!replica) return static_cast<void>(tell(e.from, e.head, bodies_effect{{}, errc::unavailable}));
     read.from = {++last_id_};
-    ++flight_[e.from];
+    ++flight_[e.budget()];
     open_.emplace(last_id_, std::move(e));
     shard_work work;
     work.from = me();
@@ -145,7 +151,7 @@ private:
     if (e.head.hops >= limits::forward_hops_max || to.value == 0 || to == e.from) return false;
     if (calls_.ask({last_id_ + 1, to, e.head.shard, e.head.hops + 1, e.head.patience}, what) != errc::ok) return false;
     o_.net->metrics().forwarded(e.proposes ? forward_kind::proposal : forward_kind::question);
-    ++flight_[e.from];
+    ++flight_[e.budget()];
     open_.emplace(++last_id_, std::move(e));
     return true;
   }
@@ -196,7 +202,7 @@ private:
     if (node.empty()) return std::nullopt;
     auto& e = node.mapped();
     named_.erase({e.from, e.head.port, e.head.number});
-    if (--flight_[e.from] == 0) flight_.erase(e.from);
+    if (--flight_[e.budget()] == 0) flight_.erase(e.budget());
     return std::move(e);
   }
 
@@ -276,7 +282,7 @@ private:
   std::vector<call_ptr> arrived_; ///< not yet with the dispatcher
   std::unordered_map<std::uint64_t, entry> open_;
   std::map<name, std::uint64_t> named_; ///< operations, for those who withdraw them
-  std::unordered_map<node_id, std::size_t> flight_;
+  std::map<std::pair<node_id, bool>, std::size_t> flight_; ///< by entry::budget()
   std::uint64_t last_id_ = 0;
 };
 

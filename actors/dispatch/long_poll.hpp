@@ -17,11 +17,11 @@ class long_poll {
       , queue_(std::move(queue))
       , share_(std::move(share)) {
     budgets_->add_long_poll(queue_);
-    if (metrics_) metrics_->waiters(1);
+    if (metrics_) metrics_->held(held_kind::long_poll, 1);
   }
   ~long_poll() {
     budgets_->remove_long_poll(queue_);
-    if (metrics_) metrics_->waiters(-1);
+    if (metrics_) metrics_->held(held_kind::long_poll, -1);
   }
   long_poll(const long_poll&) = delete;
   long_poll& operator=(const long_poll&) = delete;

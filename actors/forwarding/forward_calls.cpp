@@ -25,19 +25,22 @@ forward_flight& forward_calls::flight_with(node_id peer) {
 
 void forward_calls::give_back(const entry& e) {
   auto& flight = flight_with(e.to);
-  flight.count.fetch_sub(1, std::memory_order_relaxed);
+  (flight.*e.counter).fetch_sub(1, std::memory_order_relaxed);
   flight.bytes.fetch_sub(e.bytes, std::memory_order_relaxed);
 }
 
 errc forward_calls::send(const target& where, std::string bytes) {
   BURROW_ASSERT(!number_of_.contains(where.id));
-  const entry e{where.id, where.to, where.shard, bytes.size()};
+  const entry e{where.id, where.to, where.shard, bytes.size(),
+                where.is_job_lookup ? &forward_flight::job_lookups : &forward_flight::count};
+  const std::size_t count_max = where.is_job_lookup ? limits::forward_lookups_max : limits::forward_flight_max;
   auto& flight = flight_with(where.to);
-  const auto count = flight.count.fetch_add(1, std::memory_order_relaxed);
+  const auto count = (flight.*e.counter).fetch_add(1, std::memory_order_relaxed);
   const auto size = flight.bytes.fetch_add(e.bytes, std::memory_order_relaxed);
   auto why = errc::ok;
   if (e.bytes > limits::forward_frame_bytes_max) why = errc::too_large;
-  else if (count >= limits::forward_flight_max || size + e.bytes > limits::forward_flight_bytes_max) why = errc::busy;
+  else if (count >= count_max || size + e.bytes > limits::forward_flight_bytes_max)
+    why = errc::busy;
   else if (!net_->send(where.to, std::move(bytes))) why = errc::unavailable;
   if (why != errc::ok) {
     give_back(e);

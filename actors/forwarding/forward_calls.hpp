@@ -24,6 +24,7 @@ public:
     shard_id shard;
     unsigned hops = 1;
     duration patience{0};
+    bool is_job_lookup = false;
   };
   /// Errors, and then nothing was sent: busy (too much is under way with that node), unavailable (it cannot be
   /// reached), too_large.
@@ -55,6 +56,7 @@ private:
     node_id to;
     shard_id shard;
     std::size_t bytes = 0;
+    std::atomic<std::size_t> forward_flight::*counter = nullptr;
   };
   using entries = std::unordered_map<std::uint64_t, entry>;
   [[nodiscard]] errc send(const target& where, std::string bytes);

@@ -34,6 +34,7 @@ struct forward_lost {
 /// What one node has asked another, all ports together.
 struct forward_flight {
   std::atomic<std::size_t> count{0}, bytes{0};
+  std::atomic<std::size_t> job_lookups{0}; ///< these are not in `count`
 };
 
 class traffic_table;

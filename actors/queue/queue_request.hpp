@@ -46,6 +46,7 @@ struct queue_request {
   std::size_t claimed_places = 0;
   bool for_arriving = false;    ///< was proposed with an insert, for what that brings
   bool keyed = false;           ///< its key is among those that are running
+  bool is_lookup = false;       ///< it is in the actor's lookup_table
 };
 
 /// What is refused last when the actor's bounds are near (native.md section 14): 0 inserts and redrives, 1 takes,

@@ -51,43 +51,47 @@ queue_shell::~queue_shell() {
   o_.common->monitors->demonitor(o_.supervisor, self_->id());
   if (!o_.common->metrics) return;
   o_.common->metrics->queue_actors(-1);
-  for (const auto& [k, r] : requests_)
+  for (const auto& [k, r] : requests_) {
     if (r.waiter) count_held(*r.what, -1);
+    if (r.is_lookup) forget_lookup(k);
+  }
 }
 
 caf::behavior queue_shell::behavior() {
   return {
-    [this](submit& m) { take_in(m); },
-    [this](flush_atom) {
-      flushing_ = false;
-      flush();
-    },
-    [this](shard_results& m) { on_results(m); },
-    [this](const became_takeable& m) {
-      on_takeable(m.count);
-      flush();
-    },
-    [this](tick_atom) { tick(); },
-    [this](const make_room& m) { end_if_idle(m.idle_for); },
-    [this](const withdraw& m) { withdraw_one(m); },
-    [this](const leadership& m) { // those in flight are told by the replica
-      if (!m.leads) hand_back();
-      flush();
-    },
-    [this](const replicas& m) { adopt(m); },
-    [this](const services& m) {
-      o_.ticker = m.ticker;
-      armed_.reset();
-      rearm();
-    },
-    [this](stop_atom) { stop(); },
+      [this](submit& m) { take_in(m); },
+      [this](flush_atom) {
+        flushing_ = false;
+        flush();
+      },
+      [this](shard_results& m) { on_results(m); },
+      [this](const became_takeable& m) {
+        on_takeable(m.count);
+        flush();
+      },
+      [this](const queue::jobs_ended& m) { on_jobs_ended(m); },
+      [this](tick_atom) { tick(); },
+      [this](const make_room& m) { end_if_idle(m.idle_for); },
+      [this](const withdraw& m) { withdraw_one(m); },
+      [this](const leadership& m) { // those in flight are told by the replica
+        if (!m.leads) hand_back();
+        lookups_.wake_all();
+        flush();
+      },
+      [this](const replicas& m) { adopt(m); },
+      [this](const services& m) {
+        o_.ticker = m.ticker;
+        armed_.reset();
+        rearm();
+      },
+      [this](stop_atom) { stop(); },
   };
 }
 
 errc queue_shell::refused(const operation& what) const {
   if (stopping_) return errc::draining;
   const auto rank = rank_of(what);
-  const auto inflight = requests_.size() - held_;
+  const auto inflight = requests_.size() - held_ - lookups_.size();
   return inflight < places_for(rank, o_.common->inflight_max) ? errc::ok : errc::busy;
 }
 
@@ -101,8 +105,9 @@ void queue_shell::take_in(submit& m) {
   r.what = std::move(m.what);
   if (std::holds_alternative<queue::take>(r.what->what)) is_polled_ = true;
   if (std::holds_alternative<queue::configure>(r.what->what)) is_polled_ = false; // it may delete the queue
-  if (r.what->layout_revision != 0) note_partition_request(*r.what);
   flush_later();
+  if (is_job_lookup(*r.what) && !stopping_) return admit_lookup(k);
+  if (r.what->layout_revision != 0) note_partition_request(*r.what);
   if (why == errc::ok) r.share = share_for(*r.what, budget);
   if (why == errc::ok && r.share.held()) return take_slot(k) ? begin(k) : finish(k, errc::too_many_waiters);
   if (o_.common->metrics) o_.common->metrics->refused(why == errc::draining ? refusal::draining : refusal::busy);
@@ -274,6 +279,7 @@ void queue_shell::on_answer(answer_effect& m) {
     if (continue_list(r, *list)) return ask(k, *query_of(r));
     if (is_to_wait(*r.what, *list)) return hold(k);
   }
+  if (const auto* jobs = std::get_if<queue::jobs_answer>(&answer); jobs != nullptr && hold_lookup(k, *jobs)) return;
   operation_result out;
   if (std::holds_alternative<queue::stats_answer>(answer)) {
     out.waiters = waiters_;
@@ -300,6 +306,7 @@ void queue_shell::finish(key k, operation_result what) {
   forget_resent(k);
   line->second.items.emplace_back(r.number, std::make_shared<operation_result>(std::move(what)));
   if (r.waiter) count_held(*r.what, -1);
+  if (r.is_lookup) forget_lookup(k);
   requests_.erase(found);
 }
 
@@ -316,6 +323,7 @@ void queue_shell::flush() {
 }
 
 void queue_shell::send_out() {
+  start_lookup_reads();
   if (!replica_lost_ && (!outgoing_.proposals.empty() || !outgoing_.questions.empty())) {
     outgoing_.from = me();
     outgoing_.account = o_.common->account;
@@ -360,7 +368,7 @@ void queue_shell::down(const caf::down_msg& m) {
   if (m.source == o_.supervisor.address()) return self_->quit(caf::exit_reason::user_shutdown);
   if (m.source != o_.replica.address() || replica_lost_) return;
   replica_lost_ = true;
-  watching_ = looking_ = takeable_ = false;
+  watching_ = watches_endings_ = looking_ = takeable_ = false;
   // What was not sent yet was certainly not done; what was sent may have been.
   for (const auto& p : outgoing_.proposals) at(p.from.value).stage = request_stage::retrying;
   outgoing_ = {};
@@ -390,6 +398,8 @@ void queue_shell::adopt(const replicas& m) {
     ensure_watch();
     own_look();
   }
+  watch_endings(lookups_.has_waiters());
+  lookups_.wake_all();
   retry_all();
   flush();
 }

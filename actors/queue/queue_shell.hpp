@@ -1,8 +1,9 @@
 // The inside of a queue actor (queue_actor.hpp). Requests come in by submit, go to the replica in one message for each
 // drain of the mailbox, and leave in one message for each dispatcher. queue_shell.cpp has that traffic,
-// queue_waiting.cpp those who are held, and queue_watches.cpp what a partition adds.
+// queue_waiting.cpp those who are held, queue_lookups.cpp job lookups, and queue_watches.cpp what a partition adds.
 #pragma once
 
+#include "actors/queue/lookup_table.hpp"
 #include "actors/queue/queue_actor.hpp"
 #include "actors/queue/queue_request.hpp"
 #include "actors/queue/usage_gate.hpp"
@@ -84,6 +85,7 @@ private:
   void wake_resent(const queue::request_id& id);
   void forget_resent(key k);
   void ensure_watch();
+  void send_watch() { self_->send(o_.replica, watch{o_.queue, watching_, me(), watches_endings_}); }
   /// 0: nothing became visible, but some came in hidden or are others than they were.
   void on_takeable(std::uint64_t count);
   void wake_takers(std::uint64_t count);
@@ -103,6 +105,15 @@ private:
   void hand_back();
   void empty_handed(key k);
   [[nodiscard]] bool anyone_waits() const { return !takers_.empty() || !readers_.empty() || !watches_.empty(); }
+
+  // Job lookups (queue_lookups.cpp).
+  void admit_lookup(key k);
+  void forget_lookup(key k);
+  void start_lookup_reads();
+  /// False if `found` is its response.
+  [[nodiscard]] bool hold_lookup(key k, const queue::jobs_answer& found);
+  void on_jobs_ended(const queue::jobs_ended& notice);
+  void watch_endings(bool on);
 
   // A partition (queue_watches.cpp).
   void note_partition_request(const operation& what);
@@ -129,6 +140,7 @@ private:
   std::size_t waiters_ = 0;        ///< those of them that no dispatcher counts
   std::set<key> takers_, readers_; ///< held now, the longest-waiting first
   std::set<key> watches_;
+  lookup_table lookups_;
   std::set<std::tuple<std::uint64_t, std::uint64_t, key>> resent_; ///< held takes with `again`, by gateway and number
   partitioning::watch_rule watch_rule_;
   std::deque<key> lined_up_;       ///< for room in the window
@@ -150,6 +162,7 @@ private:
   bool takeable_ = false;                        ///< a take left something, or an insert added it: no look is needed
   bool queue_exists_ = false;      ///< as the last look, take or insert said
   bool watching_ = false, looking_ = false, flushing_ = false, stopping_ = false, replica_lost_ = false;
+  bool watches_endings_ = false;
   bool claiming_arriving_ = false; ///< takes are proposed for what inserts of this drain bring
   bool is_polled_ = false;         ///< see operation_result::is_polled
   bool partitioned_ = false;       ///< a dispatcher has treated it as a partition, so `watch_rule_` is kept up to date

@@ -9,6 +9,7 @@ void queue_shell::tick() {
   armed_.reset();
   const auto at_now = now();
   if (next_deadline_ <= at_now) expire_waiters(at_now);
+  lookups_.wake_due(at_now);
   if (retry_at_ && *retry_at_ <= at_now) {
     retry_at_.reset();
     if (replica_lost_) {
@@ -37,6 +38,7 @@ void queue_shell::rearm() {
   auto first = requests_.empty() ? worked_at_ + o_.common->passivate_after : duration::max();
   if (anyone_waits()) first = std::min(first, next_deadline_);
   if (anyone_waits() && look_at_) first = std::min(first, *look_at_);
+  first = std::min(first, lookups_.next_due());
   if (watches_due_) first = std::min(first, *watches_due_);
   if (retry_at_ && (!requests_.empty() || replica_lost_)) first = std::min(first, *retry_at_);
   if (first == duration::max() || (armed_ && *armed_ <= first)) return;

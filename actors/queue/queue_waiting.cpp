@@ -43,11 +43,11 @@ void queue_shell::count_held(const operation& what, int change) {
   const auto& metrics = o_.common->metrics;
   held_ += static_cast<std::size_t>(change);
   if (is_held_for_dispatcher(what)) {
-    if (metrics) metrics->watches(change);
+    if (metrics) metrics->held(held_kind::watch, change);
     return;
   }
   waiters_ += static_cast<std::size_t>(change);
-  if (metrics) metrics->waiters(change);
+  if (metrics) metrics->held(held_kind::long_poll, change);
 }
 
 /// Nothing matched: the request is held, in the place that its arrival gives it.
@@ -91,7 +91,7 @@ void queue_shell::empty_handed(key k) {
 void queue_shell::ensure_watch() {
   if (watching_ || replica_lost_) return;
   watching_ = true;
-  self_->send(o_.replica, watch{o_.queue, true, me()});
+  send_watch();
 }
 
 void queue_shell::on_takeable(std::uint64_t count) {
@@ -103,9 +103,9 @@ void queue_shell::on_takeable(std::uint64_t count) {
   } else {
     wake_those_who_look_further();
   }
-  if (requests_.empty() && watching_) {
+  if (requests_.size() == lookups_.size() && watching_) {
     watching_ = false;
-    self_->send(o_.replica, watch{o_.queue, false, me()});
+    send_watch();
   }
 }
 
@@ -263,6 +263,7 @@ void queue_shell::look_again_at(instant next_visible) {
 }
 
 void queue_shell::withdraw_one(const withdraw& m) {
+  if (lookups_.wake_request({m.from.id(), m.number})) return flush_later();
   for (auto* held : {&takers_, &readers_, &watches_}) {
     const auto found = std::ranges::find_if(*held, [&](key k) {
       return at(k).number == m.number && at(k).from == m.from;
@@ -286,6 +287,7 @@ void queue_shell::hand_back() {
 /// Whoever is held is answered as if its time were up.
 void queue_shell::stop() {
   stopping_ = true;
+  lookups_.wake_all();
   for (auto* held : {&takers_, &readers_, &watches_})
     for (const auto k : std::exchange(*held, {})) finish(k, empty_result(*at(k).what, queue_exists_));
   flush();

@@ -11,6 +11,7 @@ std::shared_ptr<tenant_budget> tenant_budgets::of(const tenant_id& tenant) {
   auto budget = std::make_shared<tenant_budget>();
   budget->inflight_max = inflight_max_;
   budget->waiters_max = waiters_max_;
+  budget->job_waiters_max = job_waiters_max_;
   entry = budget;
   if (budgets_.size() >= sweep_at_) {
     std::erase_if(budgets_, [](const auto& one) { return one.second.expired(); });

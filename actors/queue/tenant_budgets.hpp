@@ -13,9 +13,11 @@ namespace burrow {
 
 class tenant_budgets {
  public:
-  explicit tenant_budgets(std::size_t inflight_max = 1000, std::size_t waiters_max = 1000)
+  explicit tenant_budgets(std::size_t inflight_max = 1000, std::size_t waiters_max = 1000,
+                          std::size_t job_waiters_max = 1000)
       : inflight_max_(inflight_max)
-      , waiters_max_(waiters_max) {}
+      , waiters_max_(waiters_max)
+      , job_waiters_max_(job_waiters_max) {}
 
   /// Returns the same budget for as long as anything holds it or a share of it.
   [[nodiscard]] std::shared_ptr<tenant_budget> of(const tenant_id& tenant);
@@ -26,7 +28,7 @@ class tenant_budgets {
   [[nodiscard]] std::size_t long_polls(const queue_ref& queue) const;
 
  private:
-  const std::size_t inflight_max_, waiters_max_;
+  const std::size_t inflight_max_, waiters_max_, job_waiters_max_;
   mutable std::mutex guard_;
   std::unordered_map<tenant_id, std::weak_ptr<tenant_budget>> budgets_;
   std::size_t sweep_at_ = 0; ///< size of `budgets_` at which unused entries are erased

@@ -321,18 +321,21 @@ void replica_shell::take_called(shard_results& m) {
 
 void replica_shell::set_watch(const watch& m) {
   const auto at = watchers_.find(m.queue);
+  const bool is_wanted = m.on || m.endings;
   if (at != watchers_.end()) {
-    if (m.on ? at->second == m.from : at->second != m.from) return;
-    self_->demonitor(at->second);
+    const bool is_same_watcher = at->second.from == m.from;
+    if (is_same_watcher) at->second = m;
+    if (is_wanted ? is_same_watcher : !is_same_watcher) return;
+    self_->demonitor(at->second.from);
     watchers_.erase(at);
   }
-  if (!m.on) return;
+  if (!is_wanted) return;
   self_->monitor(m.from);
-  watchers_.emplace(m.queue, m.from);
+  watchers_.emplace(m.queue, m);
 }
 
 void replica_shell::down(const caf::down_msg& m) {
-  std::erase_if(watchers_, [&](const auto& w) { return w.second.address() == m.source; });
+  std::erase_if(watchers_, [&](const auto& w) { return w.second.from.address() == m.source; });
 }
 
 /// What a reader had not answered when it ended is asked of its successor.

@@ -105,6 +105,11 @@ void replica_shell::carry_out(notify_effect& e) {
     if (o_.helpers.scheduler) self_->send(o_.helpers.scheduler, overflow_notice{std::move(overflow->queue)});
     return;
   }
+  if (auto* const ended = std::get_if<queue::jobs_ended>(&e.what)) {
+    const auto watcher = watchers_.find(ended->queue);
+    if (watcher != watchers_.end() && watcher->second.endings) self_->send(watcher->second.from, std::move(*ended));
+    return;
+  }
   const auto& directory = o_.helpers.webhooks.directory;
   if (auto* const changed = std::get_if<queue::subscriptions_changed>(&e.what)) {
     if (directory) self_->send(directory, subscriptions_notice{o_.shard.shard, std::move(changed->source)});
@@ -114,14 +119,14 @@ void replica_shell::carry_out(notify_effect& e) {
   if (directory && queue::looks_like_delivery_queue(seen.queue.queue))
     self_->send(directory, became_takeable{seen.queue, std::min(seen.count, seen.left)});
   const auto at = watchers_.find(seen.queue);
-  if (at != watchers_.end())
-    self_->send(at->second, became_takeable{std::move(seen.queue), std::min(seen.count, seen.left)});
+  if (at != watchers_.end() && at->second.on)
+    self_->send(at->second.from, became_takeable{std::move(seen.queue), std::min(seen.count, seen.left)});
 }
 
 void replica_shell::carry_out(const role_effect& e) {
   leads_ = e.leads;
   if (o_.leader) o_.leader(o_.shard.shard, e.leads ? std::optional(o_.shard.self) : std::nullopt);
-  for (const auto& [queue, watcher] : watchers_) self_->send(watcher, leadership{o_.shard.shard, e.leads});
+  for (const auto& [queue, watcher] : watchers_) self_->send(watcher.from, leadership{o_.shard.shard, e.leads});
   if (const auto& directory = o_.helpers.webhooks.directory)
     self_->send(directory, leadership{o_.shard.shard, e.leads});
 }

@@ -100,7 +100,7 @@ private:
   bool writes_ = false;                         ///< this drain has a command that does something
   std::unordered_set<caf::actor_id> refusing_;  ///< queue actors whose last insert was refused whole
   std::map<load_id, load_effect> loads_; ///< with a reader
-  std::unordered_map<queue_ref, caf::actor> watchers_;
+  std::unordered_map<queue_ref, watch> watchers_;
   std::vector<caf::actor> others_;        ///< the replicas of this node, by shard
   std::map<shard_id, shard_work> calls_;  ///< of this drain
   std::map<raft::member, distrust_effect::reason> distrusted_; ///< by this leader, since this life began

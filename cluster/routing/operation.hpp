@@ -53,13 +53,12 @@ struct shard_unclaim {
   queue::unclaim undo;
 };
 
-using operation_body =
-    large_variant<std::variant<queue::insert, queue::take, queue::change, queue::remove, queue::purge, queue::unclaim,
-                               queue::configure, queue::redrive, queue::cancel_task, queue::list_tasks, queue::get_task,
-                               queue::list_messages, queue::get_message, queue::queue_stats, queue::get_settings,
-                               queue::list_queues, queue::list_tenants, delete_queues, delete_tenants, read_limits,
-                               queue::renew, queue::get_claim, queue::subscribe, queue::list_subscriptions, queue::look,
-                               queue::settle, queue::change_schedule, queue::list_schedules, queue::retry_jobs>>;
+using operation_body = large_variant<std::variant<
+    queue::insert, queue::take, queue::change, queue::remove, queue::purge, queue::unclaim, queue::configure,
+    queue::redrive, queue::cancel_task, queue::list_tasks, queue::get_task, queue::list_messages, queue::get_message,
+    queue::queue_stats, queue::get_settings, queue::list_queues, queue::list_tenants, delete_queues, delete_tenants,
+    read_limits, queue::renew, queue::get_claim, queue::subscribe, queue::list_subscriptions, queue::look,
+    queue::settle, queue::change_schedule, queue::list_schedules, queue::retry_jobs, queue::get_jobs>>;
 
 struct operation {
   queue_ref queue;
@@ -71,6 +70,7 @@ struct operation {
   bool want_bodies = false;         ///< the result's messages are to come with their bodies
   /// take, list_messages: hold the request so long until something matches; 0 = answer at once. A look with a wait is
   /// a watch: it is held until something may be takeable, and does not count as a waiter.
+  /// get_jobs of one id: hold it while that job is live (jobs/job_lookup.hpp).
   duration wait{0};
   /// take: repeat in steps until all that matched at the start, up to `limit`, is handled (detail=none). `limit` may
   /// then be over limits::entry_messages_max; the last step's reply comes with the count of all.
@@ -105,12 +105,12 @@ struct operation {
 };
 
 struct operation_result {
-  large_variant<
-      std::variant<error, queue::insert_reply, queue::take_reply, queue::targets_reply, queue::purge_reply,
-                   queue::done_reply, queue::settings_reply, queue::messages_answer, queue::message_answer,
-                   queue::stats_answer, queue::settings_answer, queue::queues_answer, queue::tenants_answer,
-                   queue::task_reply, queue::tasks_answer, queue::task_answer, queue::subscription_reply,
-                   queue::subscriptions_answer, queue::look_answer, queue::layout_mismatch, queue::schedules_answer>>
+  large_variant<std::variant<error, queue::insert_reply, queue::take_reply, queue::targets_reply, queue::purge_reply,
+                             queue::done_reply, queue::settings_reply, queue::messages_answer, queue::message_answer,
+                             queue::stats_answer, queue::settings_answer, queue::queues_answer, queue::tenants_answer,
+                             queue::task_reply, queue::tasks_answer, queue::task_answer, queue::subscription_reply,
+                             queue::subscriptions_answer, queue::look_answer, queue::layout_mismatch,
+                             queue::schedules_answer, queue::jobs_answer>>
       what = error{errc::unknown_outcome};
   std::vector<shared_bytes> bodies; ///< one for each message in it, in order, if they were wanted
   std::uint64_t waiters = 0;        ///< stats_answer: requests held on this queue

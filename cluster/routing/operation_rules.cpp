@@ -14,6 +14,8 @@ bool is_claim(const operation& op) {
   return take != nullptr && take->action == queue::take_action::claim;
 }
 
+bool is_job_lookup(const operation& op) { return std::holds_alternative<queue::get_jobs>(op.what); }
+
 bool is_claim_note(const operation& op) {
   const auto* const take = std::get_if<queue::take>(&op.what);
   return take != nullptr && take->step > 0; // other steps are numbered only by the queue actor
@@ -34,6 +36,8 @@ operation_result empty_result(const operation& op, bool queue_exists) {
     out.what.emplace<queue::take_reply>().queue_exists = queue_exists;
   else if (std::holds_alternative<queue::look>(op.what))
     out.what.emplace<queue::look_answer>().queue_exists = queue_exists;
+  else if (is_job_lookup(op))
+    out.what.emplace<queue::jobs_answer>();
   else
     out.what.emplace<queue::messages_answer>().queue_exists = queue_exists;
   return out;

@@ -27,6 +27,7 @@ inline void add_summary(queue::queue_summary& sum, const queue::queue_summary& m
   sum.oldest_created = earliest_of(sum.oldest_created, more.oldest_created);
   sum.oldest_visible_since = earliest_of(sum.oldest_visible_since, more.oldest_visible_since);
   sum.discards += more.discards;
+  sum.endings += more.endings;
   sum.next_expiry.merge(more.next_expiry);
   sum.has_settings = sum.has_settings || more.has_settings;
 }

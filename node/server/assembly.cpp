@@ -137,7 +137,7 @@ class running_node final : public node {
   std::shared_ptr<identity_store> identities_;
   const std::shared_ptr<rate_keeper> rates_ = rates_of_accounts(with_); ///< null: accounts have none
   std::shared_ptr<tenant_budgets> budgets_ =
-      std::make_shared<tenant_budgets>(with_.values.inflight, with_.values.waiters);
+      std::make_shared<tenant_budgets>(with_.values.inflight, with_.values.waiters, with_.values.job_waiters);
   /// What the gateway and the admin API both know about clients.
   struct client_records {
     std::shared_ptr<keyless_accounts> keyless = std::make_shared<keyless_accounts>();

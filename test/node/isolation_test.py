@@ -51,7 +51,7 @@ def allowed(method, path, of_account=False):
         return TAKE
     if method in ('post', 'delete') and path.endswith(('{queue}', '{message}')):
         return TAKE
-    if rest in ('/~stats', '/~limits', '/~resolve') or (method == 'get' and rest in ('', '/{message}', *SCHEDULES)):
+    if rest in ('/~stats', '/~limits', '/~resolve', '/~jobs', '/~jobs/{message}') or (method == 'get' and rest in ('', '/{message}', *SCHEDULES)):
         return READ
     return MANAGE
 

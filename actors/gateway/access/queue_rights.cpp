@@ -22,6 +22,10 @@ struct queue_visibility {
 
 void hide_in(const queue_visibility& visible, queue::message& what) { hide_origin(visible.patterns, what); }
 
+void hide_in(const queue_visibility& visible, std::optional<queue::job_status>& job) {
+  if (job) hide_dead_letter_queue(visible.patterns, *job);
+}
+
 void hide_in(const queue_visibility& visible, queue::task_view& task) {
   if (task.to && !identity::matches(visible.patterns, *task.to)) task.to = std::string{hidden_queue};
 }
@@ -202,6 +206,7 @@ bool confine_to_patterns(const std::vector<std::string>& patterns, plan& planned
 }
 
 bool reveals_bodies(const operation& what) {
+  if (std::holds_alternative<queue::get_jobs>(what.what)) return true;
   if (const auto* const list = std::get_if<queue::list_schedules>(&what.what)) return list->with_messages;
   const auto* const subscribe = std::get_if<queue::subscribe>(&what.what);
   return what.want_bodies || (subscribe != nullptr && subscribe->options && !subscribe->options->url.empty());
@@ -229,8 +234,17 @@ void apply_bounds(const identity::tenant& owner, operation& what) {
       what.what);
 }
 
+void apply_bounds(const identity::tenant& owner, plan& planned) {
+  apply_bounds(owner, *planned.operation);
+  if (planned.preceding) apply_bounds(owner, *planned.preceding->operation);
+}
+
 void hide_origin(const std::vector<std::string>& patterns, queue::message& what) {
   if (what.dead_letter && !identity::matches(patterns, what.dead_letter->queue)) what.dead_letter.reset();
+}
+
+void hide_dead_letter_queue(const std::vector<std::string>& patterns, queue::job_status& job) {
+  if (!job.dead_queue.empty() && !identity::matches(patterns, job.dead_queue)) job.dead_queue = hidden_queue;
 }
 
 void hide_other_queues(const std::vector<std::string>& patterns, const dialect_list& dialects,

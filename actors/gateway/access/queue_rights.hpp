@@ -14,16 +14,19 @@ namespace burrow {
 /// Limits the plan to the queues that the patterns cover. False: it names another queue, or it is a redrive to the
 /// messages' origins, which only the node can limit, and the node runs no redrives.
 [[nodiscard]] bool confine_to_patterns(const std::vector<std::string>& patterns, plan& planned, bool node_redrives);
-/// Whether the operation returns bodies, or sets the options of a subscription that sends them to a URL.
+/// Whether the operation returns bodies, results or progress, or sets the options of a subscription that sends them to
+/// a URL.
 [[nodiscard]] bool reveals_bodies(const operation& what);
 /// Whether it is an insert that bypasses subscribers or chooses where a redrive leads. That needs the right to manage.
 [[nodiscard]] bool uses_import_options(const operation& requested);
 /// Bounds that a tenant has of its own take the place of the node's.
+void apply_bounds(const identity::tenant& owner, plan& planned);
 void apply_bounds(const identity::tenant& owner, operation& what);
 void apply_bounds(const identity::tenant& owner, queue::defaults& limits);
 
 /// A dead letter from a queue outside the patterns looks like a message that was put into its queue.
 void hide_origin(const std::vector<std::string>& patterns, queue::message& what);
+void hide_dead_letter_queue(const std::vector<std::string>& patterns, queue::job_status& job);
 /// Removes the names of queues outside the patterns from messages, settings, tasks, subscriptions and errors.
 void hide_other_queues(const std::vector<std::string>& patterns, const dialect_list& dialects,
                        operation_result& outcome);

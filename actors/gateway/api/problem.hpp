@@ -33,6 +33,7 @@ enum class problem_type : std::uint8_t {
   task_not_found,
   subscription_not_found,
   schedule_not_found,
+  job_not_found,
   method_not_allowed,
   not_acceptable,
   unsupported_media_type,

@@ -27,6 +27,9 @@ void add_queue_warnings(http_response& response, const operation_result& outcome
   if ((caveats & queue::caveat::copies_remain) != 0)
     add_warning(response, warning_code::copies_remain,
                 "Copies of the delayed message that went to subscriptions are unchanged, and will still be delivered.");
+  if ((caveats & queue::caveat::result_omitted) != 0)
+    add_warning(response, warning_code::result_omitted,
+                "A job is done, but its result was not stored; result_omitted in ~jobs gives the reason.");
 }
 
 } // namespace burrow

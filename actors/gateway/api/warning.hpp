@@ -28,6 +28,8 @@ enum class warning_code : std::uint8_t {
   ignored_parameter,
   target_missing,
   not_published,
+  result_omitted,
+  progress_ignored,
 };
 /// In the order of warning_code. Clients may depend on them.
 inline constexpr auto warning_code_names = std::to_array<std::string_view>({
@@ -43,6 +45,8 @@ inline constexpr auto warning_code_names = std::to_array<std::string_view>({
     "ignored-parameter",
     "target-missing",
     "not-published",
+    "result-omitted",
+    "progress-ignored",
 });
 
 struct warning {

@@ -83,23 +83,10 @@ constexpr std::array<std::string_view, 2> receipt_envelope = {"messages", "hide"
 /// Members that messages are shown with. Whoever sends back what a list has given him means them as they are, so they
 /// are ignored; but not `body_encoding` of a message to be stored, since its body would be kept as Base64.
 bool is_shown(std::string_view name) {
-  constexpr std::array<std::string_view, 17> shown = {"created",
-                                                      "expires",
-                                                      "claims",
-                                                      "claims_total",
-                                                      "receipt",
-                                                      "cursor",
-                                                      "sender",
-                                                      "trace",
-                                                      "etag",
-                                                      "dead_letter",
-                                                      "due",
-                                                      "last_error",
-                                                      "replacement_hide",
-                                                      "topic",
-                                                      "expired_claims",
-                                                      "default_ttl",
-                                                      "original_deduplication_id"};
+  constexpr std::array<std::string_view, 18> shown = {
+      "created",          "expires",  "claims", "claims_total",   "receipt",     "cursor",
+      "sender",           "trace",    "etag",   "dead_letter",    "due",         "last_error",
+      "replacement_hide", "progress", "topic",  "expired_claims", "default_ttl", "original_deduplication_id"};
   return std::ranges::find(shown, name) != shown.end();
 }
 
@@ -377,7 +364,7 @@ std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, u
         const auto value = raw_value(scan);
         if (!value) return false;
         if (member == "id") return has_id = value->front() == '"', string_of(*value, entry.id);
-        if (auto* const field = entry.report.field(member)) {
+        if (auto* const field = member == "progress" ? &entry.progress : entry.report.field(member)) {
           *field = *value == "null" ? std::string_view{} : *value;
           return true;
         }

@@ -47,6 +47,7 @@ struct receipt_entry {
   std::optional<std::string> receipt;
   std::string unknown;     ///< what is said of a member that is neither; the entry is refused
   outcome_fields report{}; ///< views of the request
+  std::string_view progress{}; ///< likewise; empty if it is absent or null
 };
 struct receipt_batch {
   std::vector<receipt_entry> entries;

@@ -1,6 +1,7 @@
 #include "actors/gateway/native/message_json.hpp"
 
 #include "actors/gateway/native/export/topic_json.hpp"
+#include "actors/gateway/native/job_json.hpp"
 #include "actors/text/json_scan.hpp"
 #include "cluster/queue/types/retention.hpp"
 
@@ -47,8 +48,8 @@ void write_retry_members(json_writer& json, const queue::message& message, insta
   if (!message.claimed && message.hidden_until > now) json.member("due", message.hidden_until);
   if (message.rerun_at != no_instant) json.member("replacement_hide", seconds_left(message.rerun_at, now));
   if (message.expired_claims > 0) json.member("expired_claims", message.expired_claims);
-  if (const auto& failure = message.last_error)
-    json.begin_object("last_error").member("text", failure->text).member("at", failure->at).end_object();
+  if (message.last_error) write_job_error(json.key("last_error"), message.last_error);
+  if (!message.progress.empty()) json.key("progress").raw(message.progress);
 }
 
 /// The whole length of its ttl; 0 = never.

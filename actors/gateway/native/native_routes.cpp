@@ -19,7 +19,7 @@ constexpr std::uint32_t then_taking =
     with_take | with_ttl | with_hide | (message_listing & ~std::uint32_t{with_on_empty});
 constexpr std::uint32_t in_insert = in_group | in_meta | in_trace | in_key | in_producer | in_origin;
 constexpr std::uint32_t changed = out_count | out_durability;
-constexpr std::uint32_t out_claim = changed | out_replayed | out_groups;
+constexpr std::uint32_t out_claim = changed | out_replayed | out_groups | out_keep_finished;
 constexpr std::uint32_t on_page = out_cursor | out_link;
 
 // ---- answers ------------------------------------------------------------------------------------------------------
@@ -82,6 +82,10 @@ constexpr native_answer of_receipts[] = {
     {200, "One result per entry, in request order", media::json, "Results", out_durability}};
 constexpr native_answer of_ack[] = {{200, "One result per entry, in request order; with take=true also the claim",
                                      media::json, "Acknowledged", out_claim | out_cursor | out_no_store}};
+constexpr native_answer of_job[] = {
+    {200, "The state of the job", media::json, "Job", out_no_store | out_keep_finished}};
+constexpr native_answer of_jobs[] = {
+    {200, "One entry per id, in request order", media::json, "Jobs", out_no_store | out_keep_finished}};
 constexpr native_answer of_stats[] = {{200, "Counts, ages and rates", media::json, "Stats"}};
 constexpr native_answer of_limits[] = {
     {200, "Each limit in effect and its current usage", media::json, "Limits", out_no_store}};
@@ -174,6 +178,8 @@ constexpr problem_type for_messages[] = {
 // clang-format on
 constexpr problem_type for_receipts[] = {invalid_name, invalid_parameter, invalid_json, batch_too_large};
 constexpr problem_type for_ack[] = {invalid_name, invalid_parameter, invalid_cursor, invalid_json, batch_too_large};
+constexpr problem_type for_job[] = {invalid_name, invalid_parameter, job_not_found, too_many_waiters};
+constexpr problem_type for_jobs[] = {invalid_name, invalid_parameter, batch_too_large};
 constexpr problem_type for_queue[] = {invalid_name, invalid_parameter};
 constexpr problem_type for_limits[] = {invalid_name, invalid_parameter};
 constexpr problem_type for_settings_read[] = {invalid_name, invalid_parameter, etag_mismatch};
@@ -276,6 +282,12 @@ constexpr native_method at_extend[] = {
     {post, native::extend_claims, right::take, "extendMessages",
      "Set hide of up to 100 messages by receipt; 0 releases them",
      0, in_prefer, media::json, "Extend", of_receipts, for_receipts}};
+constexpr native_method at_jobs[] = {
+    {get, native::show_jobs, right::read, "getJobs", "Get the states of up to 100 jobs, without their results",
+     with_id, in_prefer, media::none, {}, of_jobs, for_jobs}};
+constexpr native_method at_job[] = {
+    {get, native::show_job, right::read, "getJob", "Get a job's state, progress and result; `wait` waits for its end",
+     with_wait, in_prefer, media::none, {}, of_job, for_job, out_keep_finished}};
 constexpr native_method at_stats[] = {
     {get, native::show_stats, right::read, "queueStats", "Get a queue's depth, ages and rates",
      0, in_prefer, media::none, {}, of_stats, for_queue}};
@@ -396,6 +408,8 @@ constexpr native_route routes[] = {
     {place_kind::extend, "/v1.0/{account}/{queue}/~extend", "extend", at_extend},
     {place_kind::settle, "/v1.0/{account}/{queue}/~settle", "settle", at_settle},
     {place_kind::retry_jobs, "/v1.0/{account}/{queue}/~retry", "retry", at_retry_jobs},
+    {place_kind::jobs, "/v1.0/{account}/{queue}/~jobs", "jobs", at_jobs},
+    {place_kind::job, "/v1.0/{account}/{queue}/~jobs/{message}", "jobs", at_job},
     {place_kind::stats, "/v1.0/{account}/{queue}/~stats", "stats", at_stats},
     {place_kind::settings, "/v1.0/{account}/{queue}/~settings", "settings", at_settings},
     {place_kind::redrive, "/v1.0/{account}/{queue}/~redrive", "redrive", at_redrive},

@@ -34,6 +34,8 @@ enum class place_kind : std::uint8_t {
   extend,
   settle,
   retry_jobs,
+  jobs,
+  job,
   stats,
   settings,
   redrive,
@@ -87,6 +89,7 @@ enum answer_field : std::uint32_t {
   out_rate = 2048, ///< of an account that has a rate
   out_dropped = 4096,
   out_groups = 8192,
+  out_keep_finished = 16384,
   out_ttl_extended = 1U << 20U,
 };
 

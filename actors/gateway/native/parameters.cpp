@@ -46,9 +46,11 @@ constexpr std::array known_names = {
     name_bit{"from_export", with_from_export},
     name_bit{"name", with_name},
     name_bit{"role", with_role},
+    name_bit{"id", with_id},
 };
-/// No client shares a query between ~resolve and other requests, so there these names are mistakes.
-constexpr std::uint32_t only_for_resolve = with_name | with_role;
+/// No client shares a query between ~resolve or ~jobs and other requests, so there these names are mistakes.
+constexpr std::uint32_t unshared_names = with_name | with_role | with_id;
+constexpr std::uint32_t repeatable_names = with_match_meta | with_id;
 
 /// Its place in `known_names`; their size: there is none.
 std::size_t index_of(std::string_view name) {
@@ -131,6 +133,8 @@ bool set(std::uint32_t bit, std::string& value, std::uint32_t known, parameters&
   case with_cursor: out.cursor = std::move(value); return true;
   case with_on_empty: out.empty_is_ok = value == "200"; return value == "200" || value == "404";
   case with_receipt: out.receipt = std::move(value); return true;
+  case with_match_meta: return set_meta(value, out.match_meta);
+  case with_id: out.ids.push_back(std::move(value)); return true;
   case with_name: out.name = std::move(value); return true;
   case with_role: out.role = std::move(value); return true;
   case with_prefix: out.prefix = std::move(value); return true;
@@ -223,17 +227,19 @@ std::optional<problem> read_parameters(std::string_view query, const parameter_r
     const auto at = index_of(*name);
     const auto bit = at < known_names.size() ? known_names[at].bit : 0;
     if ((bit & rule.known) == 0) {
-      if (rule.strict && (bit & ~only_for_resolve) == 0) return unknown(*name, rule.known);
+      if (rule.strict && (bit & ~unshared_names) == 0) return unknown(*name, rule.known);
       if (out.ignored.empty()) out.ignored = *name;
       continue;
     }
-    last[at] = value;
-    if (bit != with_match_meta) continue;
-    auto meta = percent_decoded(value, true);
-    if (!meta || !set_meta(*meta, out.match_meta)) return bad_parameter(*name, allowed(bit, rule.known));
+    if ((bit & repeatable_names) == 0) {
+      last[at] = value;
+      continue;
+    }
+    auto item = percent_decoded(value, true);
+    if (!item || !set(bit, *item, rule.known, out)) return bad_parameter(*name, allowed(bit, rule.known));
   }
   for (std::size_t at = 0; at < known_names.size(); ++at) {
-    if (!last[at] || known_names[at].bit == with_match_meta) continue;
+    if (!last[at]) continue;
     auto value = percent_decoded(*last[at], true);
     if (!value || !set(known_names[at].bit, *value, rule.known, out))
       return bad_parameter(known_names[at].name, allowed(known_names[at].bit, rule.known));

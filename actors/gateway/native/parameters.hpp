@@ -49,6 +49,7 @@ enum parameter_name : std::uint32_t {
   with_from_export = 1U << 26U,
   with_name = 1U << 27U,
   with_role = 1U << 28U,
+  with_id = 1U << 29U,
 };
 
 struct parameters {
@@ -73,6 +74,7 @@ struct parameters {
   bool publish = false;
   bool waits_if_claimed = false;
   std::vector<std::pair<std::string, std::string>> match_meta;
+  std::vector<std::string> ids;
   std::string ignored; ///< the first name in the query that was not read
 };
 

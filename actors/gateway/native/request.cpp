@@ -131,6 +131,10 @@ http_response with_durability(http_response response) {
 
 void add_replayed(http_response& response) { response.fields.emplace_back("Idempotency-Replayed", "true"); }
 
+void add_keep_finished(http_response& response, std::uint32_t seconds) {
+  if (seconds > 0) response.fields.emplace_back("Burrow-Keep-Finished", std::to_string(seconds));
+}
+
 void add_next_link(http_response& response, const http_request& http, std::string_view cursor) {
   std::string link = '<' + http.public_path() + '?';
   std::string_view query = http.query;

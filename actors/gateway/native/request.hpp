@@ -104,6 +104,8 @@ struct request final : step_context {
 /// Adds Burrow-Durability to the response to a change, if that has succeeded.
 [[nodiscard]] http_response with_durability(http_response response);
 void add_replayed(http_response& response);
+/// Adds Burrow-Keep-Finished, unless the setting is off.
+void add_keep_finished(http_response& response, std::uint32_t seconds);
 /// Adds the Link to the same list from `cursor` on.
 void add_next_link(http_response& response, const http_request& http, std::string_view cursor);
 

@@ -1,5 +1,6 @@
 #include "actors/gateway/native/settle_json.hpp"
 
+#include "actors/gateway/native/job_values.hpp"
 #include "actors/text/json_members.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 
@@ -17,14 +18,35 @@ constexpr std::array<std::string_view, 5> settled_state_names = {"", "deleted", 
 
 /// The JSON text of each field of an entry; empty if it is absent or null.
 struct raw_outcome {
-  std::string_view id, receipt;
+  std::string_view id, receipt, result, result_omitted;
   outcome_fields report;
 
   std::string_view* field(std::string_view name) {
     if (name == "id") return &id;
+    if (name == "result") return &result;
+    if (name == "result_omitted") return &result_omitted;
     return name == "receipt" ? &receipt : report.field(name);
   }
 };
+
+/// Returns what is wrong with the fields; empty if nothing is.
+std::string read_result_fields(const raw_outcome& raw, queue::settle_target& target) {
+  if (raw.result.empty() && raw.result_omitted.empty()) return {};
+  if (target.outcome != queue::job_outcome::done)
+    return "Fields result and result_omitted apply only to the outcome done.";
+  if (raw.result_omitted.empty()) {
+    job_value value = read_job_result(raw.result);
+    target.result = std::move(value.text);
+    target.result_omitted = value.omitted;
+  } else if (raw.result_omitted == R"("too_large")") {
+    target.result_omitted = queue::result_omission::too_large;
+  } else if (raw.result_omitted == R"("invalid")") {
+    target.result_omitted = queue::result_omission::invalid;
+  } else {
+    return "Field result_omitted must be too_large or invalid.";
+  }
+  return {};
+}
 
 /// Returns what is wrong with the entry; empty if nothing is.
 std::string read_outcome(const raw_outcome& raw, settle_entry& entry) {
@@ -33,7 +55,8 @@ std::string read_outcome(const raw_outcome& raw, settle_entry& entry) {
   if (!raw.receipt.starts_with('"')) return "Field receipt is required, and must be a string.";
   target.id = json_unquoted(raw.id);
   entry.receipt = json_unquoted(raw.receipt);
-  return raw.report.read_into(target);
+  if (auto why = raw.report.read_into(target); !why.empty()) return why;
+  return read_result_fields(raw, target);
 }
 
 /// Reads valid JSON. Each function returns false at the first mistake.
@@ -76,7 +99,8 @@ class settle_reader {
     raw_outcome raw;
     const bool is_object = json_object(scan, [&](std::string_view name, std::string_view value) {
       auto* const field = raw.field(name);
-      if (field == nullptr) return refuse_entry(unknown_field(name) + "use id, receipt, outcome, after and error.");
+      if (field == nullptr)
+        return refuse_entry(unknown_field(name) + "use id, receipt, outcome, after, error and result.");
       *field = value == "null" ? std::string_view{} : value;
       return true;
     });
@@ -131,8 +155,13 @@ std::string outcome_fields::read_into(queue::settle_target& target) const {
 }
 
 std::variant<std::vector<settle_entry>, problem> read_settle_batch(std::string_view text, bool may_be_empty) {
+  std::string repaired;
+  if (!json_is_valid(text)) {
+    repaired = replace_invalid_members(text, "result", R"("result_omitted": "invalid")").value_or("");
+    text = json_is_valid(repaired) ? std::string_view{repaired} : std::string_view{};
+  }
   settle_reader reader;
-  if (!json_is_valid(text) || !reader.read_envelope(text))
+  if (!reader.read_envelope(text))
     return reader.mistake.value_or(
         problem{problem_type::invalid_json,
                 R"(The body must be valid JSON of the form {"messages": [{"id", "receipt", "outcome"}, ...]}.)",

@@ -1,5 +1,6 @@
 // The body of ~settle, and its results (native.md section 9.5). Unlike other batches, it is refused as a whole for any
 // unknown field or invalid value: the worker would otherwise believe in an outcome that was not applied.
+// The exception is a result, which is left out instead (job_values.hpp).
 #pragma once
 
 #include "actors/gateway/api/problem.hpp"

@@ -8,6 +8,7 @@ namespace {
 /// The place of a path with more than four segments. The fifth is an id.
 place_kind place_below_tail(const std::vector<std::string_view>& segments) {
   const auto tail = percent_decoded(segments[3]);
+  if (segments.size() == 5 && tail == "~jobs") return place_kind::job;
   if (segments.size() == 5 && tail == "~tasks") return place_kind::task;
   if (segments.size() == 5 && tail == "~schedules") return place_kind::schedule;
   if (segments.size() == 6 && tail == "~schedules" && percent_decoded(segments[5]) == "~run") return place_kind::run;
@@ -57,13 +58,14 @@ target_path target_path::of(std::string_view path) {
     return out;
   }
   if (depth > 4) {
-    if (const auto below = place_below_tail(segments); below == place_kind::schedule || below == place_kind::run) {
+    const auto below = place_below_tail(segments);
+    if (below == place_kind::schedule || below == place_kind::run || below == place_kind::job) {
       if (name(4, out.id)) out.bad_name = name_problem(out.id);
       return out.kind = below, out;
     }
     // A malformed id is reported as one that does not exist.
     out.id = percent_decoded(segments[4]).value_or("");
-    return out.kind = place_below_tail(segments), out;
+    return out.kind = below, out;
   }
   constexpr place_kind by_depth[] = {place_kind::service, place_kind::account, place_kind::queue, place_kind::message};
   out.kind = by_depth[depth - 1];

@@ -64,7 +64,7 @@ bool dispatcher::forward_to(request& r, node_id to, bool is_relay) {
   r.sent_at = now_;
   r.leader.sent_to = to;
   r.leader.is_relayed = is_relay;
-  const bool is_watch = r.result_for == recipient::router && op.wait > duration{0} && is_read(op);
+  const bool is_watch = r.result_for == recipient::router && op.wait > duration{0} && is_read(op) && !is_job_lookup(op);
   effects_.emplace_back(forward_operation{r.number, to, shard, r.from.hops + 1, r.deadline - now_, r.op,
                                           r.leader.attempts > 0, is_watch});
   return true;

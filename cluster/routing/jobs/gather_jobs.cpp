@@ -1,6 +1,7 @@
-// Requests that run once on each partition: statistics, purge, retry, and the search for one message.
+// Requests that run once on each partition: statistics, purge, retry, and the search for a message or for jobs.
 #include "cluster/base/assert.hpp"
 #include "cluster/routing/inserts/keys.hpp"
+#include "cluster/routing/jobs/job_lookup.hpp"
 #include "cluster/routing/jobs/jobs.hpp"
 #include "cluster/routing/summary_sum.hpp"
 
@@ -36,6 +37,8 @@ class gather_job : public job {
   /// The partitions whose results are needed, given those that have arrived.
   [[nodiscard]] virtual std::vector<shard_id> needed(const queue::layout& layout) const { return layout.shards; }
   [[nodiscard]] virtual result_ptr join(const queue::layout& layout) const = 0;
+  /// The partition that holds a request with a `wait`; nothing if the request is to be finished now.
+  [[nodiscard]] virtual std::optional<shard_id> waits_at(const queue::layout&) const { return std::nullopt; }
 
   void advance(queue_context& queue) {
     if (queue.layout().ending) return queue.finish(request_.number, failure(being_deleted()));
@@ -43,11 +46,15 @@ class gather_job : public job {
     for (const shard_id shard : needed(queue.layout())) {
       if (results_.contains(shard)) continue;
       ++open_;
-      queue.send(*this, shard, *request_.what, 0);
+      operation copy = *request_.what;
+      copy.wait = duration{0};
+      queue.send(*this, shard, std::move(copy), 0);
     }
     if (open_ > 0) return;
     const auto has_responded = [this](shard_id shard) { return results_.contains(shard); };
     BURROW_ASSERT(std::ranges::all_of(needed(queue.layout()), has_responded));
+    if (const auto holder = waits_at(queue.layout()); holder && request_.held_until > queue.now())
+      return queue.delegate(request_.number, make_partition_job(*holder));
     queue.finish(request_.number, join(queue.layout()));
   }
 
@@ -150,7 +157,52 @@ class get_message_job final : public gather_job {
   }
 };
 
+/// Asks the partitions that the ids point to, and all others unless every job is live there. An ending does not end the
+/// search, because a later job with that id may have gone to the partition of its group.
+class get_jobs_job final : public gather_job {
+  /// Null if the partition has failed, or has not responded.
+  [[nodiscard]] const queue::jobs_answer* jobs_in(shard_id shard) const {
+    const auto outcome = result_of(shard);
+    return outcome ? std::get_if<queue::jobs_answer>(&outcome->what) : nullptr;
+  }
+
+  [[nodiscard]] queue::jobs_answer merged(const std::vector<shard_id>& shards) const {
+    queue::jobs_answer total;
+    total.items.resize(std::get<queue::get_jobs>(requested().what).ids.size());
+    for (const shard_id shard : shards)
+      if (const auto* const found = jobs_in(shard)) merge_jobs(total, *found);
+    return total;
+  }
+
+  [[nodiscard]] std::vector<shard_id> needed(const queue::layout& layout) const override {
+    std::vector<shard_id> likely;
+    for (const auto& id : std::get<queue::get_jobs>(requested().what).ids)
+      if (const shard_id shard = shard_of_name(id, layout); std::ranges::count(likely, shard) == 0)
+        likely.push_back(shard);
+    const bool is_pending = std::ranges::any_of(likely, [this](shard_id shard) { return !result_of(shard); });
+    return is_pending || std::ranges::all_of(merged(likely).items, is_live) ? likely : layout.shards;
+  }
+
+  [[nodiscard]] std::optional<shard_id> waits_at(const queue::layout& layout) const override {
+    for (const shard_id shard : layout.shards)
+      if (const auto* const found = jobs_in(shard); found != nullptr && has_ending_to_wait_for(*found)) return shard;
+    return std::nullopt;
+  }
+
+  [[nodiscard]] result_ptr join(const queue::layout& layout) const override {
+    auto total = merged(layout.shards);
+    if (!std::ranges::all_of(total.items, is_live))
+      for (const shard_id shard : layout.shards)
+        if (jobs_in(shard) == nullptr) return failure(read_error(*result_of(shard)));
+    auto joined = std::make_shared<operation_result>();
+    joined->what = std::move(total);
+    return joined;
+  }
+};
+
 } // namespace
+
+job_ptr make_get_jobs_job() { return std::make_shared<get_jobs_job>(); }
 
 job_ptr make_get_message_job() { return std::make_shared<get_message_job>(); }
 

@@ -6,9 +6,11 @@
 namespace burrow::partitioning {
 namespace {
 
-class home_job final : public job {
+class unsplit_job final : public job {
  public:
-  home_job(request_number number, part_number sent)
+  explicit unsplit_job(std::optional<shard_id> shard)
+      : shard_(shard) {}
+  unsplit_job(request_number number, part_number sent)
       : number_(number)
       , sent_(sent) {}
 
@@ -16,7 +18,7 @@ class home_job final : public job {
     number_ = what.number;
     operation copy = *what.what;
     copy.wait = queue.is_draining() ? duration{0} : std::max(duration{0}, what.held_until - queue.now());
-    sent_ = queue.send(*this, queue.layout().shards.front(), std::move(copy), 0);
+    sent_ = queue.send(*this, shard_.value_or(queue.layout().shards.front()), std::move(copy), 0);
   }
 
   void completed(queue_context& queue, const part&, result_ptr outcome) override {
@@ -28,8 +30,9 @@ class home_job final : public job {
   void withdraw(queue_context& queue, request_number) override { queue.withdraw(sent_); }
 
  private:
-  request_number number_;
-  part_number sent_;
+  std::optional<shard_id> shard_; ///< nothing = the home
+  request_number number_ = 0;
+  part_number sent_ = 0;
 };
 
 class refusal_job final : public job {
@@ -70,9 +73,11 @@ class handler_job final : public job {
 
 } // namespace
 
-job_ptr make_home_job() { return std::make_shared<home_job>(0, 0); }
+job_ptr make_home_job() { return std::make_shared<unsplit_job>(std::nullopt); }
 
-job_ptr adopt_home_job(request_number number, part_number sent) { return std::make_shared<home_job>(number, sent); }
+job_ptr make_partition_job(shard_id shard) { return std::make_shared<unsplit_job>(shard); }
+
+job_ptr adopt_home_job(request_number number, part_number sent) { return std::make_shared<unsplit_job>(number, sent); }
 
 job_ptr make_refusal_job(result_ptr refusal) { return std::make_shared<refusal_job>(std::move(refusal)); }
 

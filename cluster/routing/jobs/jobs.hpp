@@ -14,12 +14,15 @@ inline constexpr unsigned reroutes_max = 16;
 [[nodiscard]] job_ptr make_home_job();
 /// The same for a request that has been sent already. Do not start it.
 [[nodiscard]] job_ptr adopt_home_job(request_number number, part_number sent);
+/// Runs the request at one partition.
+[[nodiscard]] job_ptr make_partition_job(shard_id shard);
 /// Finishes the request with `refusal` if the home confirms the known layout, and restarts it otherwise. If the
 /// home cannot be read, the request fails with that error.
 [[nodiscard]] job_ptr make_refusal_job(result_ptr refusal);
 /// For queue::change, queue::remove and queue::settle.
 [[nodiscard]] job_ptr make_targets_job();
 [[nodiscard]] job_ptr make_get_message_job();
+[[nodiscard]] job_ptr make_get_jobs_job();
 [[nodiscard]] job_ptr make_stats_job();
 [[nodiscard]] job_ptr make_purge_job();
 [[nodiscard]] job_ptr make_retry_job();

@@ -43,6 +43,7 @@ void page::add_taken(const operation& whole, shard_id shard, operation_result& p
   count_ += taken->count;
   if (taken->count > 0) groups_ = taken->groups;
   if (taken->max_claims) max_claims_ = taken->max_claims;
+  keep_finished_s_ = std::max(keep_finished_s_, taken->keep_finished_s);
   counted_ += taken->replayed ? std::max(taken->count, taken->first_count) : taken->count;
   replayed_ = replayed_ || taken->replayed;
   now_ = std::max(now_, taken->now);
@@ -74,6 +75,7 @@ result_ptr page::join(const operation& whole, bool more) {
     reply.count = count_;
     reply.groups = groups_;
     reply.max_claims = max_claims_;
+    reply.keep_finished_s = keep_finished_s_;
     reply.replayed = replayed_;
     reply.first_count = replayed_ ? counted_ : 0;
   } else {

@@ -41,6 +41,7 @@ class page {
   bool replayed_ = false;
   queue::group_mode groups_ = queue::group_mode::none;
   std::optional<std::uint16_t> max_claims_;
+  std::uint32_t keep_finished_s_ = 0;
 };
 
 } // namespace burrow::partitioning

@@ -85,6 +85,7 @@ struct settings {
   std::uint64_t idempotency_keys = limits::dedupe_keys_max;
   std::uint64_t producers = limits::dedupe_producers_max;
   std::uint64_t waiters = limits::waiters_per_tenant_max;
+  std::uint64_t job_waiters = limits::job_waiters_per_tenant_max;
   std::uint64_t inflight = 1000;
   std::uint64_t scan_messages = 10'000;
 

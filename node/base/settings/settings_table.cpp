@@ -234,6 +234,8 @@ const setting_row setting_rows[] = {
     {"limits.waiters", unit::count, &own::waiters, 1, 100'000, true,
      "Maximum number of concurrent long polls per account. Further ones get 429 too-many-waiters, but an SQS receive "
      "returns after one second."},
+    {"limits.job_waiters", unit::count, &own::job_waiters, 1, 100'000, true,
+     "Maximum number of requests per account that wait for a job to end. Further ones get 429 too-many-waiters."},
     {"limits.inflight", unit::count, &own::inflight, 1, 100'000, true,
      "Maximum number of requests in progress per account. Further requests of that account get 503 overloaded."},
 

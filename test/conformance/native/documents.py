@@ -109,10 +109,10 @@ def both_ways(t):
         allow = t.call('OPTIONS', path).headers['allow']
         eq({m.strip().lower() for m in allow.split(',')}, methods, f'Allow of {template}')
     for (template, method), names in read.items():
-        known = NAMES + (['name', 'role'] if template.endswith('~resolve') else [])  # elsewhere these two are unknown
+        known = NAMES + {'~resolve': ['name', 'role'], '~jobs': ['id']}.get(template.rpartition('/')[2], [])  # unknown elsewhere
         eq(names - set(known), set(), f'{method} {template}')
         # A value that is broken is refused where it is read, and only there.
-        enabling = 'take=true&' if 'take' in names else 'name=q&' if 'name' in names else ''
+        enabling = 'take=true&' if 'take' in names else 'name=q&' if 'name' in names else 'id=a&' if 'id' in names else ''
         for name in known:
             answer = t.call(method.upper(), f'{path_in(t, template)}?{enabling}{name}=%zz', b'')
             said = answer.status == 400 and (method == 'head' or answer.json().get('parameter') == name)

@@ -48,6 +48,10 @@ list_operation(const request& r, std::uint64_t items_max, std::uint64_t bytes_ma
 [[nodiscard]] step settle_messages(request& r);
 [[nodiscard]] step extend_claims(request& r);
 
+// jobs.cpp
+[[nodiscard]] step show_job(request& r);
+[[nodiscard]] step show_jobs(request& r);
+
 // stats.cpp
 [[nodiscard]] step show_stats(request& r);
 

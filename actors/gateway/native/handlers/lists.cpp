@@ -135,6 +135,7 @@ step respond_to_take(const request& r, bool is_claim, const queue::take_reply& t
     constexpr auto modes = queue::setting_rows[queue::row_index(queue::setting::groups)].choices;
     response.fields.emplace_back("Burrow-Groups", modes.at(static_cast<std::size_t>(taken.groups)));
     if (taken.max_claims) response.fields.emplace_back("Burrow-Max-Claims", std::to_string(*taken.max_claims));
+    add_keep_finished(response, taken.keep_finished_s);
   }
   return with_durability(std::move(response));
 }

@@ -1,6 +1,8 @@
 // ~ack, ~settle and ~extend: batches of receipts. With take=true, the first two also claim the next messages.
 #include "actors/gateway/native/handlers/batch.hpp"
 #include "actors/gateway/native/handlers/handlers.hpp"
+#include "actors/gateway/native/job_values.hpp"
+#include "actors/text/json_scan.hpp"
 #include "cluster/base/nearest.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/queue/types/version_needed.hpp"
@@ -73,10 +75,8 @@ checked_receipts check_entries(const request& r, Command command, std::vector<En
   return checked;
 }
 
-/// For a `remove` or a `change`.
-template <class Command>
-checked_receipts check_plain_entries(const request& r, Command command, receipt_batch& batch) {
-  return check_entries(r, std::move(command), batch.entries, [&r](receipt_entry& entry, queue::target& target) {
+checked_receipts check_plain_entries(const request& r, receipt_batch& batch) {
+  return check_entries(r, queue::remove{}, batch.entries, [&r](receipt_entry& entry, queue::target& target) {
     target.id = std::move(entry.id);
     return read_entry_guard(r, entry, target.guard);
   });
@@ -99,7 +99,7 @@ receipts_or_problem read_ack_body(const request& r) {
   if (const auto* const invalid = std::get_if<problem>(&parsed)) return *invalid;
   auto& batch = std::get<receipt_batch>(parsed);
   const bool has_outcomes = std::ranges::any_of(batch.entries, keeps_message);
-  auto checked = has_outcomes ? check_ack_outcomes(r, batch) : check_plain_entries(r, queue::remove{}, batch);
+  auto checked = has_outcomes ? check_ack_outcomes(r, batch) : check_plain_entries(r, batch);
   checked.ignored_field = ignored_field(batch, false);
   return checked;
 }
@@ -109,13 +109,53 @@ receipts_or_problem read_settle_body(const request& r) {
   if (const auto* const invalid = std::get_if<problem>(&parsed)) return *invalid;
   // Also without entries, so that a worker claims nothing that it could not settle.
   if (!r.with.runs_version(queue::version_jobs)) return problem_from(queue::upgrade_required(queue::version_jobs));
-  const auto read_target = [&r](settle_entry& entry, queue::settle_target& target) -> std::optional<problem> {
+  // Before that version no queue keeps results, and a command with one would be refused.
+  const bool drops_results = !r.with.runs_version(queue::version_0_6);
+  const auto read_target = [&](settle_entry& entry, queue::settle_target& target) -> std::optional<problem> {
     target = std::move(entry.target);
+    if (drops_results) {
+      target.result.clear();
+      target.result_omitted = queue::result_omission::none;
+    }
     if (auto invalid = add_receipt(r, entry.receipt, target.guard)) return invalid;
     if (target.id.size() > limits::name_bytes_max) return refusal(problem_type::message_not_found);
     return std::nullopt;
   };
-  return check_entries(r, queue::settle{}, std::get<std::vector<settle_entry>>(parsed), read_target);
+  queue::settle command;
+  command.fallback = r.with.options.defaults;
+  return check_entries(r, std::move(command), std::get<std::vector<settle_entry>>(parsed), read_target);
+}
+
+/// Only the first reason of a request is reported.
+void warn_of_ignored_progress(request& r, const std::string& reason) {
+  if (std::ranges::count(r.warnings, warning_code::progress_ignored, &warning::code) == 0)
+    r.warnings.push_back(
+        {warning_code::progress_ignored, "The progress of a job was not stored because " + reason + "."});
+}
+
+/// Empty if the entry has no progress that can be stored.
+std::string storable_progress(request& r, const receipt_entry& entry) {
+  if (entry.progress.empty()) return {};
+  job_value progress = read_job_progress(entry.progress);
+  if (!r.with.runs_version(queue::version_0_6))
+    warn_of_ignored_progress(r, "the upgrade is not finalized");
+  else if (!entry.receipt)
+    warn_of_ignored_progress(r, "its entry has no receipt");
+  else if (progress.omitted == queue::result_omission::too_large)
+    warn_of_ignored_progress(r, "it has more than " + std::to_string(queue::job_progress_bytes_max) + " bytes");
+  else if (progress.text.empty())
+    warn_of_ignored_progress(r, "it is nested too deeply or has too large a number");
+  else
+    return std::move(progress.text);
+  return {};
+}
+
+void drop_invalid_progress(request& r) {
+  if (json_is_valid(r.http.body)) return;
+  auto repaired = replace_invalid_members(r.http.body, "progress", R"("progress": null)");
+  if (!repaired || !json_is_valid(*repaired)) return;
+  r.http.body = std::move(*repaired);
+  warn_of_ignored_progress(r, "it is not valid JSON");
 }
 
 /// The caller ends the object. `items` are those of the command's reply.
@@ -213,11 +253,17 @@ step acknowledge_messages(request& r) { return finish_messages(r, read_ack_body)
 step settle_messages(request& r) { return finish_messages(r, read_settle_body); }
 
 step extend_claims(request& r) {
+  drop_invalid_progress(r);
   auto parsed = read_receipt_batch(r.http.body, misspelt_fields(r));
   if (const auto* const invalid = std::get_if<problem>(&parsed)) return *invalid;
   auto& batch = std::get<receipt_batch>(parsed);
   if (!batch.hide) return invalid_request("~extend requires `hide`.");
-  auto checked = check_plain_entries(r, queue::change{{}, {}, std::chrono::seconds{*batch.hide}}, batch);
+  const auto read_target = [&r](receipt_entry& entry, queue::target& target) {
+    target.id = std::move(entry.id);
+    target.progress = storable_progress(r, entry);
+    return read_entry_guard(r, entry, target.guard);
+  };
+  auto checked = check_entries(r, queue::change{{}, {}, std::chrono::seconds{*batch.hide}}, batch.entries, read_target);
   checked.ignored_field = ignored_field(batch, true);
   return submit_receipts(r, std::move(checked));
 }

@@ -65,6 +65,7 @@ std::string partition_conflict(std::string_view name, const queue::configure& ch
 std::string unfit_for_topic(const queue::queue_rules& rules) {
   if (rules.has_rate()) return "A topic cannot have a rate. Give one to a subscription or to its target queue.";
   if (rules.has_back_off()) return "A topic cannot have a retry_delay. Give one to the subscribed queues.";
+  if (rules.keeps_endings()) return "A topic cannot have keep_finished. Set it on the subscribed queues.";
   if (rules.dead_letter) return "A topic cannot have a dead-letter rule. Give one to the subscribed queues.";
   if (rules.partitions.value_or(1) > 1) return "A topic cannot have partitions.";
   return "A topic keeps no previous message, so its schedules cannot have overlap = skip. Change them first.";
@@ -139,6 +140,10 @@ void warn_of_idle_settings(http_response& response, const queue::configure& chan
   if (rules.group_rate_period_s.value_or(1) > 1 && rules.group_rate.value_or(0) == 0)
     warn(setting::group_rate_period, setting::group_rate_period,
          "group_rate_period has no effect without a group_rate.");
+  if (rules.keep_finished_bytes.value_or(queue::keep_finished_bytes_default) != queue::keep_finished_bytes_default &&
+      !rules.keeps_endings())
+    warn(setting::keep_finished_bytes, setting::keep_finished_bytes,
+         "keep_finished_bytes has no effect without keep_finished.");
   if (rules.rate_burst.value_or(1) > 1 && !rules.has_rate())
     warn(setting::rate_burst, setting::rate_burst, "rate_burst has no effect without a rate.");
   if (rules.rate_period_s.value_or(1) > 1 && !rules.has_rate())

@@ -60,6 +60,15 @@ void write_waiting_groups(json_writer& json, json_name name, const queue::waitin
   json.end_object();
 }
 
+void write_ending_totals(json_writer& json, const queue::ending_totals& endings) {
+  if (endings.kept_since == no_instant) return;
+  json.begin_object("finished");
+  json.member("count", endings.count);
+  json.member("bytes", endings.bytes);
+  json.member("kept_since", endings.kept_since);
+  json.end_object();
+}
+
 void write_topic_stats(json_writer& json, const queue::topic_counts& counts) {
   json.begin_object("topic");
   json.member("published", counts.published);
@@ -95,6 +104,7 @@ std::string stats_json(const queue::stats_answer& stats, const operation_result&
   write_waiting_groups(json, "held_groups", stats.groups.held);
   write_waiting_groups(json, "limited_groups", stats.groups.limited);
   write_stat_discards(json, stats.summary, stats.now);
+  write_ending_totals(json, stats.summary.endings);
   if (stats.summary.topic) write_topic_stats(json, *stats.summary.topic);
   json.member("leader_zone", outcome.zone.empty() ? own_zone : outcome.zone);
   json.member("partitions", std::max<std::size_t>(outcome.partitions.size(), 1));

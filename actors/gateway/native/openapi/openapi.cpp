@@ -56,6 +56,8 @@ constexpr named_bit parameter_rows[] = {
      "Store the `dead_letter`, `last_error` and `topic` of each message; needs the role owner"},
     {with_from_export, "from_export", R"({"type": "boolean"})",
      "Store the `default_ttl` and `original_deduplication_id` of each message"},
+    {with_id, "id", R"({"type": "array", "items": {"type": "string"}, "minItems": 1, "maxItems": 100})",
+     "The id or SQS MessageId of a job; required and repeatable"},
     {with_match_meta, "match_meta", R"({"type": "array", "items": {"type": "string", "pattern": "^[^:]+:"}})",
      "`name:value`, repeatable: match only messages whose meta has all of these pairs"},
 };
@@ -118,6 +120,8 @@ constexpr named_bit answer_rows[] = {
      "Of a claim: the queue's `groups` setting. With `fifo`, process the messages of each group in order"},
     {out_groups, "Burrow-Max-Claims", R"({"type": "integer", "minimum": 0})",
      "Of a claim: the number of attempts after which a message becomes a dead letter; 0 if there is no such rule"},
+    {out_keep_finished, "Burrow-Keep-Finished", R"({"type": "integer", "minimum": 1})",
+     "The queue's `keep_finished`, if it is on. A worker reports results and progress only then"},
     {out_ttl_extended, "Burrow-Ttl-Extended", R"({"type": "string", "const": "true"})",
      "default_ttl is new or longer, and also extends the stored messages that have no ttl of their own"},
     {out_dropped, "Burrow-Dropped", R"({"type": "integer", "minimum": 1})",

@@ -489,7 +489,7 @@ bool request_access::authorize(plan& next) {
       admitted_.why = identity::refusal::ownerless;
       return false;
     }
-    if (owner) apply_bounds(*owner, what);
+    if (owner) apply_bounds(*owner, next);
     leave_keys_to_senders(request_, home_.shared().options.dedupe, what);
     return true;
   }
@@ -518,13 +518,14 @@ bool request_access::authorize(plan& next) {
     return false;
   }
   if (const auto& tell = home_.shared().options.bodies_read;
-      tell && what.want_bodies && who.role == identity::role::operator_)
+      tell && (what.want_bodies || std::holds_alternative<queue::get_jobs>(what.what)) &&
+      who.role == identity::role::operator_)
     tell(what.queue, identity::shown_name(who), request_.client);
   if (!confine_to_patterns(who.queues, next, home_.shared().options.redrive_part != nullptr)) {
     admitted_.why = identity::refusal::forbidden;
     return false;
   }
-  if (const auto owner = home_.gate().tenant_of(who)) apply_bounds(*owner, what);
+  if (const auto owner = home_.gate().tenant_of(who)) apply_bounds(*owner, next);
   leave_keys_to_senders(request_, home_.shared().options.dedupe, what);
   return true;
 }

@@ -1,0 +1,45 @@
+#include "actors/gateway/native/job_json.hpp"
+
+#include "cluster/base/time_format.hpp"
+
+namespace burrow {
+namespace {
+
+std::string_view stored_json_or_null(std::string_view text) { return text.empty() ? "null" : text; }
+
+} // namespace
+
+void write_job(json_writer& json, std::string_view id, const queue::job_status& job, bool with_result) {
+  json.begin_object();
+  json.member("id", id);
+  json.member("state", queue::name_of(job.state));
+  json.member("attempts", job.attempts);
+  json.member("created", job.created);
+  json.member("ended", job.ended);
+  if (job.state == queue::job_state::delayed && job.due != no_instant) json.member("due", job.due);
+  if (job.state == queue::job_state::dead)
+    json.begin_object("dead_letter").member("queue", job.dead_queue).member("reason", job.dead_reason).end_object();
+  json.key("progress").raw(stored_json_or_null(job.progress));
+  write_job_error(json.key("last_error"), job.last_error);
+  if (job.result_omitted != queue::result_omission::none)
+    json.member("result_omitted", queue::name_of(job.result_omitted));
+  if (with_result) json.key("result").raw(stored_json_or_null(job.result));
+  json.end_object();
+}
+
+void write_job_error(json_writer& json, const std::optional<queue::job_error>& failure) {
+  if (failure)
+    json.begin_object().member("text", failure->text).member("at", failure->at).end_object();
+  else
+    json.null();
+}
+
+std::string unknown_job_detail(const queue::jobs_answer& found) {
+  if (found.keep_finished_s == 0)
+    return "The queue holds no job with this id. It does not remember jobs that have ended, because keep_finished is "
+           "off.";
+  return "The queue holds no job with this id, and none has ended since " + format_time(found.kept_since) +
+         ". Earlier endings and purged jobs are not kept.";
+}
+
+} // namespace burrow
