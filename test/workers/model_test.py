@@ -35,10 +35,11 @@ def several_killers(world: World) -> bool:
 
 
 def scattered_killers(world: World) -> bool:
-    """jobs that kill their worker at once take no other job with them, whatever their number and places"""
+    """jobs that kill their worker within hide take no other job with them, whatever their number and places"""
     chance = world.chance
     queue = Queue(world, chance.choice((3, 5)))
-    killers = [Job(chance.uniform(0.001, 0.02), kills=True) for _ in range(chance.randint(1, 2 * queue.max_claims))]
+    fuse = chance.choice(((0, 0), (0.001, 0.02), (0.3, 3), (0.3, 3)))
+    killers = [Job(chance.uniform(*fuse), kills=True) for _ in range(chance.randint(1, 2 * queue.max_claims))]
     jobs = killers + [Job(chance.uniform(0.3, 3)) for _ in range(100)]
     queue.send(chance.sample(jobs, len(jobs)))
     Process(world, 8)
@@ -58,7 +59,7 @@ def long_job(world: World) -> bool:
     Process(world, 8)
     world.run(1)
     jobs = queue.send(suspects(1, world.chance.choice((0.1, 1000))) + [Job(0.05) for _ in range(20)])
-    world.run(1 + HIDE if queue.max_claims == 3 else 1)
+    world.run(1 + 2 * HIDE if queue.max_claims == 3 else 1)
     return all(job.started_at <= world.now for job in jobs)
 
 
@@ -93,6 +94,51 @@ def long_last_attempts(world: World) -> bool:
     other.send(suspects(1, 0.1))
     world.run(4 * HIDE)
     return not other.jobs and not other.dead
+
+
+def running_killer(world: World) -> bool:
+    """the last attempt of a suspect is not held beside a young job of any queue"""
+    busy, other = Queue(world, 3), Queue(world, 3)
+    killer, = busy.send([Job(3, kills=True)])
+    Process(world, 8)
+    world.run(1)
+    world.chance.choice((busy, other)).send(suspects(3, 3))
+    world.run(100)
+    return busy.dead + other.dead == [killer] and not other.jobs
+
+
+def busy_worker(world: World) -> bool:
+    """the last attempt of a suspect starts within hide of its arrival at a busy worker"""
+    busy, other = Queue(world, 3), Queue(world, 3)
+    suspect, = world.chance.choice((busy, other)).send([Job(1, claims=2, expired_claims=2, visible_at=3)])
+    busy.send([Job(world.chance.choice((0.5, 1, 2, 1000 if index < 6 else 1))) for index in range(200)])
+    Process(world, 8)
+    world.run(6 + HIDE)
+    return suspect.started_at <= world.now
+
+
+def overtaken_suspect(world: World) -> bool:
+    """it also starts if other jobs overtake it whenever it is released"""
+    queue = Queue(world, 3)
+    queue.send([Job(1, visible_at=index / 5) for index in range(300)])
+    suspect, = queue.send([Job(1, claims=2, expired_claims=2, visible_at=3)])
+    for job in list(queue.jobs.values())[:-1:10]:
+        job.seconds = 3
+    Process(world, 8)
+    world.run(59)
+    return suspect.started_at <= world.now
+
+
+def suspect_behind_last_attempt(world: World) -> bool:
+    """a suspect that waits for a long last attempt holds up the queue for one hide"""
+    queue = Queue(world, 3)
+    queue.send([Job(1000, claims=2)])
+    Process(world, 8)
+    world.run(1)
+    queue.send(suspects(1, 1))
+    jobs = queue.send([Job(0.05) for _ in range(100)])
+    world.run(HIDE + 1)
+    return all(job.started_at <= world.now for job in jobs)
 
 
 def short_jobs_start(queue: Queue, ahead: list[Job], seconds: float) -> bool:
@@ -170,7 +216,8 @@ def main() -> int:
     checks = Checks()
     plan = {one_killer: 70, several_killers: 15, no_rule: 4, long_job: 10, outage: 10, starvation: 5, rate: 10,
             long_last_attempts: 4, suspect_at_rate: 2, many_suspects: 2, waiting_last_attempt: 4, long_neighbour: 6,
-            slow_killer: 4, low_rate: 2, scattered_killers: 12, two_last_attempts: 2}
+            slow_killer: 4, low_rate: 2, scattered_killers: 30, two_last_attempts: 2, running_killer: 4,
+            busy_worker: 6, overtaken_suspect: 2, suspect_behind_last_attempt: 2}
     for scenario, seeds in plan.items():
         failed = [seed for seed in range(int(sys.argv[1]) if sys.argv[1:] else seeds) if not scenario(World(seed))]
         checks.check(scenario.__doc__, not failed, f'{scenario.__name__} fails with the seeds {failed}')

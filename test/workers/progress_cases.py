@@ -119,6 +119,23 @@ def killer_behind_last_attempt(case: Case) -> None:
                finished(case) == ['suspect'] and case.attempts() == [3, 1], case.events('start', 'end'))
 
 
+def last_attempt_beside_young_job(case: Case) -> None:
+    case.keep_dead_letters(3)
+    show_suspect = prepare_suspects(case, [case.entry('suspect')])
+    case.send('young', 'hold')
+    case.start(concurrency=8, hide=600)
+    case.wait_for('start')
+    show_suspect()
+
+    def is_released() -> bool:
+        suspect = case.messages().get('suspect', {})
+        return suspect.get('claims') == 2 and suspect['claims_total'] == 4
+
+    case.check('the last attempt of a suspect is not held beside a young job', eventually(is_released), case.messages())
+    case.proceed()
+    case.check('it runs afterwards', eventually(lambda: finished(case) == ['young', 'suspect']), finished(case))
+
+
 def jobs_behind_last_attempts(case: Case) -> None:
     case.keep_dead_letters(3)
     prepare_suspects(case, [case.entry(f'suspect-{index}', 'hold') for index in range(2)])()
@@ -183,6 +200,7 @@ def over_the_byte_rate(case: Case) -> None:
                    code == 0 and len(finished(case)) == 4 and 'lost' not in worker.output() and 'job-' not in left, (code, left))
 
 
-QUICK = (parallel_groups, suspect_beside_long_job, jobs_behind_suspects, suspects_after_outage, killer_behind_last_attempt)
+QUICK = (parallel_groups, suspect_beside_long_job, jobs_behind_suspects, suspects_after_outage, killer_behind_last_attempt,
+         last_attempt_beside_young_job)
 FULL = (*QUICK, suspects_after_probation, killer_in_group, killer_with_neighbours, killer_with_three_attempts, killer_without_rule,
         last_attempt_beside_suspect, jobs_behind_last_attempts, ttl_ends_during_job, over_the_byte_rate)

@@ -189,7 +189,7 @@ TEST_CASE_FIXTURE(driven_loop, "worker loop: a suspect waits until the outcome o
   const auto claimed = respond(poll, third_attempts(poll, {0}, 3), 1100);
   CHECK(claimed.starts.size() == 1);
   const auto& next = claimed.requests.at(0);
-  CHECK(respond(next, third_attempts(next, {2}, 3), 1200).starts.empty());
+  CHECK(respond(next, third_attempts(next, {2}, 5), 1200).starts.empty());
   loop.on_result(1, {}, now);
   const auto ended = at(5000);
   CHECK(ended.starts.empty());
@@ -215,9 +215,25 @@ TEST_CASE_FIXTURE(driven_loop, "worker loop: no job joins the last attempt of a 
   reply = third_attempts(next, {2, 0}, 3);
   reply.messages[1].attempt = 1;
   const auto claimed = respond(next, reply, 31'200);
-  CHECK(respond(claimed.requests.at(0), reply_to(claimed.requests.at(0)), 31'300).requests.empty());
-  loop.on_result(claimed.starts.at(0).job, {}, now);
+  CHECK(claimed.starts.empty());
+  const auto released = respond(claimed.requests.at(0), reply_to(claimed.requests.at(0)), 31'300);
+  CHECK(released.requests.empty());
+  loop.on_result(released.starts.at(0).job, {}, now);
   CHECK(only_request(31'301).limit == 3);
+}
+
+TEST_CASE_FIXTURE(driven_loop, "worker loop: the last attempt of a suspect waits in its queue for a young job") {
+  const auto poll = claim({"young"}, 1100).requests.at(0);
+  const auto release = respond(poll, third_attempts(poll, {2}, 3), 1200).requests.at(0);
+  CHECK(release.entries.at(0).result.kind == outcome::release);
+  CHECK(respond(release, reply_to(release), 1300).requests.empty());
+  const auto extension = only_request(30'000);
+  CHECK(respond(extension, reply_to(extension), 30'001).requests.empty());
+  SUBCASE("the job ends") { loop.on_result(1, {}, now); }
+  SUBCASE("the job becomes old") { now = loop.wake_at(); }
+  const auto next = only_request(now.ms);
+  CHECK(respond(next, third_attempts(next, {2}, 3), 31'200).requests.empty());
+  CHECK(at(31'450).starts.size() == 1);
 }
 
 } // namespace burrow::work

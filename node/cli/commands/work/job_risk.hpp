@@ -12,6 +12,7 @@ struct job_risk {
   bool has_lost_worker = false;
   bool is_suspect = false;
 
+  [[nodiscard]] bool is_last_suspect() const { return is_suspect && is_last; }
   [[nodiscard]] bool endangers(const job_risk& other) const {
     return other.is_last && (is_suspect || (other.is_suspect && has_lost_worker));
   }

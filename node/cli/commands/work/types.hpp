@@ -16,6 +16,8 @@ namespace burrow::work {
 inline constexpr std::uint64_t seconds_max = 1'209'600;
 /// A node keeps this much of an error.
 inline constexpr std::size_t error_bytes_max = 1024;
+/// In one request.
+inline constexpr std::size_t entries_max = 100;
 
 struct claimed_message {
   std::string id, receipt, body, content_type, group, meta, traceparent;

@@ -13,7 +13,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::size_t entries_max = 100, warnings_max = 16;
+constexpr std::size_t warnings_max = 16;
 constexpr duration back_off_first = 100ms, back_off_max = 10s, poll_wait_max = 20s;
 /// Closing a poll loses a response that is on its way. That is likely only on a busy queue, where no poll gets this
 /// old.
@@ -28,8 +28,6 @@ constexpr duration poll_close_time = 250ms;
 constexpr duration final_settle_time = 5s;
 /// For other workers to take the declined jobs.
 constexpr duration declined_pause = 1s;
-/// For the jobs that were lost together with a suspect to arrive and be declined.
-constexpr duration arrival_time = 250ms;
 constexpr duration keyless_time = 1min;
 constexpr std::uint64_t no_dead_letter_delay_s = 3600;
 
@@ -209,10 +207,11 @@ void worker_loop::on_claimed(const lane_state& sent, response& reply, instant no
     job.received = job.started = now;
     job.risk = risk_of(message, reply.max_claims);
     job.message = std::make_shared<const claimed_message>(std::move(message));
+    const bool is_admitted = isolation_.admit(job, now);
     if (free == 0) { // the claim allowed for declined jobs that are gone
       job.state = phase::finished;
       job.result = {.kind = outcome::release};
-    } else if (admits(job.risk, now) && !declined_groups.contains(job.fifo_group)) {
+    } else if (is_admitted && !declined_groups.contains(job.fifo_group)) {
       --free;
     } else {
       decline(job, now);
@@ -220,28 +219,10 @@ void worker_loop::on_claimed(const lane_state& sent, response& reply, instant no
     }
     jobs_.emplace(next_job_++, std::move(job));
   }
-  if (!await_last_attempt(now)) release_new_jobs();
   if (!reply.messages.empty() || !sent.open) return;
   if (options_.exit_when_empty && sent.was_idle && jobs_.empty()) stop({}, now);
   // A node that is shutting down ends its polls early.
   if (sent.open->via == lane::poll) pause_claims(sent.first_sent + back_off_first);
-}
-
-std::size_t worker_loop::suspects_on_probation(instant now) const {
-  return static_cast<std::size_t>(std::ranges::count_if(jobs_, [&](const auto& entry) {
-    const auto& job = entry.second;
-    return job.risk.is_suspect && job.state != phase::finished &&
-           now < job.started + probation_time(*job.message, options_.hide);
-  }));
-}
-
-bool worker_loop::admits(const job_risk& risk, instant now) const {
-  if (risk.is_suspect && suspects_on_probation(now) >= suspects_max_) return false;
-  // A suspect waits here for ordinary last attempts, because a stream of them could otherwise keep it out for ever.
-  return std::ranges::none_of(jobs_, [&](const auto& entry) {
-    const auto& job = entry.second;
-    return job.state != phase::finished && job.risk.has_lost_worker && job.risk.conflicts_with(risk);
-  });
 }
 
 void worker_loop::decline(held_job& job, instant now) {
@@ -256,8 +237,9 @@ void worker_loop::decline(held_job& job, instant now) {
   declined_.pause_ends = now + declined_pause;
 }
 
-/// They need no delay, because nothing is claimed until they can run.
-void worker_loop::release_new_jobs() {
+void worker_loop::check_suspension(instant now) {
+  if (!isolation_.is_suspended()) return;
+  // New jobs need no delay, because nothing is claimed until they can run.
   for (auto at = jobs_.begin(); at != jobs_.end(); ++at) {
     auto& job = at->second;
     if (job.state != phase::waiting || job.risk.has_lost_worker) continue;
@@ -266,23 +248,7 @@ void worker_loop::release_new_jobs() {
     job.result = {.kind = outcome::release};
     release_successors(at);
   }
-}
-
-/// A suspect may be healthy, and any new job may kill the worker. The time limit keeps the queue moving.
-bool worker_loop::await_last_attempt(instant now) {
-  const auto suspect = std::ranges::find_if(jobs_, [](const auto& entry) {
-    const auto& job = entry.second;
-    return job.risk.is_suspect && job.risk.is_last && job.state != phase::finished;
-  });
-  return suspect == jobs_.end() || await_time(suspect->second.received + options_.hide, now);
-}
-
-bool worker_loop::await_isolation(const held_job& suspect, instant now) {
-  if (suspect.risk.is_last && !await_time(suspect.received + arrival_time, now)) return false;
-  return std::ranges::none_of(jobs_, [&](const auto& entry) {
-    const auto& job = entry.second;
-    return &job != &suspect && (job.is_declined || job.risk.conflicts_with(suspect.risk));
-  });
+  if (await_time(isolation_.quiet_at(), now)) isolation_.resume();
 }
 
 bool worker_loop::await_declined(instant now) {
@@ -327,7 +293,7 @@ void worker_loop::on_result(std::uint64_t number, job_result result, instant now
   } else {
     start_failures_ = 0;
     job.elapsed = now - job.started;
-    if (job.risk.is_suspect) suspects_max_ = std::min(2 * suspects_max_, entries_max);
+    isolation_.on_job_ended(job);
     declined_.pause_ends = now;
     if (result.was_interrupted && job.cancelled == cancel_reason::timeout)
       result = {.kind = outcome::retry,
@@ -380,6 +346,7 @@ void worker_loop::check_deadlines(instant now) {
     auto& job = at->second;
     if (job.state == phase::waiting && job.risk.is_suspect && await_time(job.received + options_.hide, now)) {
       decline(job, now); // another worker may be able to run it
+      isolation_.expect_suspect(now);
       release_successors(at);
     }
     if (job.state == phase::waiting && grace_ends_) {
@@ -401,7 +368,7 @@ void worker_loop::start_jobs(instant now) {
     const bool is_first_of_id = ids.insert(job.message->id).second;
     const bool is_first_of_group = job.fifo_group.empty() || groups.insert(job.fifo_group).second;
     if (job.state != phase::waiting || !is_first_of_id || !is_first_of_group) continue;
-    if (job.risk.is_suspect && !await_isolation(job, now)) continue;
+    if (const auto time = isolation_.start_time(job); !time || !await_time(*time, now)) continue;
     if (now >= job.confirmed + options_.hide * 2 / 3) continue; // an extension comes first
     job.state = phase::running;
     job.started = now;
@@ -466,7 +433,7 @@ void worker_loop::plan_settlement(instant now) {
       next.entries.push_back({number, job.message->id, job.message->receipt, job.result});
   // Outcomes that cannot be reported must not pile up.
   const bool may_claim = !is_polling && jobs_.size() - unfinished() <= entries_max && claimable() > 0;
-  if (may_claim && await_last_attempt(now) && await_declined(now) && await_time(claims_paused_until_, now))
+  if (may_claim && !isolation_.is_suspended() && await_declined(now) && await_time(claims_paused_until_, now))
     next.limit = std::min(claimable() + std::exchange(declined_, {}).count, entries_max);
   if (!next.entries.empty()) {
     next.via = lane::settle; // without a wait, because the results are needed now
@@ -510,6 +477,7 @@ void worker_loop::check_exit(instant now) {
 
 actions worker_loop::advance(instant now) {
   wake_at_ = now + 1min;
+  check_suspension(now);
   start_jobs(now);
   check_deadlines(now);
   check_exit(now);

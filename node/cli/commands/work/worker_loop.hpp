@@ -13,10 +13,8 @@
 #pragma once
 
 #include "cluster/base/random.hpp"
-#include "node/cli/commands/work/job_risk.hpp"
+#include "node/cli/commands/work/isolation.hpp"
 #include "node/cli/commands/work/types.hpp"
-
-#include <map>
 
 namespace burrow::work {
 
@@ -53,6 +51,8 @@ struct loop_exit {
 class worker_loop {
  public:
   explicit worker_loop(loop_options options);
+  worker_loop(const worker_loop&) = delete;
+  worker_loop& operator=(const worker_loop&) = delete;
 
   void on_response(lane via, response reply, instant now);
   void on_result(std::uint64_t number, job_result result, instant now);
@@ -69,26 +69,6 @@ class worker_loop {
   [[nodiscard]] const std::optional<loop_exit>& exit() const { return exit_; }
 
  private:
-  enum class phase : std::uint8_t { waiting, running, finished };
-  enum class cancel_reason : std::uint8_t { none, timeout, shutdown, lost };
-
-  struct held_job {
-    std::shared_ptr<const claimed_message> message;
-    std::string fifo_group; ///< empty if the order does not matter
-    phase state = phase::waiting;
-    job_risk risk;
-    bool is_declined = false;
-    cancel_reason cancelled = cancel_reason::none;
-    instant confirmed; ///< when the last request that claimed or extended it was sent
-    instant received;
-    instant started;                 ///< equal to `received` while it waits
-    std::optional<duration> elapsed; ///< set if it ran
-    job_result result;
-    instant report_at; ///< not before, after a node has refused the outcome
-    unsigned report_failures = 0;
-  };
-  using job_map = std::map<std::uint64_t, held_job>; ///< in the order of their claims
-
   struct lane_state {
     std::optional<request> open; ///< in flight, or waiting for its retry
     bool in_flight = false;
@@ -115,13 +95,9 @@ class worker_loop {
   void on_claimed(const lane_state& sent, response& reply, instant now);
   void on_take_error(const lane_state& sent, const request_status& status, instant now);
 
-  [[nodiscard]] std::size_t suspects_on_probation(instant now) const;
-  [[nodiscard]] bool admits(const job_risk& risk, instant now) const;
   void decline(held_job& job, instant now);
-  void release_new_jobs();
-  /// Like await_time(), these return whether the wait is over.
-  bool await_isolation(const held_job& suspect, instant now);
-  bool await_last_attempt(instant now);
+  void check_suspension(instant now);
+  /// Like await_time(), it returns whether the wait is over.
   bool await_declined(instant now);
 
   void cancel(std::uint64_t number, held_job& job, cancel_reason reason);
@@ -143,11 +119,11 @@ class worker_loop {
   const loop_options options_;
   random random_;
   job_map jobs_;
+  isolation isolation_{jobs_, options_.hide};
   std::array<lane_state, lane_count> lanes_;
   actions actions_;
   instant wake_at_, claims_paused_until_, keyless_until_;
   declined_jobs declined_;
-  std::size_t suspects_max_ = 1;
   std::optional<instant> unauthorized_since_; ///< the first 401 after the last success
   std::optional<instant> grace_ends_, give_up_at_;
   int first_signal_ = 0;

@@ -3,6 +3,10 @@
 // This is rule 8 of worker-rules.md. A job loses an attempt if its worker dies while it is held, even if it has not
 // started, so a job that cannot run here is released. If it has lost a worker, it is then first in line again: a delay
 // would clear its `expired_claims`.
+//
+// A suspect may be healthy, and any job that is younger than `hide` may still kill the worker. So when the last attempt
+// of a suspect arrives, the worker suspends its claims until it has no young job. If it has one already, the suspect
+// waits in its queue, where a crash costs it nothing.
 'use strict';
 
 const { MAX_BATCH_ENTRIES } = require('../values.js');
@@ -13,6 +17,7 @@ const { RELEASE } = require('./claims.js');
 
 const PAUSE_TIME = 1; // for other workers to take the declined jobs
 const ARRIVAL_TIME = 0.25; // for the jobs that were lost together with a suspect to arrive and be declined
+const MAX_DEFERRALS = 3; // priorities, groups and partitions can put other jobs ahead of a released suspect every time
 
 /**
  * @param {Claim} claim
@@ -53,8 +58,15 @@ class Isolation {
   #watched = [];
   /** @type {Map<Claims, Declined>} */
   #declined = new Map();
-  /** @type {Map<Claims, number>} By queue: a suspect that waited in vain may come back. */
-  #expectedUntil = new Map();
+  /** @type {Claim[]} On their last attempt, and still held. */
+  #lastSuspects = [];
+  #expectedUntil = -Infinity; // a suspect that last attempts have kept out may come back
+  /** @type {string[]} */
+  #deferredIds = [];
+  #isSuspended = false;
+  /** @type {Claims | null} This queue claims first afterwards. */
+  #suspendedFor = null;
+  #resumedAt = -Infinity;
 
   /**
    * @param {Claims[]} queues
@@ -73,17 +85,23 @@ class Isolation {
     this.#watched = this.#watched.filter(
       (claim) => !claim.outcome || this.#queues.some(({ running }) => running.has(claim)),
     );
+    this.#lastSuspects = this.#lastSuspects.filter((claim) => this.#queues.some(({ held }) => held.has(claim)));
     for (const claims of this.#queues) {
       for (const claim of claims.unfinished()) {
         if (claim.admission === 'new') {
           this.#admit(claims, claim, now);
-        } else if (claim.isSuspect && !claims.running.has(claim) && now >= claim.receivedAt + this.#hide) {
+        } else if (claim.isSuspect && !claims.running.has(claim) && !this.#isYoung(claim, now)) {
           this.#decline(claims, claim, now);
-          this.#expectedUntil.set(claims, now + this.#hide);
+          this.#expectedUntil = now + this.#hide;
         }
       }
     }
-    if (this.#protectsLastAttempt(now)) this.#releaseNewJobs();
+    if (!this.#isSuspended) return;
+    this.#releaseNewJobs();
+    if (!this.#hasYoungJob(now)) {
+      this.#isSuspended = false;
+      this.#resumedAt = now;
+    }
   }
 
   /**
@@ -91,6 +109,7 @@ class Isolation {
    * @param {number} now
    */
   mayStart(claim, now) {
+    if (this.#lastSuspects.some((other) => other.outcome && this.#isYoung(other, now))) return false;
     if (!claim.isSuspect) return true;
     if (claim.isLast && now < claim.receivedAt + ARRIVAL_TIME) return false;
     const held = this.#queues.flatMap((claims) => [...claims.held]);
@@ -102,7 +121,7 @@ class Isolation {
    * @param {number} now
    */
   mayClaim(claims, now) {
-    if (this.#protectsLastAttempt(now)) return false;
+    if (this.#isSuspended || (claims !== this.#suspendedFor && now < this.#resumedAt + ARRIVAL_TIME)) return false;
     const declined = this.#declined.get(claims);
     if (!declined) return true;
     return now >= declined.pauseEnds && [...claims.held].every((claim) => claim.admission !== 'declined');
@@ -125,11 +144,21 @@ class Isolation {
   }
 
   /**
-   * A suspect may be healthy, and any new job may kill the worker. The time limit keeps the queues moving.
+   * @param {Claim} claim
    * @param {number} now
    */
-  #protectsLastAttempt(now) {
-    return this.#watched.some((claim) => claim.isSuspect && claim.isLast && now < claim.receivedAt + this.#hide);
+  #isYoung(claim, now) {
+    return now < claim.receivedAt + this.#hide;
+  }
+
+  /** The jobs that run, or that will start even if claims are suspended. */
+  #activeJobs() {
+    return [...this.#watched, ...this.#queues.flatMap(({ running }) => [...running])];
+  }
+
+  /** @param {number} now */
+  #hasYoungJob(now) {
+    return this.#activeJobs().some((claim) => this.#isYoung(claim, now));
   }
 
   /** They need no delay, because nothing is claimed until they can run. */
@@ -150,13 +179,37 @@ class Isolation {
   }
 
   /**
-   * @param {Claims} claims
    * @param {Claim} claim
    * @param {number} now
    */
-  #overtakesSuspect(claims, claim, now) {
-    if (claim.isSuspect || !claim.isLast) return false;
-    return [...this.#expectedUntil].some(([other, until]) => other !== claims && now < until);
+  #hasRoomFor(claim, now) {
+    if (claim.isSuspect && this.#suspectsOnProbation(now) >= this.#maxSuspects) return false;
+    if (claim.isLast && now < this.#expectedUntil) return false;
+    return !this.#watched.some((other) => conflict(claim, other));
+  }
+
+  /**
+   * Returns whether it can stay.
+   * @param {Claims} claims
+   * @param {Claim} suspect
+   * @param {number} now
+   */
+  #makeRoomForLastSuspect(claims, suspect, now) {
+    this.#lastSuspects.push(suspect);
+    const conflicts = this.#activeJobs().filter((other) => conflict(suspect, other));
+    const oldConflicts = conflicts.filter((other) => !this.#isYoung(other, now));
+    if (!oldConflicts.length) { // an old job may run for hours, so the queues do not wait for it
+      this.#isSuspended = true;
+      this.#suspendedFor = claims;
+    } else if (oldConflicts.some((other) => other.isLast && !other.isSuspect)) {
+      this.#expectedUntil = now + this.#hide;
+    }
+    if (conflicts.length) return false;
+    if (this.#hasYoungJob(now) && this.#deferredIds.filter((id) => id === suspect.job.id).length < MAX_DEFERRALS) {
+      this.#deferredIds = [...this.#deferredIds, suspect.job.id].slice(-MAX_DEFERRALS * MAX_BATCH_ENTRIES);
+      return false;
+    }
+    return true;
   }
 
   /**
@@ -165,9 +218,9 @@ class Isolation {
    * @param {number} now
    */
   #admit(claims, claim, now) {
-    const isOverLimit = claim.isSuspect && this.#suspectsOnProbation(now) >= this.#maxSuspects;
-    const hasConflict = this.#watched.some((other) => conflict(claim, other));
-    if (isOverLimit || hasConflict || this.#overtakesSuspect(claims, claim, now)) {
+    const isLastSuspect = claim.isSuspect && claim.isLast;
+    const hasRoom = isLastSuspect ? this.#makeRoomForLastSuspect(claims, claim, now) : this.#hasRoomFor(claim, now);
+    if (!hasRoom) {
       this.#decline(claims, claim, now);
       return;
     }

@@ -3,9 +3,14 @@
 This is rule 8 of worker-rules.md. A job loses an attempt if its worker dies while it is held, even if it has not
 started, so a job that cannot run here is released. If it has lost a worker, it is then first in line again: a delay
 would clear its `expired_claims`.
+
+A suspect may be healthy, and any job that is younger than `hide` may still kill the worker. So when the last attempt of
+a suspect arrives, the worker suspends its claims until it has no young job. If it has one already, the suspect waits in
+its queue, where a crash costs it nothing.
 """
 from __future__ import annotations
 
+import collections
 import dataclasses
 import math
 from collections.abc import Sequence
@@ -16,6 +21,7 @@ from .claims import RELEASE, Claim, Claims
 
 PAUSE_TIME = 1  # for other workers to take the declined jobs
 ARRIVAL_TIME = 0.25  # for the jobs that were lost together with a suspect to arrive and be declined
+MAX_DEFERRALS = 3  # priorities, groups and partitions can put other jobs ahead of a released suspect every time
 
 
 def _endangers(claim: Claim, other: Claim) -> bool:
@@ -46,23 +52,35 @@ class Isolation:
         self._hide = hide
         self._max_suspects = 1
         self._watched: list[Claim] = []  # the waiting and running jobs that have lost a worker
-        self._expected_until: dict[Claims, float] = {}  # by queue: a suspect that waited in vain may come back
+        self._last_suspects: list[Claim] = []  # on their last attempt, and still held
+        self._expected_until = -math.inf  # a suspect that last attempts have kept out may come back
+        self._deferred_ids: collections.deque[str] = collections.deque(maxlen=MAX_DEFERRALS * MAX_BATCH_ENTRIES)
+        self._is_suspended = False
+        self._suspended_for: Claims | None = None  # this queue claims first afterwards
+        self._resumed_at = -math.inf
 
     def advance(self, now: float) -> None:
         """Accepts or declines each new job. Call it before jobs are started."""
         self._watched = [claim for claim in self._watched
                          if not claim.outcome or any(claim in claims.running for claims in self._queues)]
+        self._last_suspects = [claim for claim in self._last_suspects
+                               if any(claim in claims.held for claims in self._queues)]
         for claims in self._queues:
             for claim in claims.unfinished():
                 if claim.admission == 'new':
                     self._admit(claims, claim, now)
-                elif claim.is_suspect and claim not in claims.running and now >= claim.received_at + self._hide:
+                elif claim.is_suspect and claim not in claims.running and not self._is_young(claim, now):
                     self._decline(claims, claim, now)
-                    self._expected_until[claims] = now + self._hide
-        if self._protects_last_attempt(now):
+                    self._expected_until = now + self._hide
+        if self._is_suspended:
             self._release_new_jobs()
+            if not self._has_young_job(now):
+                self._is_suspended = False
+                self._resumed_at = now
 
     def may_start(self, claim: Claim, now: float) -> bool:
+        if self._last_suspects and any(other.outcome and self._is_young(other, now) for other in self._last_suspects):
+            return False
         if not claim.is_suspect:
             return True
         if claim.is_last and now < claim.received_at + ARRIVAL_TIME:
@@ -71,7 +89,7 @@ class Isolation:
         return not any(other.admission == 'declined' or _conflict(claim, other) for other in held)
 
     def may_claim(self, claims: Claims, now: float) -> bool:
-        if self._protects_last_attempt(now):
+        if self._is_suspended or (claims is not self._suspended_for and now < self._resumed_at + ARRIVAL_TIME):
             return False
         declined = self._queues[claims]
         if not declined.count:
@@ -90,10 +108,15 @@ class Isolation:
         for declined in self._queues.values():
             declined.pause_ends = -math.inf
 
-    def _protects_last_attempt(self, now: float) -> bool:
-        """A suspect may be healthy, and any new job may kill the worker. The time limit keeps the queues moving."""
-        return any(claim.is_suspect and claim.is_last and now < claim.received_at + self._hide
-                   for claim in self._watched)
+    def _is_young(self, claim: Claim, now: float) -> bool:
+        return now < claim.received_at + self._hide
+
+    def _active_jobs(self) -> set[Claim]:
+        """The jobs that run, or that will start even if claims are suspended."""
+        return set(self._watched).union(*(claims.running for claims in self._queues))
+
+    def _has_young_job(self, now: float) -> bool:
+        return any(self._is_young(claim, now) for claim in self._active_jobs())
 
     def _release_new_jobs(self) -> None:
         """They need no delay, because nothing is claimed until they can run."""
@@ -107,15 +130,36 @@ class Isolation:
         return sum(claim.is_suspect and now < claim.started_at + _probation_time(claim, self._hide)
                    for claim in self._watched)
 
-    def _overtakes_suspect(self, claims: Claims, claim: Claim, now: float) -> bool:
-        if claim.is_suspect or not claim.is_last:
+    def _has_room_for(self, claim: Claim, now: float) -> bool:
+        if claim.is_suspect and self._suspects_on_probation(now) >= self._max_suspects:
             return False
-        return any(other is not claims and now < until for other, until in self._expected_until.items())
+        if claim.is_last and now < self._expected_until:
+            return False
+        return not any(_conflict(claim, other) for other in self._watched)
+
+    def _make_room_for_last_suspect(self, claims: Claims, suspect: Claim, now: float) -> bool:
+        """Returns whether it can stay."""
+        self._last_suspects.append(suspect)
+        conflicts = [other for other in self._active_jobs() if _conflict(suspect, other)]
+        old_conflicts = [other for other in conflicts if not self._is_young(other, now)]
+        if not old_conflicts:  # an old job may run for hours, so the queues do not wait for it
+            self._is_suspended = True
+            self._suspended_for = claims
+        elif any(other.is_last and not other.is_suspect for other in old_conflicts):
+            self._expected_until = now + self._hide
+        if conflicts:
+            return False
+        if self._has_young_job(now) and self._deferred_ids.count(suspect.job.id) < MAX_DEFERRALS:
+            self._deferred_ids.append(suspect.job.id)
+            return False
+        return True
 
     def _admit(self, claims: Claims, claim: Claim, now: float) -> None:
-        is_over_limit = claim.is_suspect and self._suspects_on_probation(now) >= self._max_suspects
-        has_conflict = any(_conflict(claim, other) for other in self._watched)
-        if is_over_limit or has_conflict or self._overtakes_suspect(claims, claim, now):
+        if claim.is_suspect and claim.is_last:
+            has_room = self._make_room_for_last_suspect(claims, claim, now)
+        else:
+            has_room = self._has_room_for(claim, now)
+        if not has_room:
             self._decline(claims, claim, now)
             return
         claim.admission = 'accepted'
