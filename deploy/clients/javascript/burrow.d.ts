@@ -65,6 +65,13 @@ export type WorkOptions = {
   log?: Log | undefined;
 };
 
+export type ResultOptions = {
+  /** Seconds to wait; by default and at most 24 days. */
+  timeout?: number | undefined;
+  /** Ends the wait, but not the job. */
+  signal?: AbortSignal | undefined;
+};
+
 /** One queue, at the URL `https://HOST/v1.0/ACCOUNT/QUEUE` or at a list of them, one for each node. */
 export class Queue {
   constructor(url: string | string[], options?: QueueOptions);
@@ -77,6 +84,12 @@ export class Queue {
   sendMany(messages: Iterable<unknown>, options?: SendManyOptions): Promise<string[]>;
   /** Looks up a message without claiming it. Returns null if it is not in the queue. */
   get(id: Name): Promise<StoredMessage | null>;
+  /** Returns null if the id is unknown. Without `keep_finished`, that includes every job that has ended. */
+  status(id: Name): Promise<JobStatus | null>;
+  /** Like `status` for any number of ids, in their order, but without results. */
+  statuses(ids: Iterable<Name>): Promise<(JobStatus | null)[]>;
+  /** Waits for the job's end, and returns what its handler has returned. Otherwise it throws a `ResultError`. */
+  result(id: Name, options?: ResultOptions): Promise<any>;
   /** Deletes a message, and returns whether it was found. A running job is cancelled at its next heartbeat. */
   cancel(id: Name): Promise<boolean>;
   /** Changes when a message is due, and returns whether it was found. It fails while the job runs. */
@@ -128,6 +141,26 @@ export interface StoredMessage extends ReceivedMessage {
   due: Date | null;
 }
 
+/** A job in its queue, or its ending. */
+export interface JobStatus {
+  id: string;
+  state: 'visible' | 'delayed' | 'claimed' | 'done' | 'dead' | 'deleted' | 'expired' | 'dropped';
+  /** Includes a running attempt. */
+  attempts: number;
+  created: Date;
+  /** Null until the job has ended. */
+  ended: Date | null;
+  /** The end of a delay or back-off. */
+  due: Date | null;
+  progress: any;
+  /** Always null after `statuses`. */
+  result: any;
+  /** Why the result of a job that is done was not kept, such as 'too_large' or 'invalid'. */
+  resultOmitted: string | null;
+  lastError: string | null;
+  deadLetter: { queue: string; reason: string } | null;
+}
+
 /** A claimed message. */
 export class Job extends ReceivedMessage {
   constructor(message: Record<string, any>, signal: AbortSignal, maxClaims?: number | null, queue?: string);
@@ -139,6 +172,10 @@ export class Job extends ReceivedMessage {
   isLastAttempt: boolean | null;
   /** `signal.aborted` becomes true when the handler should stop. Its result is then ignored. */
   signal: AbortSignal;
+  /** What an earlier attempt has last reported, or null. */
+  lastProgress: any;
+  /** Reports up to 1 KiB of JSON, if the queue has `keep_finished`. It neither blocks nor throws. */
+  progress(value: unknown): void;
 }
 
 /** A failed request, with the fields of the node's problem document. */
@@ -157,6 +194,25 @@ export class BurrowError extends Error {
 
 /** `send` stored nothing, because `ifAbsent` found the id, or another message has used the `idempotencyKey`. */
 export class DuplicateError extends BurrowError {}
+
+/** `result` has no value to return. */
+export class ResultError extends Error {
+  constructor(message: string, job?: JobStatus | null);
+  /** The last status that the call has seen. */
+  job: JobStatus | null;
+}
+
+/** The job has not ended in time. It is not cancelled. */
+export class ResultTimeoutError extends ResultError {}
+
+/** The job was never sent or was purged, its ending is too old, or the queue keeps no endings. */
+export class UnknownJobError extends ResultError {}
+
+/** The job is dead, deleted, expired or dropped. */
+export class JobFailedError extends ResultError {}
+
+/** The job has succeeded, but its result could not be kept. */
+export class ResultOmittedError extends ResultError {}
 
 export type OutcomeFields = { outcome: 'done' | 'retry' | 'reject' | 'release'; after?: number; error?: string };
 

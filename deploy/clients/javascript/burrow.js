@@ -5,8 +5,14 @@
 // recognize the other's Retry.
 'use strict';
 
-const { BurrowError, DuplicateError, Reject, Release, Retry } = require('./lib/errors.js');
+const {
+  BurrowError, DuplicateError, JobFailedError, Reject, Release, ResultError, ResultOmittedError, ResultTimeoutError,
+  Retry, UnknownJobError,
+} = require('./lib/errors.js');
 const { Job, Message } = require('./lib/messages.js');
 const { Queue, work } = require('./lib/queue.js');
 
-module.exports = { BurrowError, DuplicateError, Job, Message, Queue, Reject, Release, Retry, work };
+module.exports = {
+  BurrowError, DuplicateError, Job, JobFailedError, Message, Queue, Reject, Release, ResultError, ResultOmittedError,
+  ResultTimeoutError, Retry, UnknownJobError, work,
+};

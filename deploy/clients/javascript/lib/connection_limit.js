@@ -1,17 +1,23 @@
 // Limits the connections of the application's calls. A worker's own requests do not count, and never wait.
 'use strict';
 
+const { timerDelay } = require('./time.js');
+
 const MAX_CONNECTIONS = 128;
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** @typedef {{resolve: (isAcquired: boolean) => void, timer: number | null, next: Waiter | null}} Waiter */
 
 class ConnectionLimit {
+  #limit;
   #used = 0;
   /** @type {Waiter | null} A linked list, because shift() copies a long array. */
   #first = null;
   /** @type {Waiter | null} */
   #last = null;
+
+  constructor(limit = MAX_CONNECTIONS) {
+    this.#limit = limit;
+  }
 
   /**
    * Returns false if no connection became free in time. Otherwise the caller must call release().
@@ -19,7 +25,7 @@ class ConnectionLimit {
    * @returns {boolean | Promise<boolean>}
    */
   acquire(timeout) {
-    if (this.#used < MAX_CONNECTIONS) {
+    if (this.#used < this.#limit) {
       this.#used++;
       return true;
     }
@@ -29,7 +35,7 @@ class ConnectionLimit {
       waiter.timer = setTimeout(() => {
         waiter.timer = null;
         resolve(false);
-      }, Math.min(Math.max(timeout * 1000, 0), MAX_TIMER_MS));
+      }, timerDelay(timeout));
       if (this.#last) this.#last.next = waiter;
       else this.#first = waiter;
       this.#last = waiter;

@@ -38,6 +38,35 @@ class DuplicateError extends BurrowError {
   name = 'DuplicateError';
 }
 
+class ResultError extends Error {
+  name = 'ResultError';
+
+  /**
+   * @param {string} message
+   * @param {import('../burrow.js').JobStatus | null} job
+   */
+  constructor(message, job = null) {
+    super(message);
+    this.job = job;
+  }
+}
+
+class ResultTimeoutError extends ResultError {
+  name = 'ResultTimeoutError';
+}
+
+class UnknownJobError extends ResultError {
+  name = 'UnknownJobError';
+}
+
+class JobFailedError extends ResultError {
+  name = 'JobFailedError';
+}
+
+class ResultOmittedError extends ResultError {
+  name = 'ResultOmittedError';
+}
+
 /** How a job ended. `fields` go into its entry of a `~settle` request. */
 class Outcome extends Error {
   /**
@@ -82,4 +111,7 @@ class Release extends Outcome {
   }
 }
 
-module.exports = { BurrowError, DuplicateError, Outcome, Reject, Release, Retry };
+module.exports = {
+  BurrowError, DuplicateError, JobFailedError, Outcome, Reject, Release, ResultError, ResultOmittedError,
+  ResultTimeoutError, Retry, UnknownJobError,
+};

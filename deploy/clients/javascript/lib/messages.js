@@ -52,17 +52,27 @@ class StoredMessage extends ReceivedMessage {
 }
 
 class Job extends ReceivedMessage {
+  #onProgress;
+
   /**
    * @param {Record<string, any>} message
    * @param {AbortSignal} signal
    * @param {number | null} maxClaims 0 if the queue has no dead-letter rule, and null if that is unknown.
+   * @param {((value: unknown) => void) | null} onProgress
    */
-  constructor(message, signal, maxClaims = null, queue = '') {
+  constructor(message, signal, maxClaims = null, queue = '', onProgress = null) {
     super(message);
     this.queue = queue;
     this.attempt = Number(message.claims);
     this.isLastAttempt = maxClaims === null ? null : maxClaims > 0 && this.attempt >= maxClaims;
     this.signal = signal;
+    this.lastProgress = message.progress ?? null;
+    this.#onProgress = onProgress;
+  }
+
+  /** @param {unknown} value */
+  progress(value) {
+    this.#onProgress?.(value);
   }
 }
 

@@ -7,7 +7,9 @@ const { MESSAGE_OPTIONS, singleEntry } = require('./encoding.js');
 const { BurrowError } = require('./errors.js');
 const { Message, StoredMessage } = require('./messages.js');
 const { HttpProxy } = require('./proxy.js');
+const { Results } = require('./results.js');
 const { Sender } = require('./sending.js');
+const { readStatus, readStatuses } = require('./status.js');
 const { Transport } = require('./transport.js');
 const { checkOptions, pathSegment, seconds, timestamp, toJson } = require('./values.js');
 const { checkHandler } = require('./worker/handlers.js');
@@ -28,6 +30,7 @@ const transports = new WeakMap();
 class Queue {
   #transport;
   #batcher;
+  #results;
 
   /**
    * @param {string | string[]} url
@@ -41,6 +44,7 @@ class Queue {
     const proxy = options.proxy ? new HttpProxy(options.proxy) : null;
     this.#transport = new Transport(url, credentials, deadline, proxy, log);
     this.#batcher = new Batcher(this.#transport);
+    this.#results = new Results(this.#transport);
     transports.set(this, this.#transport);
   }
 
@@ -74,6 +78,32 @@ class Queue {
   async get(id) {
     const response = await this.#callIfFound('GET', `/${pathSegment(id, 'id')}?detail=full`);
     return response && new StoredMessage(response.document);
+  }
+
+  /** @param {Name} id */
+  async status(id) {
+    return readStatus((request) => this.#transport.call(request), pathSegment(id, 'id'));
+  }
+
+  /** @param {Iterable<Name>} ids */
+  async statuses(ids) {
+    if (typeof ids === 'string' || !ids?.[Symbol.iterator]) {
+      throw new TypeError('statuses() takes a list of ids; use status() for one');
+    }
+    const encodedIds = Array.from(ids, (id) => pathSegment(id, 'id'));
+    const found = [];
+    for await (const status of readStatuses((request) => this.#transport.call(request), encodedIds)) found.push(status);
+    return found;
+  }
+
+  /**
+   * @param {Name} id
+   * @param {import('../burrow.js').ResultOptions} [options]
+   */
+  async result(id, options = {}) {
+    if (typeof options === 'number') throw new TypeError(`write result(id, { timeout: ${options} })`);
+    checkOptions(options, ['timeout', 'signal']);
+    return this.#results.wait(id, options.timeout ?? Infinity, options.signal);
   }
 
   /** @param {Name} id */

@@ -3,6 +3,8 @@
 
 const { timers } = require('#builtins');
 
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
 function monotonic() {
   return performance.now() / 1000;
 }
@@ -20,4 +22,12 @@ function backOff(failures) {
   return Math.min(0.1 * 2 ** failures, 10) * (0.5 + Math.random() / 2);
 }
 
-module.exports = { backOff, monotonic, sleep };
+/**
+ * The milliseconds for setTimeout(), which would fire at once beyond its limit of 24 days.
+ * @param {number} seconds
+ */
+function timerDelay(seconds) {
+  return Math.min(Math.max(seconds * 1000, 0), MAX_TIMER_MS);
+}
+
+module.exports = { backOff, monotonic, sleep, timerDelay };

@@ -18,7 +18,6 @@ const loggedWarnings = new Set(); // with the queue's name
 
 /** Uses one node until it fails, and then the next. */
 class Transport {
-  #deadline;
   #current = 0;
   #connectionLimit = new ConnectionLimit();
 
@@ -36,7 +35,7 @@ class Transport {
     this.queueName = this.endpoints[0].queueName;
     this.log = log;
     this.credentials = credentials;
-    this.#deadline = Math.max(deadline, 0);
+    this.deadline = Math.max(deadline, 0);
   }
 
   /**
@@ -51,7 +50,7 @@ class Transport {
    */
   async call(request, options = {}) {
     const { check, neverRetry, onRetry, calledAt = monotonic() } = options;
-    const end = calledAt + this.#deadline;
+    const end = calledAt + this.deadline;
     for (let failures = 0; ; failures++) {
       try {
         const response = await this.#attemptWithinLimit(request, end, failures);
@@ -174,4 +173,4 @@ function entryError(response, result) {
   return new BurrowError(result.status, { request_id: response.headers['x-request-id'], ...result.problem });
 }
 
-module.exports = { Transport, entryError };
+module.exports = { MIN_ATTEMPT_TIME, Transport, entryError };

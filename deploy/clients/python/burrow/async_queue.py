@@ -6,6 +6,7 @@ alive while a handler blocks the event loop.
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import contextvars
 import functools
 import os
@@ -21,7 +22,9 @@ from .executor import DaemonExecutor
 from .forks import PerProcess
 from .messages import StoredMessage, with_defaults
 from .queue import Queue
+from .results import Waiter
 from .sending import IfClaimed
+from .status import JobStatus
 from .transport import call_cancelled
 from .values import Duration, Meta, Name, Time
 from .worker import Handler, Options, SignalWatch, Worker, event_loop_handler
@@ -72,6 +75,18 @@ class AsyncQueue:
 
     async def get(self, id: Name) -> StoredMessage | None:
         return await self._call(lambda: self._queue.get(id))
+
+    async def status(self, id: Name) -> JobStatus | None:
+        return await self._call(lambda: self._queue.status(id))
+
+    async def statuses(self, ids: Iterable[Name]) -> list[JobStatus | None]:
+        return await self._call(lambda: self._queue.statuses(ids))
+
+    async def result(self, id: Name, timeout: Duration | None = None) -> Any:
+        with contextlib.closing(Waiter(id, timeout)) as waiter:
+            self._queue._results.get().add(waiter)
+            await asyncio.wait([asyncio.wrap_future(waiter.finished)], timeout=waiter.patience)
+            return waiter.result()
 
     async def cancel(self, id: Name) -> bool:
         return await self._call(lambda: self._queue.cancel(id))

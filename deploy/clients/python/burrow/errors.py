@@ -3,9 +3,12 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .values import MAX_HIDE, Duration, seconds
+
+if TYPE_CHECKING:
+    from .status import JobStatus
 
 MAX_ERROR_LENGTH = 1024
 
@@ -38,6 +41,30 @@ class BurrowError(Exception):
 
 class DuplicateError(BurrowError):
     """`send` stored nothing, because `if_absent` found the id, or another message has used the `idempotency_key`."""
+
+
+class ResultError(Exception):
+    """`result` has no value to return. `job` is the last status that it has seen, if any."""
+
+    def __init__(self, text: str, job: JobStatus | None = None) -> None:
+        super().__init__(text)
+        self.job = job
+
+
+class ResultTimeoutError(ResultError, TimeoutError):
+    """The job has not ended in time. It is not cancelled."""
+
+
+class UnknownJobError(ResultError):
+    """The job was never sent or was purged, its ending is too old, or the queue keeps no endings."""
+
+
+class JobFailedError(ResultError):
+    """The job is dead, deleted, expired or dropped."""
+
+
+class ResultOmittedError(ResultError):
+    """The job has succeeded, but its result could not be kept."""
 
 
 class Outcome(Exception):

@@ -9,7 +9,8 @@ from collections.abc import Callable, Mapping
 from datetime import datetime
 from typing import Any, Literal
 
-from .values import Duration, Meta, Name, Time
+from .reports import Reports
+from .values import Duration, Meta, Name, Time, parse_time
 
 
 @dataclasses.dataclass
@@ -70,7 +71,7 @@ class StoredMessage(ReceivedMessage):
         self.due: datetime | None = None
         if 'due' in message:
             self.state = 'delayed'
-            self.due = datetime.fromisoformat(message['due'].replace('Z', '+00:00'))
+            self.due = parse_time(message['due'])
 
 
 class Cancellation(threading.Event):
@@ -87,19 +88,27 @@ class Job(ReceivedMessage):
         queue: The queue that it came from, as `ACCOUNT/QUEUE`.
         attempt: 1 for the first attempt.
         is_last_attempt: Whether a failure makes the job a dead letter. None if the node is older than 0.4.0.
+        last_progress: What an earlier attempt has last reported, or None.
         cancelled: An event that is set, and true, when the handler should stop. Its result is then ignored.
     """
 
     def __init__(self, message: Mapping[str, Any], is_fifo: bool = False, confirmed: float = 0, *,
-                 max_claims: int | None = None, queue: str = '') -> None:
+                 max_claims: int | None = None, queue: str = '', reports: Reports | None = None) -> None:
         super().__init__(message)
         self.queue = queue
         self.attempt: int = message['claims']
         self.is_last_attempt = None if max_claims is None else 0 < max_claims <= self.attempt
         self.cancelled: threading.Event = Cancellation()
+        self.last_progress: Any = message.get('progress')
+        self._reports = reports  # None unless the queue keeps them
         self._fifo_group = self.group if is_fifo else None
         self._claimed_at = confirmed
         self._on_cancel: Callable[[], None] | None = None
+
+    def progress(self, value: object) -> None:
+        """Reports up to 1 KiB of JSON, if the queue has `keep_finished`. It neither blocks nor raises an error."""
+        if self._reports:
+            self._reports.set_progress(value)
 
     def _cancel(self) -> None:
         self.cancelled.set()
@@ -107,8 +116,8 @@ class Job(ReceivedMessage):
             self._on_cancel()
 
     def __getstate__(self) -> dict[str, Any]:
-        """A job can be passed to a process pool. The copy is never cancelled."""
-        return {**vars(self), 'cancelled': None, '_on_cancel': None}
+        """A job can be passed to a process pool. The copy is never cancelled, and reports no progress."""
+        return {**vars(self), 'cancelled': None, '_on_cancel': None, '_reports': None}
 
     def __setstate__(self, state: Mapping[str, Any]) -> None:
         vars(self).update(state, cancelled=Cancellation())

@@ -1,6 +1,8 @@
 """The blocking interface: `Queue`, and `work` for several queues."""
 from __future__ import annotations
 
+import concurrent.futures
+import contextlib
 import functools
 import os
 import ssl
@@ -19,7 +21,9 @@ from .errors import BurrowError
 from .forks import PerProcess
 from .messages import StoredMessage, with_defaults
 from .proxy import Proxy
+from .results import Results, Waiter
 from .sending import IfClaimed, Sender
+from .status import JobStatus, read_status, read_statuses
 from .transport import Transport
 from .values import Duration, Meta, Name, Time
 from .worker import Handler, Options, SignalWatch, Worker, blocking_handler
@@ -46,6 +50,7 @@ class Queue:
         self._transport = Transport(url, credentials, values.seconds(deadline, 'deadline'), ca_file, context,
                                     Proxy(proxy) if proxy else None)
         self._batcher = PerProcess(functools.partial(Batcher, self._transport))
+        self._results = PerProcess(functools.partial(Results, self._transport))
 
     def __enter__(self: AnyQueue) -> AnyQueue:
         return self
@@ -88,6 +93,23 @@ class Queue:
         """Looks up a message without claiming it. Returns None if it is not in the queue."""
         response = self._call_if_found('GET', f'/{values.path_segment(id, "id")}?detail=full')
         return StoredMessage(response.document) if response else None
+
+    def status(self, id: Name) -> JobStatus | None:
+        """Returns None if the id is unknown. Without `keep_finished`, that includes every job that has ended."""
+        return read_status(self._transport.call, values.path_segment(id, 'id'))
+
+    def statuses(self, ids: Iterable[Name]) -> list[JobStatus | None]:
+        """Like `status` for any number of ids, in their order, but without results."""
+        if isinstance(ids, (str, bytes)):
+            raise TypeError('statuses() takes a list of ids; use status() for one')
+        return list(read_statuses(self._transport.call, [values.path_segment(id, 'id') for id in ids]))
+
+    def result(self, id: Name, timeout: Duration | None = None) -> Any:
+        """Waits for the job's end, and returns what its handler has returned. Otherwise it raises a `ResultError`."""
+        with contextlib.closing(Waiter(id, timeout)) as waiter:
+            self._results.get().add(waiter)
+            concurrent.futures.wait([waiter.finished], waiter.patience)
+            return waiter.result()
 
     def cancel(self, id: Name) -> bool:
         """Deletes a message, and returns whether it was found. A running job is cancelled at its next heartbeat."""

@@ -36,6 +36,10 @@ def timestamp(value: Time) -> str:
     return value.isoformat()
 
 
+def parse_time(value: str) -> datetime:
+    return datetime.fromisoformat(value.replace('Z', '+00:00'))
+
+
 def text(value: object, argument: str) -> str:
     if isinstance(value, str):
         return str.__str__(value)  # str() would return the name of an enum member instead of its value

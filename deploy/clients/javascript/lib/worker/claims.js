@@ -1,14 +1,17 @@
 // The jobs that a worker holds in one queue. This module sends no request and reads no clock.
 'use strict';
 
+const { Buffer } = require('#builtins');
 const { Job } = require('../messages.js');
 const { MAX_BATCH_ENTRIES } = require('../values.js');
 
-/** @typedef {import('../../burrow.js').OutcomeFields} Outcome */
+/** @typedef {import('../../burrow.js').OutcomeFields & {result?: unknown, result_omitted?: string}} Outcome */
 
 const CANCEL_TIME = 3; // for a cancelled handler to return
 const REPORT_RETRY_TIME = 0.25;
 const REJECT_RETRY_TIME = 3600;
+const PROGRESS_INTERVAL = 1;
+const MAX_RESULTS_BYTES = 256 * 1024; // in one request, which must stay below the 1 MiB that proxies allow
 
 /** @type {Outcome} */
 const DONE = { outcome: 'done' };
@@ -31,9 +34,13 @@ class Claim {
   /**
    * @param {Record<string, any>} message
    * @param {{queue: string, isFifo: boolean, maxClaims: number | null, sentAt: number, receivedAt: number}} delivery
+   * @param {import('./reports.js').Reports | null} reports Null unless the queue keeps them.
    */
-  constructor(message, { queue, isFifo, maxClaims, sentAt, receivedAt }) {
-    this.job = new Job(message, this.#controller.signal, maxClaims, queue);
+  constructor(message, { queue, isFifo, maxClaims, sentAt, receivedAt }, reports) {
+    this.reports = reports;
+    this.job = new Job(message, this.#controller.signal, maxClaims, queue, reports && ((value) => {
+      if (!this.outcome) reports.setProgress(value);
+    }));
     this.entry = { id: this.job.id, receipt: message.receipt };
     this.fifoGroup = isFifo ? this.job.group : null;
     this.confirmedAt = sentAt; // of the last request that claimed or extended it
@@ -49,6 +56,11 @@ class Claim {
   cancel(outcome) {
     this.forcedOutcome ??= outcome;
     this.#controller.abort();
+  }
+
+  /** What a node should still receive, or undefined. */
+  get progress() {
+    return this.reports && this.outcome?.outcome !== 'done' ? this.reports.progress : undefined;
   }
 
   toString() {
@@ -95,9 +107,34 @@ class Claims {
     return startable;
   }
 
-  /** @param {number} now */
+  /**
+   * An outcome waits for the job's last progress, which the next attempt may need.
+   * @param {number} now
+   */
   reportable(now) {
-    return [...this.held].filter((claim) => claim.outcome && claim.reportAt <= now).slice(0, MAX_BATCH_ENTRIES);
+    const claims = [];
+    let size = 0;
+    for (const claim of this.held) {
+      if (!claim.outcome || now < claim.reportAt) continue;
+      if (claim.progress !== undefined && now < claim.confirmedAt + this.#options.hide) continue;
+      claims.push(claim);
+      if (claim.outcome.result !== undefined) size += Buffer.byteLength(JSON.stringify(claim.outcome));
+      if (claims.length === MAX_BATCH_ENTRIES || size >= MAX_RESULTS_BYTES) break;
+    }
+    return claims;
+  }
+
+  /**
+   * For a request that was too large. Returns whether it had results.
+   * @param {Claim[]} claims
+   */
+  omitResults(claims) {
+    const affected = claims.filter((claim) => claim.outcome?.result !== undefined);
+    for (const claim of affected) {
+      this.#options.log(`the result of ${claim} is left out, because its request was refused as too large`);
+      claim.outcome = { ...DONE, result_omitted: 'too_large' };
+    }
+    return affected.length > 0;
   }
 
   /**
@@ -106,7 +143,11 @@ class Claims {
    */
   extendable(now) {
     const held = [...this.held];
-    if (held.every((claim) => now < claim.confirmedAt + this.#options.hide / 3)) return [];
+    const isDue = held.some(({ confirmedAt, outcome, progress }) => {
+      const hasNews = progress !== undefined && (outcome || now >= confirmedAt + PROGRESS_INTERVAL);
+      return hasNews || now >= confirmedAt + this.#options.hide / 3;
+    });
+    if (!isDue) return [];
     return held.sort((one, other) => one.confirmedAt - other.confirmedAt).slice(0, MAX_BATCH_ENTRIES);
   }
 
@@ -136,7 +177,7 @@ class Claims {
    */
   finish(claim, outcome) {
     claim.outcome ??= claim.forcedOutcome ?? outcome;
-    if (claim.outcome !== DONE) this.#releaseRestOfGroup(claim);
+    if (claim.outcome.outcome !== 'done') this.#releaseRestOfGroup(claim);
   }
 
   /** @param {number} now */
@@ -172,11 +213,13 @@ class Claims {
    * @param {Claim} claim
    * @param {number} status
    * @param {number} sentAt
+   * @param {unknown} sentProgress
    */
-  onExtended(claim, status, sentAt) {
+  onExtended(claim, status, sentAt, sentProgress) {
     const isGone = status === 404 || status === 412;
     if (status < 300 || (isGone && claim.outcome)) { // its outcome may have overtaken the extension
       claim.confirmedAt = sentAt;
+      if (claim.reports && claim.progress === sentProgress) claim.reports.progress = undefined;
     } else if (isGone) {
       this.#lose(claim);
     }

@@ -12,6 +12,7 @@ const { entryError } = require('../transport.js');
 const { MAX_BATCH_ENTRIES } = require('../values.js');
 const { Claim, Claims, RELEASE } = require('./claims.js');
 const { RateWatch } = require('./rate.js');
+const { Reports } = require('./reports.js');
 
 /** @typedef {import('../transport.js').Response} Response */
 
@@ -28,6 +29,8 @@ class Exchange {
   limit = 0; // how many jobs it may claim
   wait = 0; // above 0 for a long poll
   reportsAll = false; // no other job was held, which could have blocked its group
+  /** @type {unknown[]} Of an extension: what each entry reports. */
+  progress = [];
   failures = 0;
   retryAt = 0;
   sentAt = 0;
@@ -180,8 +183,9 @@ class Consumer {
   #extension(now) {
     const claims = this.claims.extendable(now);
     if (!claims.length) return null;
-    const document = { hide: this.#options.hide, messages: claims.map((claim) => claim.entry) };
-    const exchange = new Exchange('/~extend', document, claims, now);
+    const messages = claims.map(({ entry, progress }) => ({ ...entry, progress }));
+    const exchange = new Exchange('/~extend', { hide: this.#options.hide, messages }, claims, now);
+    exchange.progress = messages.map(({ progress }) => progress);
     exchange.failures = this.#extending?.failures ?? 0;
     return exchange;
   }
@@ -225,7 +229,9 @@ class Consumer {
     } catch (error) {
       if (!(error instanceof BurrowError)) throw error;
       if (error.status === 401) this.#unauthorizedSince = Math.min(this.#unauthorizedSince, now);
-      if (exchange === this.#claiming) this.#onClaimFailed(exchange, error, now);
+      const isTooLarge = error.status === 413 && exchange === this.#reporting;
+      if (isTooLarge && this.claims.omitResults(exchange.claims)) this.#end(exchange);
+      else if (exchange === this.#claiming) this.#onClaimFailed(exchange, error, now);
       else this.#retryOrGiveUp(exchange, error, now);
     }
   }
@@ -236,7 +242,9 @@ class Consumer {
    */
   #onExtended(exchange, response) {
     const { results } = response.document;
-    exchange.claims.forEach((claim, index) => this.claims.onExtended(claim, results[index].status, exchange.sentAt));
+    exchange.claims.forEach((claim, index) => {
+      this.claims.onExtended(claim, results[index].status, exchange.sentAt, exchange.progress[index]);
+    });
     for (const result of results) {
       if (result.status >= 300 && ![404, 412].includes(result.status)) throw entryError(response, result);
     }
@@ -267,7 +275,11 @@ class Consumer {
       sentAt: exchange.createdAt,
       receivedAt: now,
     };
-    for (const message of document.messages) this.claims.held.add(new Claim(message, delivery));
+    const keepsReports = 'burrow-keep-finished' in headers; // older nodes refuse results and progress
+    for (const message of document.messages) {
+      const reports = keepsReports ? new Reports(message.id, this.#options.log) : null;
+      this.claims.held.add(new Claim(message, delivery, reports));
+    }
     this.#lastWarning = '';
     this.claimEndedAt = now;
     this.hasBacklog = document.messages.length > 0;

@@ -18,13 +18,14 @@ function checkHandler(handler) {
 
 /**
  * @param {Handler} handler
- * @param {import('../../burrow.js').Job} job
+ * @param {import('./claims.js').Claim} claim
  * @param {import('../../burrow.js').Log} log
  */
-async function runHandler(handler, job, log) {
+async function runHandler(handler, { job, reports }, log) {
   try {
-    if (util.types.isGeneratorObject(await handler(job))) throw new TypeError(IS_GENERATOR);
-    return DONE;
+    const result = await handler(job);
+    if (util.types.isGeneratorObject(result)) throw new TypeError(IS_GENERATOR);
+    return reports && result != null ? reports.done(result) : DONE;
   } catch (/** @type {any} */ error) {
     const causes = causesOf(error);
     const failures = causes.filter((cause) => !(cause instanceof Outcome));

@@ -105,7 +105,7 @@ class Worker {
         } else if (this.#isolation.mayStart(claim, now)) {
           free--;
           claims.start(claim, now);
-          this.#tasks.add(runHandler(handler, claim.job, log), (outcome) => {
+          this.#tasks.add(runHandler(handler, claim, log), (outcome) => {
             claims.onHandlerReturned(claim, outcome);
             this.#isolation.onJobEnded(claim);
           });

@@ -8,14 +8,17 @@ from typing import Any, Literal
 
 from ..errors import Outcome, Release, Retry
 from ..messages import Job
+from ..reports import Done, compact_json
 from ..values import MAX_BATCH_ENTRIES
 from .options import Options
 
 CANCEL_TIME = 3  # for a cancelled handler to return
 REPORT_RETRY_TIME = 0.25
 REJECT_RETRY_TIME = 3600
+PROGRESS_INTERVAL = 1
+MAX_RESULTS_BYTES = 256 * 1024  # in one request, which must stay below the 1 MiB that proxies allow
 
-DONE = Outcome('done')
+DONE = Done()
 RELEASE = Release()
 
 log = logging.getLogger('burrow')
@@ -32,7 +35,7 @@ class Claim:
         self.has_lost_worker = expired_claims > 0
         self.expired_claims = expired_claims
         self.admission: Literal['new', 'accepted', 'declined'] = 'new'
-        self.entry = {'id': job.id, 'receipt': receipt}
+        self.entry: dict[str, object] = {'id': job.id, 'receipt': receipt}
         self.fifo_group = job._fifo_group
         self.confirmed_at = job._claimed_at  # when the last request that claimed or extended it was sent
         self.received_at = now
@@ -41,6 +44,11 @@ class Claim:
         self.forced_outcome: Outcome | None = None  # replaces the handler's result once the job is cancelled
         self.outcome: Outcome | None = None
         self.report_at = 0.0
+        self.progress: object = None  # until a node has confirmed it
+
+    def collect_progress(self) -> None:
+        if self.job._reports and not self.outcome:
+            self.progress = self.job._reports.take_progress(self.progress)
 
     def cancel(self, outcome: Outcome) -> None:
         if not self.forced_outcome:
@@ -76,14 +84,40 @@ class Claims:
         return startable
 
     def reportable(self, now: float) -> list[Claim]:
-        return [claim for claim in self.held if claim.outcome and claim.report_at <= now][:MAX_BATCH_ENTRIES]
+        """An outcome waits for the job's last progress, which the next attempt may need."""
+        claims = []
+        size = 0
+        for claim in self.held:
+            is_saving = claim.progress is not None and now < claim.confirmed_at + self._options.hide
+            if not claim.outcome or now < claim.report_at or is_saving:
+                continue
+            claims.append(claim)
+            if 'result' in claim.outcome.fields:
+                size += len(compact_json(claim.outcome.fields))
+                if size >= MAX_RESULTS_BYTES:
+                    break
+        return claims[:MAX_BATCH_ENTRIES]
+
+    def omit_results(self, claims: list[Claim]) -> bool:
+        """For a request that was too large. Returns whether it had results."""
+        affected = [claim for claim in claims if claim.outcome and 'result' in claim.outcome.fields]
+        for claim in affected:
+            log.warning('the result of %r is left out, because its request was refused as too large', claim.job.id)
+            claim.outcome = Done(result_omitted='too_large')
+        return bool(affected)
 
     def extendable(self, now: float) -> list[Claim]:
         """All are extended when one is due. So are finished jobs, whose outcomes may take long to be confirmed."""
         due = now - self._options.hide / 3
-        if all(claim.confirmed_at > due for claim in self.held):
-            return []
-        return sorted(self.held, key=lambda claim: claim.confirmed_at)[:MAX_BATCH_ENTRIES]
+        for claim in self.held:
+            has_news = claim.progress is not None and (claim.outcome or now >= claim.confirmed_at + PROGRESS_INTERVAL)
+            if has_news or claim.confirmed_at <= due:
+                return sorted(self.held, key=lambda each: each.confirmed_at)[:MAX_BATCH_ENTRIES]
+        return []
+
+    def collect_progress(self) -> None:
+        for claim in self.running:
+            claim.collect_progress()
 
     def start(self, claim: Claim, now: float) -> None:
         self.running.add(claim)
@@ -96,8 +130,11 @@ class Claims:
 
     def finish(self, claim: Claim, outcome: Outcome) -> None:
         """Sets the outcome, unless the job has one. The rest of a fifo group can run only after a job that is done."""
+        claim.collect_progress()
         claim.outcome = claim.outcome or claim.forced_outcome or outcome
-        if claim.outcome is not DONE:
+        if isinstance(claim.outcome, Done):
+            claim.progress = None
+        else:
             self._release_rest_of_group(claim)
 
     def enforce_time_limits(self, now: float) -> None:
@@ -120,10 +157,12 @@ class Claims:
             if claim not in self.running or now >= grace_ends + CANCEL_TIME:
                 self.finish(claim, RELEASE)
 
-    def on_extended(self, claim: Claim, status: int, sent_at: float) -> None:
+    def on_extended(self, claim: Claim, status: int, sent_at: float, sent_progress: object) -> None:
         is_gone = status in (404, 412)
         if status < 300 or (is_gone and claim.outcome):  # its outcome may have overtaken the extension
             claim.confirmed_at = sent_at
+            if claim.progress is sent_progress:
+                claim.progress = None
         elif is_gone:
             self._lose(claim)
 

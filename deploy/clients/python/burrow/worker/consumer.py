@@ -6,15 +6,16 @@ request unless a long poll is open, so a busy worker needs one round trip per ba
 from __future__ import annotations
 
 import dataclasses
-import json
 import logging
 import math
 import os
 import time
+from collections.abc import Sequence
 
 from ..connections import Interrupter, Request, Response
 from ..errors import BurrowError
 from ..messages import Job
+from ..reports import Reports, compact_json
 from ..transport import Transport, back_off
 from ..values import MAX_BATCH_ENTRIES
 from .claims import RELEASE, Claim, Claims
@@ -43,6 +44,7 @@ class Exchange:
     limit: int = 0  # how many jobs it may claim
     wait: int = 0  # above 0 for a long poll
     reports_all: bool = False  # no other job was held, which could have blocked its group
+    progress: Sequence[object] = ()  # of an extension: what each entry reports
     failures: int = 0
     retry_at: float = 0
     sent_at: float = 0
@@ -71,6 +73,7 @@ class Consumer:
         self._is_stopping = False
         self._grace_ends = math.inf
         self._give_up_at = math.inf
+        self._expects_progress = False
         self._has_reached_node = False
         self._has_succeeded = False
         self._unauthorized_since = math.inf  # the first 401 after the last success
@@ -141,15 +144,20 @@ class Consumer:
 
     def _settlement(self, claims: list[Claim], now: float) -> Exchange:
         document = {'messages': [claim.entry | claim.outcome.fields for claim in claims if claim.outcome]}
-        return Exchange(Request('POST', '/~settle', json.dumps(document).encode()), claims, now)
+        return Exchange(Request('POST', '/~settle', compact_json(document)), claims, now)
 
     def _extension(self, now: float) -> Exchange | None:
         """Each retry is a new request, so that it covers the jobs that were claimed in the meantime."""
+        if self._expects_progress:
+            self.claims.collect_progress()
         claims = self.claims.extendable(now)
         if not claims:
             return None
-        document = {'hide': self._options.hide, 'messages': [claim.entry for claim in claims]}
-        return Exchange(Request('POST', '/~extend', json.dumps(document).encode()), claims, now,
+        entries = [claim.entry if claim.progress is None else {**claim.entry, 'progress': claim.progress}
+                   for claim in claims]
+        document = {'hide': self._options.hide, 'messages': entries}
+        return Exchange(Request('POST', '/~extend', compact_json(document)), claims, now,
+                        progress=[claim.progress for claim in claims],
                         failures=self._extending.failures if self._extending else 0)
 
     def _send(self, exchange: Exchange, now: float) -> None:
@@ -190,15 +198,17 @@ class Consumer:
         except BurrowError as error:
             if error.status == 401:
                 self._unauthorized_since = min(self._unauthorized_since, now)
-            if exchange is self._claiming:
+            if error.status == 413 and exchange is self._reporting and self.claims.omit_results(exchange.claims):
+                self._end(exchange)
+            elif exchange is self._claiming:
                 self._on_claim_failed(exchange, error, now)
             else:
                 self._retry_or_give_up(exchange, error, now)
 
     def _on_extended(self, exchange: Exchange, response: Response) -> None:
         results = response.document['results']
-        for claim, result in zip(exchange.claims, results):
-            self.claims.on_extended(claim, result['status'], exchange.sent_at)
+        for claim, result, progress in zip(exchange.claims, results, exchange.progress):
+            self.claims.on_extended(claim, result['status'], exchange.sent_at, progress)
         for result in results:
             if result['status'] >= 300 and result['status'] not in (404, 412):
                 raise response.error_of(result)
@@ -216,8 +226,11 @@ class Consumer:
         is_fifo = response.headers['Burrow-Groups'] == 'fifo'
         header = response.headers['Burrow-Max-Claims']
         max_claims = int(header) if header else None
+        keeps_reports = 'Burrow-Keep-Finished' in response.headers  # older nodes refuse results and progress
+        self._expects_progress |= keeps_reports
         for message in messages:
-            job = Job(message, is_fifo, exchange.created_at, max_claims=max_claims, queue=self._transport.queue_name)
+            job = Job(message, is_fifo, exchange.created_at, max_claims=max_claims, queue=self._transport.queue_name,
+                      reports=Reports(message['id']) if keeps_reports else None)
             self.claims.held.append(Claim(job, message['receipt'], now, message.get('expired_claims', 0)))
         self.has_backlog = bool(messages)
         self.claim_ended_at = now

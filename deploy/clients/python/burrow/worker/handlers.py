@@ -100,7 +100,7 @@ def _run_handler(handler: Handler, job: Job) -> Outcome:
             raise TypeError(IS_GENERATOR)
         if inspect.isawaitable(result):
             raise TypeError(IS_ASYNC)
-        return DONE
+        return job._reports.done(result) if job._reports and result is not None else DONE
     except BaseException as error:
         causes = _causes(error)
         failures = [cause for cause in causes if not isinstance(cause, Outcome)]

@@ -1,0 +1,82 @@
+"""Looks up what has become of jobs."""
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any, Literal
+
+from .connections import Request, Response
+from .errors import BurrowError
+from .values import MAX_BATCH_ENTRIES, parse_time
+
+MAX_QUERY_BYTES = 6000  # nodes and proxies allow 8 KiB for the whole URL
+JOB_NOT_FOUND = '/problems/job-not-found'
+
+Send = Callable[[Request], Response]
+State = Literal['visible', 'delayed', 'claimed', 'done', 'dead', 'deleted', 'expired', 'dropped']
+
+
+class JobStatus:
+    """A job in its queue, or its ending.
+
+    Attributes:
+        attempts: Includes a running one.
+        ended: None until the job has ended.
+        due: The end of a delay or back-off.
+        result: Always None after `statuses`.
+        result_omitted: Why the result of a job that is done was not kept, such as 'too_large' or 'invalid'.
+        dead_letter: The `queue` and the `reason`, if the state is 'dead'.
+    """
+
+    def __init__(self, job: Mapping[str, Any]) -> None:
+        self.id: str = job['id']
+        self.state: State = job['state']
+        self.attempts: int = job['attempts']
+        self.created = parse_time(job['created'])
+        self.ended = parse_time(job['ended']) if job['ended'] else None
+        self.due = parse_time(job['due']) if 'due' in job else None
+        self.progress: Any = job['progress']
+        self.result: Any = job.get('result')
+        self.result_omitted: str | None = job.get('result_omitted')
+        self.last_error: str | None = (job['last_error'] or {}).get('text')
+        self.dead_letter: dict[str, str] | None = job.get('dead_letter')
+
+    def __repr__(self) -> str:
+        return f'<JobStatus {self.id!r} {self.state}>'
+
+
+def request_jobs(send: Send, suffix: str) -> Response:
+    try:
+        return send(Request('GET', '/~jobs' + suffix))
+    except BurrowError as error:
+        if error.type != '/problems/not-found':
+            raise
+        detail = 'the node does not know the states and results of jobs; they need Burrow 0.6.0 or later'
+        raise BurrowError(error.status, {**error.args[1], 'detail': detail}) from None
+
+
+def read_status(send: Send, encoded_id: str) -> JobStatus | None:
+    try:
+        return JobStatus(request_jobs(send, '/' + encoded_id).document)
+    except BurrowError as error:
+        if error.type == JOB_NOT_FOUND:
+            return None
+        raise
+
+
+def read_statuses(send: Send, encoded_ids: Sequence[str]) -> Iterator[JobStatus | None]:
+    for query in _queries(encoded_ids):
+        for job in request_jobs(send, '?' + query).document['jobs']:
+            yield None if job['state'] == 'unknown' else JobStatus(job)
+
+
+def _queries(encoded_ids: Sequence[str]) -> Iterator[str]:
+    parameters: list[str] = []
+    size = 0
+    for encoded_id in encoded_ids:
+        parameters.append('id=' + encoded_id)
+        size += len(parameters[-1]) + 1
+        if len(parameters) == MAX_BATCH_ENTRIES or size >= MAX_QUERY_BYTES:
+            yield '&'.join(parameters)
+            parameters, size = [], 0
+    if parameters:
+        yield '&'.join(parameters)
