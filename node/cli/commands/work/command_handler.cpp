@@ -4,6 +4,7 @@
 #include "node/cli/commands/work/group_guard.hpp"
 #include "node/cli/commands/work/group_output.hpp"
 #include "node/cli/commands/work/job_handler.hpp"
+#include "node/cli/commands/work/report_files.hpp"
 
 #include <fmt/format.h>
 
@@ -44,9 +45,9 @@ constexpr int descriptors_max = 1024;
 /// Linux reads this much of a `#!` line.
 constexpr std::size_t script_line_bytes = 256;
 constexpr std::size_t pipe_bytes = 65'536;
-constexpr std::array<std::string_view, 7> job_variables{
-    "BURROW_MESSAGE_ID=",   "BURROW_QUEUE=", "BURROW_ATTEMPT=", "BURROW_GROUP=",
-    "BURROW_CONTENT_TYPE=", "BURROW_META=",  "TRACEPARENT="};
+constexpr std::array<std::string_view, 10> job_variables{
+    "BURROW_MESSAGE_ID=", "BURROW_QUEUE=", "BURROW_ATTEMPT=",       "BURROW_GROUP=",         "BURROW_CONTENT_TYPE=",
+    "BURROW_META=",       "TRACEPARENT=",  "BURROW_LAST_PROGRESS=", "BURROW_PROGRESS_FILE=", "BURROW_RESULT_FILE="};
 
 /// 0, or the reason as an errno.
 int check_executable(const std::string& path) {
@@ -239,7 +240,7 @@ struct command_end {
 };
 
 /// Waits for the group, which is stopped on `cancel`, and once its leader and its output have ended.
-command_end supervise(pid_t leader, int output, error_relay& errors, const poll_flag& cancel) {
+command_end supervise(pid_t leader, int output, error_relay& errors, report_files& reports, const poll_flag& cancel) {
   const descriptor exit_event(static_cast<int>(::syscall(SYS_pidfd_open, leader, 0)));
   std::optional<int> status;
   std::optional<process_clock::time_point> stop_at, kill_at;
@@ -253,7 +254,8 @@ command_end supervise(pid_t leader, int output, error_relay& errors, const poll_
                                   {status ? -1 : exit_event.get(), POLLIN, 0},
                                   {errors.source(), POLLIN, 0}}};
     const bool must_check = stop_at || exit_event.get() < 0 || errors.is_blocked();
-    ::poll(events.data(), events.size(), must_check ? check_interval_ms : -1);
+    ::poll(events.data(), events.size(), must_check ? check_interval_ms : reports.timeout_ms());
+    reports.check_progress();
     errors.step();
     if (!reap_group(leader, status)) return {status.value_or(0), was_interrupted, kill_at.has_value()};
     if (!stop_at && (status || events[0].revents != 0)) {
@@ -273,7 +275,11 @@ command_end supervise(pid_t leader, int output, error_relay& errors, const poll_
   }
 }
 
-job_result result_of_status(int status, const std::string& errors) {
+job_result result_of_command(const command_end& end, const std::string& errors) {
+  const int status = end.status;
+  if (end.was_interrupted) return {.error = errors, .was_interrupted = true};
+  if (end.was_signalled && status == 0)
+    return {.error = "the processes that it left running were stopped; the command should wait for them"};
   const int code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   if (code == 0) return {};
   if (is_output_closed()) return {.kind = outcome::release}; // the likely cause; the worker is stopping
@@ -313,7 +319,8 @@ class command_handler final : public job_handler {
     return guard_.start(slots);
   }
 
-  job_result run(std::size_t slot, const claimed_message& message, const poll_flag& cancel) override {
+  job_result run(std::size_t slot, const claimed_message& message, const poll_flag& cancel,
+                 const progress_sink& on_progress) override {
     descriptor input(::memfd_create("burrow-job", MFD_CLOEXEC));
     std::array<int, 2> ends{};
     if (input.get() < 0 || !write_body(input.get(), message.body) || ::pipe2(ends.data(), O_CLOEXEC) != 0)
@@ -321,34 +328,42 @@ class command_handler final : public job_handler {
     error_relay errors(ends[0]);
     descriptor error_writer(ends[1]);
     ::fcntl(ends[0], F_SETFL, O_NONBLOCK);
-    auto variables = variables_of(message);
+    report_files reports(guard_.job(slot), message.keeps_reports, on_progress);
+    auto variables = variables_of(message, reports);
     auto environment = pointers_to(variables);
     environment.insert(environment.end(), inherited_.begin(), inherited_.end());
-    auto& group = guard_.group(slot);
+    auto& group = guard_.job(slot).group;
     child_setup setup{program_.c_str(), arguments_.data(), environment.data(), input.get(),
                       output_,          ends[1],           ::getpid(),         &group};
     const pid_t child = spawn_child(setup);
     if (child < 0) return start_failure(errno);
     input.reset();
     error_writer.reset();
-    const auto end = supervise(child, output_, errors, cancel);
+    const auto end = supervise(child, output_, errors, reports, cancel);
     group = 0;
     if (setup.failure != 0) return start_failure(setup.failure);
     errors.close();
     pollfd cancelled{cancel.get(), POLLIN, 0};
     errors.step();
     while (errors.is_blocked() && ::poll(&cancelled, 1, check_interval_ms) <= 0) errors.step();
-    if (end.was_interrupted) return {.error = errors.tail(), .was_interrupted = true};
-    if (end.was_signalled && end.status == 0)
-      return {.error = "the processes that it left running were stopped; the command should wait for them"};
-    return result_of_status(end.status, errors.tail());
+    auto ended = result_of_command(end, errors.tail());
+    reports.finish(ended);
+    return ended;
   }
 
  private:
-  [[nodiscard]] std::vector<std::string> variables_of(const claimed_message& message) const {
-    std::vector<std::string> values{
-        message.id,         queue_, std::to_string(message.attempt), message.group, message.content_type, message.meta,
-        message.traceparent};
+  [[nodiscard]] std::vector<std::string> variables_of(const claimed_message& message,
+                                                      const report_files& reports) const {
+    std::vector<std::string> values{message.id,
+                                    queue_,
+                                    std::to_string(message.attempt),
+                                    message.group,
+                                    message.content_type,
+                                    message.meta,
+                                    message.traceparent,
+                                    message.last_progress,
+                                    reports.progress_path(),
+                                    reports.result_path()};
     for (std::size_t index = 0; index < values.size(); ++index) values[index].insert(0, job_variables.at(index));
     return values;
   }

@@ -10,13 +10,15 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <memory>
 
 namespace burrow::work {
 namespace {
 
-[[noreturn]] void guard_groups(int pipe, std::span<std::atomic<pid_t>> groups) {
+[[noreturn]] void guard_groups(int pipe, std::span<guarded_job> jobs) {
   // Signals for the worker's process group or name must not end the guard first.
   sigset_t all;
   ::sigfillset(&all);
@@ -27,8 +29,9 @@ namespace {
   char unused = 0;
   while (::read(pipe, &unused, 1) < 0 && errno == EINTR) {
   }
-  for (const auto& group : groups)
-    if (const pid_t leader = group.load(); leader > 0) ::kill(-leader, SIGKILL);
+  for (const auto& job : jobs)
+    if (const pid_t leader = job.group.load(); leader > 0) ::kill(-leader, SIGKILL);
+  for (auto& job : jobs) job.remove_directory();
   ::_exit(0);
 }
 
@@ -38,12 +41,26 @@ error guard_error() {
 
 } // namespace
 
+std::optional<std::string> guarded_job::create_directory(const std::string& parent) {
+  auto path = parent + "/burrow-job-XXXXXX";
+  if (path.size() >= directory_.size() || ::mkdtemp(path.data()) == nullptr) return std::nullopt;
+  std::memcpy(directory_.data(), path.c_str(), path.size() + 1);
+  has_directory_ = true;
+  return path;
+}
+
+void guarded_job::remove_directory() {
+  std::error_code ignored;
+  if (has_directory_ && ::rmdir(directory_.data()) != 0) std::filesystem::remove_all(directory_.data(), ignored);
+  has_directory_ = false;
+}
+
 result<void> group_guard::start(std::size_t slots) {
   void* const memory =
-      ::mmap(nullptr, slots * sizeof(std::atomic<pid_t>), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+      ::mmap(nullptr, slots * sizeof(guarded_job), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (memory == MAP_FAILED) return guard_error();
-  groups_ = {static_cast<std::atomic<pid_t>*>(memory), slots};
-  std::uninitialized_value_construct(groups_.begin(), groups_.end());
+  jobs_ = {static_cast<guarded_job*>(memory), slots};
+  std::uninitialized_value_construct(jobs_.begin(), jobs_.end());
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return guard_error();
   const descriptor reader(ends[0]);
@@ -52,13 +69,13 @@ result<void> group_guard::start(std::size_t slots) {
   if (process_ < 0) return guard_error();
   if (process_ > 0) return {};
   pipe_.reset();
-  guard_groups(reader.get(), groups_);
+  guard_groups(reader.get(), jobs_);
 }
 
 group_guard::~group_guard() {
   pipe_.reset();
   if (process_ > 0) ::waitpid(process_, nullptr, 0);
-  if (!groups_.empty()) ::munmap(groups_.data(), groups_.size_bytes());
+  if (!jobs_.empty()) ::munmap(jobs_.data(), jobs_.size_bytes());
 }
 
 } // namespace burrow::work

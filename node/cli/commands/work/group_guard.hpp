@@ -1,5 +1,6 @@
 // Kills the process groups of running jobs when this process dies, even by SIGKILL. PR_SET_PDEATHSIG alone would miss
 // the children of a command, so a forked process waits for the end of a pipe and then kills the registered groups.
+// It also removes the temporary directories of these jobs.
 #pragma once
 
 #include "cluster/base/result.hpp"
@@ -8,9 +9,27 @@
 #include <sys/types.h>
 
 #include <atomic>
+#include <climits>
+#include <optional>
 #include <span>
+#include <string>
 
 namespace burrow::work {
+
+/// What the job of one slot would leave behind. It lies in memory that the guard shares.
+class guarded_job {
+ public:
+  /// The process group, or 0. A child sets it before exec(), while it still keeps the pipe open.
+  std::atomic<pid_t> group{0};
+
+  /// Returns the path of a new private directory, or nothing if it cannot be created.
+  [[nodiscard]] std::optional<std::string> create_directory(const std::string& parent);
+  void remove_directory();
+
+ private:
+  std::array<char, PATH_MAX> directory_{};
+  std::atomic<bool> has_directory_{false}; ///< set last, so that the guard never uses a partial path
+};
 
 class group_guard {
  public:
@@ -21,11 +40,10 @@ class group_guard {
 
   /// Errors: unavailable.
   [[nodiscard]] result<void> start(std::size_t slots);
-  /// The process group of a slot, or 0. A child sets it before exec(), while it still keeps the pipe open.
-  [[nodiscard]] std::atomic<pid_t>& group(std::size_t slot) const { return groups_[slot]; }
+  [[nodiscard]] guarded_job& job(std::size_t slot) const { return jobs_[slot]; }
 
  private:
-  std::span<std::atomic<pid_t>> groups_; ///< in shared memory
+  std::span<guarded_job> jobs_;
   descriptor pipe_;
   pid_t process_ = -1;
 };

@@ -22,6 +22,7 @@ struct held_job {
   instant received;
   instant started;                 ///< equal to `received` while it waits
   std::optional<duration> elapsed; ///< set if it ran
+  std::string progress;            ///< until a node has confirmed it
   job_result result;
   instant report_at; ///< not before, after a node has refused the outcome
   unsigned report_failures = 0;

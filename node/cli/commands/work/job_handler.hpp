@@ -5,10 +5,15 @@
 #include "node/cli/commands/work/descriptor.hpp"
 #include "node/cli/commands/work/types.hpp"
 
+#include <functional>
+
 namespace burrow::work {
 
 /// The delay of a job that its handler releases without naming one.
 inline constexpr std::uint64_t release_delay_s = 10;
+
+/// Receives valid JSON, on the thread of the job.
+using progress_sink = std::function<void(std::string)>;
 
 class job_handler {
  public:
@@ -18,7 +23,8 @@ class job_handler {
   virtual ~job_handler() = default;
 
   /// Blocks until the job has ended. Calls for different slots run concurrently, each slot on its own thread.
-  [[nodiscard]] virtual job_result run(std::size_t slot, const claimed_message& message, const poll_flag& cancel) = 0;
+  [[nodiscard]] virtual job_result run(std::size_t slot, const claimed_message& message, const poll_flag& cancel,
+                                       const progress_sink& on_progress) = 0;
 };
 
 /// `output` is the descriptor that becomes the commands' standard output.

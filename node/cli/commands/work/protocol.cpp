@@ -1,10 +1,12 @@
 #include "node/cli/commands/work/protocol.hpp"
 
 #include "actors/text/json_document.hpp"
+#include "actors/text/json_members.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/client/client.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -20,20 +22,30 @@ std::string compact_json(const cli_json& value) {
   return value.dump(-1, ' ', false, cli_json::error_handler_t::replace);
 }
 
+/// Inserts `json` as text, so that its numbers keep their digits.
+std::string with_raw_member(const cli_json& object, std::string_view name, std::string_view json) {
+  auto text = compact_json(object);
+  if (!json.empty()) text.insert(text.size() - 1, fmt::format(",\"{}\":{}", name, json));
+  return text;
+}
+
+std::string entry_body(const request_entry& entry, lane via) {
+  cli_json item{{"id", entry.id}, {"receipt", entry.receipt}};
+  if (via == lane::extend) return with_raw_member(item, "progress", entry.progress);
+  const auto& ended = entry.result;
+  item["outcome"] = name_of(ended.kind);
+  if (ended.after) item["after"] = *ended.after;
+  if (!ended.error.empty() && (ended.kind == outcome::retry || ended.kind == outcome::reject))
+    item["error"] = ended.error;
+  if (!ended.value.omitted.empty()) item["result_omitted"] = ended.value.omitted;
+  return with_raw_member(item, "result", ended.value.json);
+}
+
 std::string request_body(const request& outgoing) {
-  cli_json body{{"messages", cli_json::array()}};
-  for (const auto& entry : outgoing.entries) {
-    cli_json item{{"id", entry.id}, {"receipt", entry.receipt}};
-    if (outgoing.via != lane::extend) {
-      const auto& [kind, after, error, never_started, was_interrupted] = entry.result;
-      item["outcome"] = name_of(kind);
-      if (after) item["after"] = *after;
-      if (!error.empty() && (kind == outcome::retry || kind == outcome::reject)) item["error"] = error;
-    }
-    body["messages"].push_back(std::move(item));
-  }
-  if (outgoing.via == lane::extend) body["hide"] = whole_seconds(outgoing.hide);
-  return compact_json(body);
+  std::vector<std::string> entries;
+  for (const auto& entry : outgoing.entries) entries.push_back(entry_body(entry, outgoing.via));
+  const auto hide = outgoing.via == lane::extend ? fmt::format(",\"hide\":{}", whole_seconds(outgoing.hide)) : "";
+  return fmt::format("{{\"messages\":[{}]{}}}", fmt::join(entries, ","), hide);
 }
 
 std::string request_target(const std::string& path, const request& outgoing) {
@@ -89,7 +101,30 @@ claimed_message read_message(const cli_json& item) {
           .attempt = count_in(item, "claims"),
           .content_encoding = string_field(meta, "content-encoding"),
           .tracestate = string_field(field_of(item, "trace"), "tracestate"),
-          .expired_claims = count_in(item, "expired_claims")};
+          .expired_claims = count_in(item, "expired_claims"),
+          .last_progress = string_field(item, "progress")};
+}
+
+/// Turns the progress of each message into a string. Parsing it would round its numbers, or refuse the whole response.
+std::string with_quoted_progress(std::string_view body) {
+  std::string text;
+  const char* copied = body.data();
+  const auto quote = [&](std::string_view name, std::string_view value) {
+    if (name != "progress") return true;
+    text.append(copied, value.data()).append(compact_json(cli_json(value)));
+    copied = value.data() + value.size();
+    return true;
+  };
+  json_scan document(body);
+  const bool is_valid = json_object(document, [&](std::string_view name, std::string_view value) {
+    json_scan list(value);
+    bool has_more = name == "messages" && list.take('[');
+    while (has_more) has_more = json_object(list, quote) && list.take(',');
+    return true;
+  });
+  if (!is_valid) return std::string(body);
+  text.append(copied, body.data() + body.size());
+  return text;
 }
 
 /// Returns false if `document` does not answer `outgoing`.
@@ -121,7 +156,8 @@ response exchange(http_client& client, const std::string& path, const request& o
     out.is_misconfigured = reply.code() == errc::config_invalid;
     return out;
   }
-  const auto document = parse_json(reply->body);
+  const bool has_progress = reply->body.find("\"progress\"") != std::string::npos;
+  const auto document = has_progress ? parse_json(with_quoted_progress(reply->body)) : parse_json(reply->body);
   if (reply->status >= 300) {
     out.status = refusal_status(*reply, document, client.url());
     out.is_key_replaceable = client.renews_token();
@@ -131,6 +167,7 @@ response exchange(http_client& client, const std::string& path, const request& o
     out.status.code = reply->status;
     out.is_fifo = reply->field("burrow-groups") == "fifo";
     out.max_claims = parse_number(reply->field("burrow-max-claims")).value_or(0);
+    for (auto& message : out.messages) message.keeps_reports = !reply->field("burrow-keep-finished").empty();
   } else {
     out.status.text = fmt::format("the response from {} is not that of a Burrow node", client.url());
   }

@@ -24,6 +24,8 @@ struct claimed_message {
   std::uint64_t attempt = 0;
   std::string content_encoding{}, tracestate{};
   std::uint64_t expired_claims = 0;
+  std::string last_progress{}; ///< JSON, or empty
+  bool keeps_reports = false;  ///< its queue keeps results and progress, which older nodes refuse
 };
 
 enum class outcome : std::uint8_t { done, retry, reject, release };
@@ -33,12 +35,20 @@ constexpr std::string_view name_of(outcome kind) {
   return names.at(static_cast<std::size_t>(kind));
 }
 
+/// A result or a progress. At most one of the members is set.
+struct reported_value {
+  std::string json{};
+  std::string_view omitted{}; ///< one of the reasons below
+};
+inline constexpr std::string_view omitted_too_large = "too_large", omitted_invalid = "invalid";
+
 struct job_result {
   outcome kind = outcome::done;
   std::optional<std::uint64_t> after{}; ///< seconds
   std::string error{};
   bool never_started = false;   ///< the command or URL is at fault, not the job
   bool was_interrupted = false; ///< it was cancelled before it ended by itself; `error` is the end of its output
+  reported_value value{};       ///< only with outcome::done
 };
 
 /// Each lane has its own connection and at most one request in flight.
@@ -49,6 +59,7 @@ struct request_entry {
   std::uint64_t job = 0;
   std::string id, receipt;
   job_result result; ///< not used by lane::extend
+  std::string progress{}; ///< only for lane::extend
 };
 
 /// `~extend` on lane::extend, and otherwise `~settle`.

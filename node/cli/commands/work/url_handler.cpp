@@ -1,10 +1,12 @@
 // Posts each job to a URL. The request has no time limit, and only the start of the response is read.
+#include "actors/text/ascii.hpp"
 #include "actors/text/percent.hpp"
 #include "actors/webhooks/request.hpp"
 #include "actors/webhooks/rules/retry.hpp"
 #include "actors/transport/outbound/curl_request.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/commands/work/job_handler.hpp"
+#include "node/cli/commands/work/reported_value.hpp"
 
 #include <fmt/format.h>
 
@@ -76,6 +78,12 @@ job_result result_of_response(const outbound_response& reply) {
   return {.kind = reply.status == 422 ? outcome::reject : outcome::retry, .error = std::move(text)};
 }
 
+bool is_json_response(const outbound_response& reply) {
+  const auto header = reply.header("content-type");
+  const auto type = header.substr(0, header.find_first_of("; \t"));
+  return equal_ignoring_case(type, "application/json") || type.ends_with("+json");
+}
+
 int note_connection(void* is_connected, char* /*remote_ip*/, char* /*local_ip*/, int /*remote_port*/,
                     int /*local_port*/) {
   *static_cast<bool*>(is_connected) = true;
@@ -89,7 +97,8 @@ class url_handler final : public job_handler {
       , queue_(std::move(queue)) {}
 
   /// Each job has its own connection. If a reused one broke, it would be unknown whether the job had started.
-  job_result run(std::size_t /*slot*/, const claimed_message& message, const poll_flag& cancel) override {
+  job_result run(std::size_t /*slot*/, const claimed_message& message, const poll_flag& cancel,
+                 const progress_sink& /*on_progress*/) override {
     bool is_connected = false;
     curl_request post;
     post.begin(url_, {response_bytes_max, true});
@@ -107,8 +116,15 @@ class url_handler final : public job_handler {
               .error = fmt::format("cannot connect to the server of --url: {}", curl_easy_strerror(code)),
               .never_started = true};
     // Unlike a webhook's receiver, the application may still be working while it writes the body.
-    if (post.has_all_headers() && (code == CURLE_OK || post.is_body_truncated()))
-      return result_of_response(post.take_response());
+    const bool is_truncated = post.is_body_truncated();
+    if (post.has_all_headers() && (code == CURLE_OK || is_truncated)) {
+      const auto reply = post.take_response();
+      auto ended = result_of_response(reply);
+      if (ended.kind == outcome::done && message.keeps_reports && is_json_response(reply))
+        attach_result(ended, is_truncated ? reported_value{.omitted = omitted_too_large}
+                                          : parse_report(reply.body, result_bytes_max));
+      return ended;
+    }
     if (code == CURLE_ABORTED_BY_CALLBACK) return {.was_interrupted = true};
     return {.kind = outcome::retry,
             .error = "broken response: " + (code == CURLE_OK ? "incomplete headers" : post.describe(code))};

@@ -1,6 +1,7 @@
 #include "node/cli/commands/work/worker_loop.hpp"
 
 #include "node/base/exit_code.hpp"
+#include "node/cli/commands/work/reported_value.hpp"
 
 #include <fmt/format.h>
 
@@ -28,6 +29,9 @@ constexpr duration poll_close_time = 250ms;
 constexpr duration final_settle_time = 5s;
 /// For other workers to take the declined jobs.
 constexpr duration declined_pause = 1s;
+constexpr duration progress_interval = 1s;
+/// In one request, which must stay below the 1 MiB that proxies allow.
+constexpr std::size_t settled_results_bytes_max = std::size_t{256} << 10;
 constexpr duration keyless_time = 1min;
 constexpr std::uint64_t no_dead_letter_delay_s = 3600;
 
@@ -116,6 +120,7 @@ void worker_loop::on_failure(lane via, const response& reply, instant now) {
   const auto& status = reply.status;
   if (!state.open) return;
   if (via == lane::poll && grace_ends_) return state.open.reset();
+  if (status.code == 413 && omit_results(*state.open)) return state.open.reset();
   auto code = fatal_code(status);
   if (status.code == 401 && has_succeeded_ && reply.is_key_replaceable) { // the new key may be late
     if (!unauthorized_since_) unauthorized_since_ = now;
@@ -143,6 +148,18 @@ void worker_loop::on_failure(lane via, const response& reply, instant now) {
   if (via == lane::extend) state.open.reset();
 }
 
+bool worker_loop::omit_results(const request& sent) {
+  bool had_results = false;
+  for (const auto& entry : sent.entries) {
+    const auto job = jobs_.find(entry.job);
+    if (job == jobs_.end() || entry.result.value.json.empty()) continue;
+    job->second.result.value = {.omitted = omitted_too_large};
+    add_note(job->second.result, "its result was left out, because the request was refused as too large");
+    had_results = true;
+  }
+  return had_results;
+}
+
 void worker_loop::on_extended(const request& sent, const response& reply, instant now) {
   auto& state = state_of(lane::extend);
   bool must_retry = false;
@@ -151,12 +168,14 @@ void worker_loop::on_extended(const request& sent, const response& reply, instan
     if (job == jobs_.end()) continue;
     const auto& status = reply.results.at(index).status;
     // The outcome of a finished job may have overtaken the extension.
-    if (status.ok() || (is_claim_gone(status) && job->second.state == phase::finished))
+    if (status.ok() || (is_claim_gone(status) && job->second.state == phase::finished)) {
       job->second.confirmed = state.first_sent;
-    else if (is_claim_gone(status))
+      if (job->second.progress == sent.entries[index].progress) job->second.progress.clear();
+    } else if (is_claim_gone(status)) {
       lose(job);
-    else
+    } else {
       must_retry = true;
+    }
   }
   if (must_retry)
     state.not_before = now + std::min(next_back_off(state.failures), options_.hide / 6);
@@ -279,6 +298,10 @@ void worker_loop::on_take_error(const lane_state& sent, const request_status& st
   if (poll.open) poll.open->via = lane::poll;
 }
 
+void worker_loop::on_progress(std::uint64_t number, std::string json) {
+  if (const auto job = jobs_.find(number); job != jobs_.end()) job->second.progress = std::move(json);
+}
+
 void worker_loop::on_result(std::uint64_t number, job_result result, instant now) {
   const auto found = jobs_.find(number);
   if (found == jobs_.end()) return;
@@ -305,7 +328,10 @@ void worker_loop::on_result(std::uint64_t number, job_result result, instant now
   if (job.cancelled == cancel_reason::lost) return forget(found, "lost", {});
   job.state = phase::finished;
   job.result = std::move(result);
-  if (job.result.kind != outcome::done) release_successors(found);
+  if (job.result.kind == outcome::done)
+    job.progress.clear();
+  else
+    release_successors(found);
 }
 
 void worker_loop::cancel(std::uint64_t number, held_job& job, cancel_reason reason) {
@@ -408,16 +434,22 @@ void worker_loop::plan_extension(instant now) {
   if (state.open || !await_time(state.not_before, now)) return;
   // Finished jobs are included, because their outcomes may take long to be confirmed.
   std::vector<std::pair<instant, std::uint64_t>> held;
-  for (const auto& [number, job] : jobs_)
-    if (job.cancelled != cancel_reason::lost) held.emplace_back(job.confirmed, number);
-  if (held.empty() || !await_time(std::min_element(held.begin(), held.end())->first + options_.hide / 3, now)) return;
+  bool is_due = false;
+  for (const auto& [number, job] : jobs_) {
+    if (job.cancelled == cancel_reason::lost) continue;
+    held.emplace_back(job.confirmed, number);
+    auto interval = options_.hide / 3;
+    if (!job.progress.empty()) interval = job.state == phase::finished ? 0ms : std::min(interval, progress_interval);
+    is_due = is_due || await_time(job.confirmed + interval, now);
+  }
+  if (!is_due) return;
   std::sort(held.begin(), held.end());
   held.resize(std::min(held.size(), entries_max));
   request next;
   next.via = lane::extend;
   for (const auto& [confirmed, number] : held) {
-    const auto& message = *jobs_.at(number).message;
-    next.entries.push_back({number, message.id, message.receipt, {}});
+    const auto& job = jobs_.at(number);
+    next.entries.push_back({number, job.message->id, job.message->receipt, {}, job.progress});
   }
   open_request(std::move(next), now);
 }
@@ -428,9 +460,15 @@ void worker_loop::plan_settlement(instant now) {
   if (grace_ends_ && is_polling && !is_poll_closed_) return; // it would claim what is released
   if (state.open || !await_time(state.not_before, now)) return;
   request next;
-  for (const auto& [number, job] : jobs_)
-    if (job.state == phase::finished && next.entries.size() < entries_max && await_time(job.report_at, now))
-      next.entries.push_back({number, job.message->id, job.message->receipt, job.result});
+  std::size_t results_bytes = 0;
+  for (const auto& [number, job] : jobs_) {
+    if (job.state != phase::finished || !await_time(job.report_at, now)) continue;
+    // An outcome waits for the job's last progress, which the next attempt may need.
+    if (!job.progress.empty() && !await_time(job.confirmed + options_.hide, now)) continue;
+    next.entries.push_back({number, job.message->id, job.message->receipt, job.result});
+    results_bytes += job.result.value.json.size();
+    if (next.entries.size() == entries_max || results_bytes >= settled_results_bytes_max) break;
+  }
   // Outcomes that cannot be reported must not pile up.
   const bool may_claim = !is_polling && jobs_.size() - unfinished() <= entries_max && claimable() > 0;
   if (may_claim && !isolation_.is_suspended() && await_declined(now) && await_time(claims_paused_until_, now))

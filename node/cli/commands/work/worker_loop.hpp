@@ -55,6 +55,7 @@ class worker_loop {
   worker_loop& operator=(const worker_loop&) = delete;
 
   void on_response(lane via, response reply, instant now);
+  void on_progress(std::uint64_t number, std::string json);
   void on_result(std::uint64_t number, job_result result, instant now);
   /// The first signal starts the grace period, and the second ends it. An immediate duplicate is ignored.
   void on_stop_signal(int number, instant now);
@@ -90,6 +91,8 @@ class worker_loop {
   void warn(const std::string& text);
 
   void on_failure(lane via, const response& reply, instant now);
+  /// For a request that was too large. Returns whether it had results.
+  bool omit_results(const request& sent);
   void on_extended(const request& sent, const response& reply, instant now);
   void on_settled(const request& sent, const response& reply, instant now);
   void on_claimed(const lane_state& sent, response& reply, instant now);

@@ -208,7 +208,11 @@ class worker_process {
     slot->job = job.job;
     slot->cancel.clear();
     const bool is_added = slot->thread.add([this, slot, job] {
-      auto ended = setup_.handler->run(static_cast<std::size_t>(slot - slots_.begin()), *job.message, slot->cancel);
+      const auto on_progress = [this, number = job.job](std::string json) {
+        post([this, number, progress = std::move(json)](instant) { loop_.on_progress(number, progress); });
+      };
+      auto ended =
+          setup_.handler->run(static_cast<std::size_t>(slot - slots_.begin()), *job.message, slot->cancel, on_progress);
       post([this, slot, ended](instant now) { loop_.on_result(std::exchange(slot->job, 0), ended, now); });
     });
     BURROW_ASSERT(is_added);
