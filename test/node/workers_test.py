@@ -12,6 +12,7 @@ from workers import command_cases
 from workers import connection_cases
 from workers import manual_cases
 from workers import progress_cases
+from workers import result_cases
 from workers import scenario_cases
 from workers import shared_cases
 from workers import sharing_cases
@@ -39,6 +40,7 @@ def on_one_node():
         else:
             run(service, (*shared_cases.QUICK, *progress_cases.QUICK, scenario_cases.late_key, scenario_cases.replaced_key), command_cases.QUICK,
                 (*scenario_cases.QUICK, *client_cases.QUICK, *connection_cases.QUICK), sharing_cases.QUICK, at_once=6)
+            run(service, result_cases.SHARED, result_cases.COMMAND, result_cases.CLIENTS, at_once=6)
 
 
 def on_three_nodes():
@@ -53,7 +55,9 @@ def on_three_nodes():
             (*client_cases.FULL, *scenario_cases.FULL, *connection_cases.FULL, progress_cases.rate_beside_busy_queue,
              progress_cases.low_rate_beside_busy_queue, application_cases.loaders, application_cases.generated_worker),
             sharing_cases.FULL, at_once=3)
-        run(service, [shared_cases.leader_killed], clients=[application_cases.web_application])
+        run(service, result_cases.SHARED, (*result_cases.COMMAND, result_cases.result_in_shell),
+            (result_cases.job_lookups, result_cases.thousands_of_waiters), at_once=3)
+        run(service, [shared_cases.leader_killed], clients=[application_cases.web_application, result_cases.result_programs])
 
 
 if __name__ == '__main__':

@@ -24,5 +24,14 @@ case $action in
   sleep) sleep "${number}e-3" ;;
   slow) sleep 0.4 ;;
   release) fail 75 ;;
+  result) cat >"$BURROW_RESULT_FILE" ;;
+  progress)
+    body=$(cat)
+    until [ -e "$EVENTS.go" ]; do echo "$body" >"$BURROW_PROGRESS_FILE"; sleep 0.05; done
+    ;;
+  step)
+    [ "$BURROW_ATTEMPT" -gt 1 ] || { cat >"$BURROW_PROGRESS_FILE"; fail 1; }
+    echo "$BURROW_LAST_PROGRESS" >"$BURROW_RESULT_FILE"
+    ;;
 esac
 log end ok

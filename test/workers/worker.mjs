@@ -11,7 +11,8 @@ async function handle(job) {
   const fail = (error) => { log('end'); throw error; };
   const [action, number] = job.meta.do.split(' ');
   log('start');
-  while (action === 'hold' && !existsSync(`${EVENTS}.go`)) {
+  while (['hold', 'progress'].includes(action) && !existsSync(`${EVENTS}.go`)) {
+    if (action === 'progress') job.progress(job.json);
     if (job.signal.aborted) return log('cancelled');
     await sleep(50);
   }
@@ -30,7 +31,13 @@ async function handle(job) {
   if (action === 'sleep') await sleep(Number(number));
   if (action === 'kill') process.kill(process.pid, 'SIGKILL');
   if (action === 'release') fail(new Release(10));
-  return log('end', 'ok');
+  if (action === 'step' && job.attempt === 1) {
+    job.progress(job.json);
+    fail(new Error('no price for cocoa'));
+  }
+  log('end', 'ok');
+  if (action === 'result') return job.text === 'NaN' ? NaN : job.json;
+  return job.lastProgress;
 }
 
 const { exit_when_empty: exitWhenEmpty, ...options } = JSON.parse(process.argv[3]);

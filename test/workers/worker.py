@@ -22,7 +22,9 @@ def handle(job):
 
     action, _, number = job.meta['do'].partition(' ')
     log('start')
-    while action == 'hold' and not os.path.exists(EVENTS + '.go'):
+    while action in ('hold', 'progress') and not os.path.exists(EVENTS + '.go'):
+        if action == 'progress':
+            job.progress(job.json)
         if job.cancelled.wait(0.05):
             return log('cancelled')
     if action == 'show':
@@ -41,7 +43,11 @@ def handle(job):
         os.kill(os.getpid(), signal.SIGKILL)
     if action == 'release':
         fail(Release(10))
+    if action == 'step' and job.attempt == 1:
+        job.progress(job.json)
+        fail(LookupError('no price for cocoa'))
     log('end', 'ok')
+    return job.json if action == 'result' else job.last_progress
 
 
 queues = [Queue(urls.split(','), key_file=os.environ['BURROW_KEY_FILE'], ca_file=os.environ.get('BURROW_TLS_CA')) for urls in sys.argv[1].split()]

@@ -1,0 +1,209 @@
+"""Results and progress, from all three workers. results.py and results.cjs are the programs that ask for them."""
+import glob
+import http.server
+import json
+import os
+import re
+import signal
+
+from support.burrow_node import ROOT, Client, Node
+from support.manual_pages import blocks, pasted
+from support.ports import free_ports
+from support.stand_in import StandIn
+from support.waiting import eventually, wait
+from workers.command_cases import serving
+from workers.harness import HERE, NODE, PYTHON, closed_url
+from workers.shared_cases import FaultyProxy
+
+PAGE = 'deploy/manual/results.md'
+
+
+def status(case, name):
+    return case.call('GET', f'/~jobs/{name}').json()
+
+
+def answers(case, names):
+    return {name: ((job := status(case, name))['state'], job['attempts'], job.get('result_omitted', job['result'])) for name in names}
+
+
+def results(case):
+    case.configure(keep_finished=600)
+    largest = 'ü' * 32767
+    jobs = {'object': ('{"a": [1, "<ü>\\n"]}', {'a': [1, '<ü>\n']}), 'false': ('false', False), 'none': ('null', None),
+            'largest': (f'"{largest}"', largest), 'large': (f'"{largest}x"', 'too_large'), 'nan': ('NaN', 'invalid'),
+            'surrogate': ('"\\ud800"', 'invalid'), 'deep': ('[' * 200 + ']' * 200, 'invalid')}
+    case.send_all([case.entry(name, 'result', text.encode()) for name, (text, _) in jobs.items()])
+    worker = case.start(concurrency=8, exit_when_empty=True)
+    code, found = worker.exit_code(), answers(case, jobs)
+    wrong = {name: answer for name, answer in found.items() if answer != ('done', 1, jobs[name][1])}
+    case.check('a result is kept or left out, and its job runs once', code == 0 and not wrong and 'left out' in worker.output(), wrong)
+
+
+def results_not_kept(case):
+    fields = set()
+    proxy = FaultyProxy(case, lambda path, entries: fields.update(*entries))
+    case.send_all([case.entry('valid', 'result', b'1'), case.entry('nan', 'result', b'NaN'), case.entry('step', 'step', b'1')])
+    worker = case.start(urls=[proxy.url], exit_when_empty=True)
+    case.check('without keep_finished, a worker sends neither results nor progress', worker.exit_code() == 0
+               and fields == {'id', 'receipt', 'outcome', 'error'} and 'left out' not in worker.output(), fields)
+    proxy.close()
+
+
+def results_behind_proxy(case):
+    limit, text, names = 1 << 20, 'x' * 60_000, [f'job-{index}' for index in range(30)]
+
+    def refuse_large(path, entries):
+        if entries:
+            case.wait_for('end', len(names))
+        return len(json.dumps(entries)) > limit and (413, {})
+
+    case.configure(keep_finished=600)
+    case.send_all([case.entry(name, 'result', json.dumps(text).encode()) for name in names])
+    proxy = FaultyProxy(case, refuse_large)
+    case.start(urls=[proxy.url], concurrency=30)
+    case.wait_until_empty()
+    case.check('many large results pass a limit of 1 MiB', set(answers(case, names).values()) == {('done', 1, text)})
+    limit = 10_000
+    case.send('last', 'result', json.dumps(text).encode())
+    case.wait_until_empty()
+    case.check('a lower limit costs only the result', answers(case, ['last']) == {'last': ('done', 1, 'too_large')})
+    proxy.close()
+
+
+def progress_and_cancel(case):
+    """The regular heartbeat would come too late for either."""
+    case.configure(keep_finished=600)
+    case.send('job', 'progress', b'{"percent": 40}')
+    case.start(hide=3600)
+    case.check('a running job shows its progress', eventually(lambda: status(case, 'job')['progress'] == {'percent': 40}))
+    case.call('DELETE', '/job')
+    case.check('and learns of a cancel', eventually(lambda: case.events('cancelled')) and status(case, 'job')['state'] == 'deleted')
+
+
+def checkpoint(case):
+    case.configure(keep_finished=600, retry_delay=0)
+    number = 10 ** 30 + 1 if case.front_end != 'javascript' else 7
+    jobs = {'row': {'row': number}, 'zero': 0, 'large': 'x' * 1023}
+    case.send_all([case.entry(name, 'step', json.dumps(value).encode()) for name, value in jobs.items()])
+    case.start(concurrency=3, hide=3600)
+    case.wait_until_empty()
+    found = answers(case, jobs)
+    case.check('the next attempt gets the progress from just before a failure',
+               found == {name: ('done', 2, value) for name, value in {**jobs, 'large': None}.items()}, found)
+
+
+def report_files(case):
+    case.configure(keep_finished=600)
+    scripts = {'renamed': 'echo 1 > "$R.new"; mv "$R.new" "$R"', 'silent': 'echo 2', 'pipe': 'mkfifo "$R" "$BURROW_PROGRESS_FILE"',
+               'huge': 'truncate -s 1G "$R"', 'hold': 'echo 3 > "$R"; echo holding; sleep 600'}
+    case.send_all([case.entry(name, body=f'R=$BURROW_RESULT_FILE; {script}'.encode()) for name, script in scripts.items()])
+    worker = case.burrow_work('--', 'sh', variables={'TMPDIR': case.directory})
+    worker.wait_for_output('holding')
+    found = [answer[2] for answer in answers(case, scripts).values()]
+    case.check('a result comes only from the regular file of its own job', found == [1, None, 'invalid', 'too_large', None], found)
+    left = glob.glob(case.directory + '/burrow-job-*')
+    worker.stop(signal.SIGKILL)
+    case.check('the files are removed, even after kill -9', len(left) == 1 and eventually(lambda: not os.path.exists(left[0])), left)
+
+
+class Echo(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        body = self.rfile.read(int(self.headers['Content-Length']))
+        self.send_response_only(200)
+        self.send_header('Content-Type', self.headers['Content-Type'])
+        self.end_headers()
+        self.wfile.write(body)
+
+
+def url_results(case):
+    case.configure(keep_finished=600)
+    jobs = {'json': ('Application/JSON; charset=utf-8', b'[1]', [1]), 'text': ('text/plain', b'1', None), 'empty': ('application/json', b'', None),
+            'broken': ('application/ld+json', b'{', 'invalid'), 'large': ('application/json', b'1' * 500_000, 'too_large')}
+    case.send_all([case.entry(name, body=body, content_type=kind) for name, (kind, body, _) in jobs.items()])
+    with serving(address := closed_url(), Echo):
+        case.burrow_work('--url', address, '--exit-when-empty').exit_code()
+    found = answers(case, jobs)
+    case.check('a JSON response is the result', found == {name: ('done', 1, job[2]) for name, job in jobs.items()}, found)
+
+
+def passes(case, scenario, *words, urls=None):
+    program = [PYTHON, HERE + '/results.py'] if case.front_end == 'python' else [NODE, HERE + '/results.cjs']
+    return case.launch([*program, scenario, queue_urls(case, urls or case.service.urls), *words], case.service.tokens['owner']).exit_code() == 0
+
+
+def queue_urls(case, urls):
+    return ','.join(f'{url}/v1.0/{case.queue}' for url in urls)
+
+
+def job_lookups(case):
+    case.check('status, statuses and result tell the endings apart', passes(case, 'lookups'))
+
+
+def many_waiters(case, count=300):
+    case.check(f'{count} calls of result block neither each other, nor sends, nor a worker', passes(case, 'waiters', str(count)))
+
+
+def thousands_of_waiters(case):
+    many_waiters(case, 3000)
+
+
+def failed_lookups(case):
+    proxy = StandIn(case.service.nodes[0].http)
+    proxy.rules['~jobs'] = 404
+    case.check('a node without lookups is a clear error', passes(case, 'old_node', urls=[proxy.url]))
+    proxy.close()
+    case.check('an outage ends a wait at its timeout or deadline', passes(case, 'outage', urls=[closed_url()]))
+
+
+def result_in_shell(case):
+    with Node() as node:
+        node.start()
+        printed = pasted(case.checks, blocks(PAGE, 'sh')[0], case.directory, 'the commands of results.md run',
+                         BURROW_ENDPOINT=f'http://127.0.0.1:{node.admin}').stdout
+    case.check('and print the result', printed.endswith('\n3\n'), printed)
+
+
+def export_page(case, variables, leader):
+    port, = free_ports(1)
+    case.launch([PYTHON, case.write('export.py', blocks(PAGE, 'python')[0].replace('8000', str(port)))], case.service.tokens['owner'], variables)
+    wait(lambda: case.stats()['waiters'], 'the worker')
+
+    def shown(path):
+        return Client(port, timeout=90).call('GET', path).body.decode()
+
+    kept, cancelled = (Client(port).call('POST', '/').headers['location'] for _ in range(2))
+    wait(lambda: re.search('value="[1-9]', shown(kept)), 'the progress bar')
+    Client(port).call('POST', cancelled)
+    leader.kill()
+    page = wait(lambda: '<progress' not in (text := shown(kept)) and text, 'the end of the export', 120, 0.2)
+    case.check('the export of the manual goes from its progress to its link while its node is killed', '"/files/17.csv"' in page, page)
+    case.check('a cancelled export differs from an unknown one', 'is deleted' in shown(cancelled) and '>Export<' in shown('/other'))
+
+
+def import_parts(case, variables, leader):
+    os.mkdir(case.directory + '/node_modules')
+    os.symlink(ROOT + '/deploy/clients/javascript', case.directory + '/node_modules/burrow-queue')
+    command = [NODE, case.write('import.mjs', blocks(PAGE, 'js')[0])]
+    whole = case.launch(command, case.service.tokens['owner'], variables)
+    whole.wait_for_output('imported part 100')
+    leader.kill()
+    code, (before, _, after) = whole.exit_code(), whole.output().partition('publishing')
+    case.check('the import of the manual publishes after all parts while its node is killed',
+               code == 0 and len(set(re.findall(r'imported part \d+', before))) == 500 and '{ parts: 500 }' in after)
+    broken = case.launch(command, case.service.tokens['owner'], {**variables, 'BROKEN_PART': '7'})
+    case.check('and reports a part that failed',
+               broken.exit_code() == 1 and 'part 7 failed: invalid row' in broken.output() and 'publishing' not in broken.output())
+
+
+def result_programs(case):
+    zone = wait(lambda: case.stats()['leader_zone'], 'a leader')
+    first, leader = next((index, node) for index, node in enumerate(case.service.nodes) if node.zone == zone)
+    variables = {'QUEUE': queue_urls(case, (case.service.urls * 2)[first:first + 3]), 'SSL_CERT_FILE': case.service.ca}
+    (export_page if case.front_end == 'python' else import_parts)(case, variables, leader)
+    leader.start()
+    wait(leader.ready, 'the old leader to be ready')
+
+
+SHARED = (results, results_not_kept, results_behind_proxy, progress_and_cancel, checkpoint)
+COMMAND = (report_files, url_results)
+CLIENTS = (job_lookups, many_waiters, failed_lookups)

@@ -1,0 +1,79 @@
+"""Asks for jobs with the Python client, and checks the answers. usage: results.py SCENARIO URLS [COUNT]"""
+import asyncio
+import os
+import pickle
+import resource
+import sys
+import threading
+import unittest
+
+import burrow
+
+
+def connect(kind=burrow.Queue, **options):
+    return kind(sys.argv[2], key_file=os.environ['BURROW_KEY_FILE'], ca_file=os.environ.get('BURROW_TLS_CA'), **options)
+
+
+def fails(kind, text, function, *arguments):
+    with unittest.TestCase().assertRaisesRegex(kind, text) as caught:
+        function(*arguments)
+    return pickle.loads(pickle.dumps(caught.exception))
+
+
+def lookups():
+    def handle(job):
+        if job.id == 'dead':
+            raise burrow.Reject('no cocoa')
+        return {1} if job.id == 'omitted' else [job.id]
+
+    queue, odd = connect(), 'a+b &ü?%41'
+    queue.send('', id='later', delay=600)
+    assert queue.status('later').due > queue.status('later').created
+    fails(burrow.UnknownJobError, 'keep_finished', queue.result, 'later')
+    queue.configure(keep_finished=600, dead_letter={'queue': 'lookups-dead', 'max_claims': 5})
+    ids = queue.send_many(burrow.Message('', id=name) for name in (odd, 'dead', 'omitted', 'cancelled'))
+    queue.cancel('cancelled')
+    queue.work(handle, exit_when_empty=True)
+    assert queue.result(odd) == queue.status(odd).result == [odd] and queue.status('other') is None
+    assert fails(burrow.JobFailedError, 'no cocoa', queue.result, 'dead').job.dead_letter['queue'] == 'lookups-dead'
+    fails(burrow.JobFailedError, 'deleted', queue.result, 'cancelled')
+    fails(burrow.ResultOmittedError, 'invalid', queue.result, 'omitted')
+    fails(burrow.UnknownJobError, '.', queue.result, 'other')
+    assert isinstance(fails(burrow.ResultTimeoutError, "^job 'later'", queue.result, 'later', 0.2), TimeoutError)
+    states = [job and job.state for job in queue.statuses(['ü' * 120] * 50 + ids * 60)]
+    assert states == [None] * 50 + ['done', 'dead', 'done', 'deleted'] * 60 and queue.statuses([]) == [], states
+    fails(TypeError, 'list of ids', queue.statuses, 'dead')
+
+
+async def waiters(count):
+    async def handle(job):
+        job.progress(1)
+        return job.json
+
+    resource.setrlimit(resource.RLIMIT_NOFILE, (256, 256))
+    queue, numbers, stop = connect(burrow.AsyncQueue), list(range(int(count))), asyncio.Event()
+    await queue.configure(keep_finished=600)
+    stuck = [asyncio.create_task(queue.result(name)) for name in await queue.send_many([''] * 100, delay=600)]
+    calls = asyncio.gather(*map(queue.result, await queue.send_many(numbers)))
+    unknown, = await asyncio.gather(queue.result('other'), return_exceptions=True)
+    assert isinstance(unknown, burrow.UnknownJobError) and threading.active_count() < 100
+    assert (await queue.status(await queue.send(0))).state == 'visible'
+    worker = asyncio.create_task(queue.work(handle, concurrency=50, stop=stop))
+    assert await calls == numbers and all([task.cancel() for task in stuck])
+    stop.set()
+    await worker
+
+
+def old_node():
+    queue = connect(deadline=0)
+    for method, argument in ((queue.status, 'job'), (queue.statuses, ['job']), (queue.result, 'job')):
+        fails(burrow.BurrowError, '0.6.0', method, argument)
+
+
+def outage():
+    fails(burrow.ResultTimeoutError, 'no response|no node', connect().result, 'job', 0)
+    fails(burrow.BurrowError, 'no response', connect(deadline=0.2).result, 'job')
+
+
+if coroutine := globals()[sys.argv[1]](*sys.argv[3:]):
+    asyncio.run(coroutine)
