@@ -4,10 +4,11 @@ import http.server
 import json
 import os
 import re
+import shlex
 import signal
 
-from support.burrow_node import ROOT, Client, Node
-from support.manual_pages import blocks, pasted
+from support.burrow_node import BINARY, ROOT, Client, Node
+from support.manual_pages import blocks
 from support.ports import free_ports
 from support.stand_in import StandIn
 from support.waiting import eventually, wait
@@ -158,9 +159,12 @@ def failed_lookups(case):
 def result_in_shell(case):
     with Node() as node:
         node.start()
-        printed = pasted(case.checks, blocks(PAGE, 'sh')[0], case.directory, 'the commands of results.md run',
-                         BURROW_ENDPOINT=f'http://127.0.0.1:{node.admin}').stdout
-    case.check('and print the result', printed.endswith('\n3\n'), printed)
+        configure, work, run = (shlex.split(line.removesuffix('&'))[1:] for line in blocks(PAGE, 'sh')[0].splitlines())
+        variables = {'BURROW_ENDPOINT': f'http://127.0.0.1:{node.admin}', 'BURROW_KEY_FILE': None}
+        case.launch([BINARY, *configure], variables=variables).exit_code()
+        case.launch([BINARY, *work], variables=variables)
+        sender = case.launch([BINARY, *run], variables=variables)
+        case.check('the commands of the manual print the result', sender.exit_code() == 0 and '3' in sender.output().splitlines())
 
 
 def export_page(case, variables, leader):

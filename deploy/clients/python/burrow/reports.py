@@ -10,7 +10,7 @@ from .errors import Outcome
 
 MAX_RESULT_BYTES = 65536
 MAX_PROGRESS_BYTES = 1024
-MAX_LEVELS = 30
+MAX_LEVELS = 24
 
 _ENCODER = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(',', ':'))
 

@@ -1,16 +1,18 @@
 #include "node/cli/commands/work/group_guard.hpp"
 
+#include "node/base/files/data_directory.hpp"
+
 #include <fmt/format.h>
 
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include <array>
 #include <cerrno>
 #include <csignal>
-#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <memory>
@@ -42,11 +44,13 @@ error guard_error() {
 } // namespace
 
 std::optional<std::string> guarded_job::create_directory(const std::string& parent) {
-  auto path = parent + "/burrow-job-XXXXXX";
-  if (path.size() >= directory_.size() || ::mkdtemp(path.data()) == nullptr) return std::nullopt;
+  auto path = fmt::format("{}/burrow-job-{:016x}", parent, random_number());
+  if (path.size() >= directory_.size()) return std::nullopt;
   std::memcpy(directory_.data(), path.c_str(), path.size() + 1);
-  has_directory_ = true;
-  return path;
+  has_directory_ = true; // before it exists, because the worker can be killed at any time
+  if (::mkdir(path.c_str(), S_IRWXU) == 0) return path;
+  has_directory_ = false;
+  return std::nullopt;
 }
 
 void guarded_job::remove_directory() {

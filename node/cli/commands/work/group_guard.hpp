@@ -28,7 +28,7 @@ class guarded_job {
 
  private:
   std::array<char, PATH_MAX> directory_{};
-  std::atomic<bool> has_directory_{false}; ///< set last, so that the guard never uses a partial path
+  std::atomic<bool> has_directory_{false}; ///< never set while the path is incomplete
 };
 
 class group_guard {

@@ -105,7 +105,7 @@ claimed_message read_message(const cli_json& item) {
           .last_progress = string_field(item, "progress")};
 }
 
-/// Turns the progress of each message into a string. Parsing it would round its numbers, or refuse the whole response.
+/// Turns the progress of each message into a string. Parsing it would round its numbers.
 std::string with_quoted_progress(std::string_view body) {
   std::string text;
   const char* copied = body.data();

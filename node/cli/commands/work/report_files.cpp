@@ -60,7 +60,7 @@ void report_files::check_progress() {
 void report_files::read_progress() {
   std::error_code ignored;
   const auto written = std::filesystem::last_write_time(progress_path_, ignored);
-  auto value = read_report(progress_path_, progress_bytes_max);
+  auto value = read_report(progress_path_, queue::job_progress_bytes_max);
   if (!value.json.empty() && (value.json != progress_.json || written != progress_written_)) on_progress_(value.json);
   progress_ = std::move(value);
   progress_written_ = written;
@@ -70,9 +70,9 @@ void report_files::finish(job_result& ended) {
   if (!is_kept_) return;
   read_progress();
   if (ended.kind != outcome::done || ended.was_interrupted) return;
-  attach_result(ended, read_report(result_path_, result_bytes_max));
+  attach_result(ended, read_report(result_path_, queue::job_result_bytes_max));
   if (!progress_.omitted.empty())
-    add_note(ended, "its progress was ignored, because " + explain_omission(progress_, progress_bytes_max));
+    add_note(ended, "its progress was ignored, because " + explain_omission(progress_, queue::job_progress_bytes_max));
 }
 
 } // namespace burrow::work

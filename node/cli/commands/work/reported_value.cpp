@@ -9,7 +9,8 @@
 namespace burrow::work {
 namespace {
 
-constexpr json_limits report_limits{.levels = 30};
+/// As a node has them.
+constexpr json_limits report_limits{.levels = 24};
 
 } // namespace
 
@@ -35,7 +36,7 @@ void add_note(job_result& ended, std::string_view note) {
 
 void attach_result(job_result& ended, reported_value value) {
   if (!value.omitted.empty())
-    add_note(ended, "its result was left out, because " + explain_omission(value, result_bytes_max));
+    add_note(ended, "its result was left out, because " + explain_omission(value, queue::job_result_bytes_max));
   ended.value = std::move(value);
 }
 

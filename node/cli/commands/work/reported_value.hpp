@@ -1,11 +1,10 @@
 // Checks a job's result or progress before it joins a request, which it must not be able to break.
 #pragma once
 
+#include "cluster/queue/types/jobs/status.hpp"
 #include "node/cli/commands/work/types.hpp"
 
 namespace burrow::work {
-
-inline constexpr std::size_t result_bytes_max = 65'536, progress_bytes_max = 1024;
 
 /// Blank text is no value. White space between tokens does not count towards `bytes_max`.
 [[nodiscard]] reported_value parse_report(std::string_view text, std::size_t bytes_max);

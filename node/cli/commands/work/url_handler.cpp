@@ -122,7 +122,7 @@ class url_handler final : public job_handler {
       auto ended = result_of_response(reply);
       if (ended.kind == outcome::done && message.keeps_reports && is_json_response(reply))
         attach_result(ended, is_truncated ? reported_value{.omitted = omitted_too_large}
-                                          : parse_report(reply.body, result_bytes_max));
+                                          : parse_report(reply.body, queue::job_result_bytes_max));
       return ended;
     }
     if (code == CURLE_ABORTED_BY_CALLBACK) return {.was_interrupted = true};

@@ -6,7 +6,7 @@ const { toJson } = require('../values.js');
 
 const MAX_RESULT_BYTES = 65536;
 const MAX_PROGRESS_BYTES = 1024;
-const MAX_LEVELS = 30;
+const MAX_LEVELS = 24;
 
 /** What one attempt reports. */
 class Reports {
