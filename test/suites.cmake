@@ -283,6 +283,7 @@ endforeach()
 burrow_test(exact_repairs PART scenarios COST 60 COMMAND test/python test/node/exact_repairs_test.py --full)
 burrow_test(find_jobs PART scenarios COST 90 COMMAND test/python test/node/find_jobs_test.py --full)
 burrow_test(progress PART scenarios COST 200 ALONE COMMAND test/python test/node/combinations_test.py --progress 2 5)
+burrow_test(job_endings PART scenarios COST 60 COMMAND test/python test/node/job_endings_test.py --full)
 burrow_test(group_limits PART scenarios COST 120 COMMAND test/python test/node/group_limits_test.py --full)
 burrow_test(job_rules PART scenarios COST 30 COMMAND test/python test/node/job_rules_test.py --full)
 burrow_test(combinations PART scenarios COST 300 TIMEOUT 3000 ALONE

@@ -138,6 +138,8 @@ class Native(Client):
 
     def _statuses(self, action, claimed, outcome=None, **fields):
         entries = [{'id': claim.id, 'receipt': claim.receipt, **(outcome or {})} for claim in claimed]
+        if self.options.reports_results and outcome == {'outcome': 'done'}:
+            entries = [{**entry, 'result': claim.message.number} for entry, claim in zip(entries, claimed)]
         response = self._until_final('POST', f'{self.path}/{action}', {'messages': entries, **fields})
         return [entry['status'] for entry in response.json().get('results', [])]
 
@@ -147,7 +149,9 @@ class Native(Client):
     def settle(self, done, failed):
         action, outcome = ('~settle', {'outcome': 'done'}) if self.options.settles else ('~ack', None)
         for claim, status in zip(done, self._statuses(action, done, outcome) if done else ()):
-            claim.message.is_deleted = claim.message.is_deleted or status == 204
+            if status == 204:
+                claim.message.is_deleted = True
+                self.ledger.finished_jobs[claim.id] = claim.message
         if failed and self.options.settles:
             self._report_failures(failed)
         elif failed:

@@ -9,7 +9,7 @@ import typing
 from support import releases
 from support.openstack_cloud import Cloud
 
-from . import operations
+from . import endings, operations
 from .deployment import SHARDS, Refusal
 from .dialects import Native, Sqs, Zaqar
 from .ledger import DEAD_LETTERS, LONG_DELAY, QUEUE, SPARE, Route
@@ -33,6 +33,7 @@ class Feature:
     enable: typing.Callable = None  # by default, it applies the settings
     when: str = None  # `enable` runs 'first', or 'later' under load with a backlog; by default the seed decides
     step: typing.Callable = None  # runs once, with a backlog; it starts its own load
+    check: typing.Callable | None = None  # after the audit of each step
     finish: typing.Callable = None  # after the last audit, in the order of FEATURES
     disturb: typing.Callable = None  # (deployment, scenarios): affects the cluster while the steps run
     prepare: typing.Callable = None  # (deployment): before the nodes start
@@ -234,6 +235,8 @@ FEATURES = [
             shape=sometimes(0.9, group=any_group)),
     Feature('group_holds', needs=('outcomes',), options={'postpones': True}, enable=limit_groups(release_holds_group=True),
             shapes='group', shape=sometimes(0.9, group=any_group)),
+    Feature('endings', needs=('outcomes',), options={'reports_results': True}, settings={'keep_finished': 86400}, when='first',
+            check=endings.check_lookups),
     Feature('pause', step=operations.pause),
 
     DEAD_LETTER_RULE,
@@ -292,7 +295,7 @@ ALTERNATIVES = ['fifo_groups fair_groups', 'reject drop_oldest', 'roles worker_r
 REFUSED = [f'{PARTITIONED} priorities|queue_subscription|webhook', 'fifo_groups|fair_groups priorities']
 
 # These get 503 until the upgrade is finalized, which test/node/upgrade_from_test.py checks.
-NOT_RELEASED = ['unfinalized_upgrade group_rate|group_holds']
+NOT_RELEASED = ['unfinalized_upgrade group_rate|group_holds|endings']
 
 # Known to be broken. Delete a row when its fault is fixed.
 LEFT_OUT: dict[str, str] = {}

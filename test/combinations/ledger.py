@@ -78,6 +78,7 @@ class Ledger:
         self.main = Route('the queue', [QUEUE], [DEAD_LETTERS, SPARE], reasons=self._reasons_in_queue)
         self.subscriptions = {}  # routes, by the name of the feature
         self.holds = collections.defaultdict(list)  # by group
+        self.finished_jobs = {}  # by id: messages for which the node confirmed a native acknowledgement
         self.drop_limit = None  # max_messages with drop_oldest, while no step lowers it
         self.step_drops_max = 0  # what the steps that lowered it can have dropped
 

@@ -26,6 +26,7 @@ class Options:
     worker_role: bool = False  # senders and workers have it
     settles: bool = False  # native workers report outcomes
     postpones: bool = False  # and release some failed jobs with a delay
+    reports_results: bool = False
     due_times: bool = False  # native senders give a delay as `at`
     if_claimed: str = None
     queue_patterns: tuple = ()
@@ -153,6 +154,9 @@ class Scenario:
         self.steps_begun.append(name)
         action()
         self.audit()
+        for feature in self.features:
+            if feature.check:
+                feature.check(self)
 
     def complete(self, steps, disturbances_ended):
         for name, action in steps:

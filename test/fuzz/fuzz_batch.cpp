@@ -1,6 +1,7 @@
 // The envelopes of ~messages, ~ack and ~settle: whatever is taken was JSON, keeps its bounds, and can be written down.
 #include "actors/text/json_scan.hpp"
 #include "actors/gateway/native/batch_json.hpp"
+#include "actors/gateway/native/job_values.hpp"
 #include "actors/gateway/native/settle_json.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "cluster/base/assert.hpp"
@@ -29,8 +30,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   auto outcomes = read_settle_batch(text, true);
   if (const auto* entries = std::get_if<std::vector<settle_entry>>(&outcomes)) {
     BURROW_ASSERT(entries->size() <= limits::batch_entries_max);
-    for (const auto& entry : *entries)
+    for (const auto& entry : *entries) {
       BURROW_ASSERT(entry.target.error.size() <= queue::job_error_bytes_max && utf8_is_valid(entry.target.error));
+      const std::string& stored = entry.target.result;
+      BURROW_ASSERT(stored.empty() || (stored.size() <= queue::job_result_bytes_max && json_is_valid(stored)));
+    }
   }
+  const auto repaired = replace_invalid_members(text, "progress", R"("progress": null)");
+  if (repaired && json_is_valid(text)) BURROW_ASSERT(json_is_valid(*repaired));
   return 0;
 }

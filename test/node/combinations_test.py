@@ -14,7 +14,7 @@ QUICK = {
     1: 'pipelining idempotency_keys delays large_bodies dead_letters redrive webhook long_delays purge recreate '
        'tenant_delete',
     2: 'fifo_groups back_off take_rate outcomes dead_letters due_times if_claimed sqs zaqar worker_role topic',
-    3: 'batches group_rate group_holds partitions purge sqs',
+    3: 'batches group_rate group_holds endings partitions purge sqs',
     65: 'batches large_bodies metadata priorities max_claimed queue_subscription webhook named_ids quota '
         'purge_by_age sqs',
     162: 'sequences ttl metadata drop_oldest max_claimed dead_letters partition_growth quota purge_by_age '

@@ -42,6 +42,17 @@ TEST_CASE("too much under way with one node is refused, and room comes back") {
   CHECK(n.answer<queue::insert_reply>(small) != nullptr);
 }
 
+TEST_CASE("job lookups are forwarded within a budget of their own") {
+  actor_nodes nodes(2);
+  nodes.all_believe(1);
+  nodes.network().silence(nodes.id(0), nodes.id(1));
+  nodes.begin(0, jobs, queue::get_jobs{{"a"}});
+  nodes.settle();
+  const auto flight = nodes.net(0).flight_with(nodes.id(1));
+  CHECK(flight->job_lookups == 1);
+  CHECK(flight->count == 0);
+}
+
 TEST_CASE("a claim that is made as the link ends is undone by the forward server") {
   actor_nodes n(2);
   n.all_believe(1);

@@ -2,6 +2,7 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/types/version.hpp"
+#include "cluster/routing/jobs/job_lookup.hpp"
 
 #include <type_traits>
 #include <utility>
@@ -135,6 +136,8 @@ void partitioned_cluster::release_held() {
 bool partitioned_cluster::must_wait(const flight& part, const operation_result& outcome) const {
   if (now_ >= part.held_until) return false;
   if (const auto* look = std::get_if<queue::look_answer>(&outcome.what)) return !look->maybe;
+  if (const auto* found = std::get_if<queue::jobs_answer>(&outcome.what))
+    return partitioning::has_ending_to_wait_for(*found);
   const auto* list = std::get_if<queue::messages_answer>(&outcome.what);
   return list != nullptr && list->items.empty() && !list->more && !list->remembered && list->problem == errc::ok;
 }
