@@ -1,4 +1,4 @@
-"""Turns the results of manual_table.py into the table of comparison.md, and its extracts in the manual and the README."""
+"""Turns the results of manual_table.py into the table of comparison.md, and its extract in the manual."""
 import collections
 import math
 import os
@@ -8,10 +8,9 @@ import textwrap
 
 import chart
 
-MANUAL, CHART, README = 'deploy/manual/performance.md', 'deploy/manual/performance.svg', 'README.md'
+MANUAL, CHART = 'deploy/manual/performance.md', 'deploy/manual/performance.svg'
 COMPARISON = 'test/bench/comparison.md'
 BEGIN, END = '<!-- Written by test/bench/side_by_side.py --{mode} -->', '<!-- End of the generated part -->'
-MIN_DIFFERENCE_PERCENT = 7  # three rounds can agree by chance
 MIN_ROUNDS, SLOW_SYNC_MS = 3, 2
 TITLES = {'NATS': 'NATS, synced', 'NATS-unsynced': 'NATS, no sync'}
 
@@ -41,10 +40,6 @@ HEADLINES = {'insert': 'Insert, 64 connections', 'named': 'The same, with names'
              'batch_insert': 'Insert in batches of 100', 'batch_take': 'Take in batches of 100',
              'three_insert': 'Insert on three nodes', 'single': 'Latency of a lone insert, µs'}
 CHARTED = ('insert', 'take', 'batch_insert', 'batch_take')
-# The README's sentences begin like this. The results supply the rest, so that they cannot contradict the table.
-VERDICTS = {'insert': 'With many senders, Burrow stores messages', 'take': 'It delivers them',
-            'batch_insert': 'It stores batches', 'batch_take': 'It delivers batches',
-            'three_insert': 'On three nodes, it stores messages', 'single': 'It confirms a lone insert'}
 
 
 def number(value):
@@ -141,33 +136,6 @@ def manual_section(results: dict) -> str:
     return f'{summary(results)}\n\n![Messages per second for each system]({os.path.basename(CHART)})'
 
 
-def enumeration(items: list[str], last_separator: str = ' and ') -> str:
-    return last_separator.join(filter(None, [', '.join(items[:-1]), *items[-1:]]))
-
-
-def verdict(results: dict, row: Row) -> str:
-    """Compares Burrow with the rivals that sync. A difference within the spread of either system is a tie."""
-    faster, tied, slower = [], [], []
-    ours = values_of(results, row, 'Burrow')
-    for name in results['versions']:
-        theirs = values_of(results, row, name)
-        if not ours or not theirs or name in ('Burrow', 'NATS-unsynced'):
-            continue
-        ratio = statistics.median(ours) / statistics.median(theirs)
-        speedup = ratio if row.figure == 'rate' else 1 / ratio
-        margin = 1 + max(spread(ours), spread(theirs), MIN_DIFFERENCE_PERCENT) / 100
-        (faster if speedup > margin else slower if speedup < 1 / margin else tied).append(name)
-    groups = {'faster than': faster, 'about as fast as': tied, 'more slowly than': slower}
-    return enumeration([f'{words} {enumeration(names)}' for words, names in groups.items() if names], ', but ' if slower else ', and ')
-
-
-def readme_section(results: dict) -> str:
-    sentences = [paragraph(f'- {beginning} {end}.', '  ') for workload, beginning in VERDICTS.items()
-                 if (end := verdict(results, MAIN_ROWS[workload]))]
-    introduction = '"NATS, no sync" can lose confirmed messages in a power failure. Among the systems that sync before they confirm:'
-    return '\n\n'.join([summary(results), introduction, '\n'.join(sentences)])
-
-
 def picture(results):
     panels = []
     for row in map(MAIN_ROWS.get, CHARTED):
@@ -204,5 +172,5 @@ def write(results, root):
     """Updates the pages under `root`, and returns their paths. A rival that failed is shown as such."""
     if max((len(by_name.get('Burrow', ())) for by_name in results['values'].values()), default=0) < MIN_ROUNDS:
         raise ValueError(f'Burrow completed fewer than {MIN_ROUNDS} rounds')
-    sections = {COMPARISON: full_section(results), MANUAL: manual_section(results), README: readme_section(results)}
+    sections = {COMPARISON: full_section(results), MANUAL: manual_section(results)}
     return update_pages(root, 'table', sections, {CHART: picture(results)})

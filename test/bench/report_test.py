@@ -64,17 +64,6 @@ def tables():
                  'Redis ran out of messages in "Insert, 64 × 1" after 0.7 s.' in ' '.join(report.full_section(results).split()))
 
 
-def verdicts() -> None:
-    results = example()
-    results['values']['take'] = {'Burrow': inserts(80, 100, 101), 'RabbitMQ': inserts(115, 115, 115), 'Redis': inserts(90, 90, 90),
-                                 'NATS': inserts(5, 5, 5), 'NATS-unsynced': inserts(900, 900, 900)}
-    equal('the README ranks rates and latencies, and calls a difference within the spread a tie',
-          report.readme_section(results).split('\n- ')[1:],
-          ['With many senders, Burrow stores messages faster than RabbitMQ, but more slowly than Redis.',
-           'It delivers them faster than NATS, and about as fast as RabbitMQ and Redis.',
-           'It confirms a lone insert faster than Redis, but more slowly than RabbitMQ.'])
-
-
 def charts():
     bars = [chart.Bar('a & b', 50, 25, 100, '50', 'own'), chart.Bar('c', 100, 100, 100, '100', 'rival')]
     root = ElementTree.fromstring(chart.draw('<caption>', [('full', bars), ('empty', [])]))
@@ -96,7 +85,7 @@ def pages(directory):
             return contents() == before
         return False
 
-    for path in (report.MANUAL, report.README, report.COMPARISON):
+    for path in (report.MANUAL, report.COMPARISON):
         os.makedirs(os.path.join(directory, os.path.dirname(path)), exist_ok=True)
         shutil.copy(os.path.join(ROOT, path), os.path.join(directory, path))
     original = contents()
@@ -108,7 +97,7 @@ def pages(directory):
                      and report.replace_section(written[path], 'table', '') == report.replace_section(text, 'table', ''))
     report.write(json.loads(json.dumps(example())), directory)
     checks.check('saved results give the same pages and chart', contents() == written and report.CHART in written)
-    pathlib.Path(directory, report.README).write_text(report.BEGIN.format(mode='table'))
+    pathlib.Path(directory, report.MANUAL).write_text(report.BEGIN.format(mode='table'))
     checks.check('a missing marker changes no page', refused({**example(), 'rounds': 4}))
 
 
@@ -146,7 +135,6 @@ def failures(directory):
 if __name__ == '__main__':
     numbers()
     tables()
-    verdicts()
     charts()
     for case in (pages, failures):
         with tempfile.TemporaryDirectory() as scratch:

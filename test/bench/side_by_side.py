@@ -8,7 +8,7 @@ usage: test/bench/side_by_side.py --table [--write] [--rounds 3] [--seconds 10] 
 
 --table measures the short loads of test/bench/comparison.md, and saves all values in the file that --results names.
 --outage does the same for its outage: it fills and drains five million messages.
---render prints the table from that file. --write also updates that page, the manual, the charts and README.md.
+--render prints the table from that file. --write also updates that page, the manual and the charts.
 Without these options, each workload runs on a new server. --other replaces the other systems with further Burrow
 programs; the workloads then also print each program's ratio to the first of those.
 

@@ -64,12 +64,12 @@ def unpack(root, archive):
 
 
 def readme_examples(shell, http, sqs):
-    for example, output in (('first message', 'first message'), ('first job', 'FIRST JOB')):
-        done = shell(block_with('README.md', example))
-        checks.check(f"the README's {example}", done.returncode == 0 and output in done.stdout, done)
     addresses = {':8080': f':{http}', ':9324': f':{sqs}'}
-    checks.check('its curl example', 'hello' in run('sh', '-ec', replaced(block_with('README.md', 'curl -i'), addresses)).stdout)
-    checks.check('its boto3 example', 'hello' in run(sys.executable, '-c', replaced(blocks('README.md', 'python')[0], addresses)).stdout)
+    *_, send, work = block_with('README.md', 'first job').splitlines()
+    checks.check("the README's curl example", 'HTTP/1.1 201' in run('sh', '-ec', replaced(send, addresses)).stdout)
+    done = shell(work)
+    checks.check('its worker', done.returncode == 0 and 'FIRST JOB' in done.stdout, done)
+    checks.check('its boto3 example', 'hello' in run(sys.executable, '-c', replaced(blocks('README.md', 'python')[-1], addresses)).stdout)
 
 
 def jobs_and_zones(shell, http):

@@ -15,7 +15,7 @@ import time
 
 from support.burrow_node import ROOT, Checks, Client, Node
 from support.cli_help import commands, help_of
-from support.manual_pages import block_with, blocks, pasted, read, replaced
+from support.manual_pages import block_with, blocks, pasted, read, replaced, section
 from support.ports import free_ports
 from support.waiting import eventually, wait
 from support.webhook_receiver import ALLOW_RECEIVER
@@ -34,11 +34,22 @@ def session(node, checks, scratch, script, what):
     return pasted(checks, script, scratch, what, BURROW_ENDPOINT=f'http://127.0.0.1:{node.admin}', BURROW_DATA=node.data)
 
 
-def first_message(node, checks, scratch):
-    script = ''.join(blocks('README.md', 'sh')) + f"echo; python3 - <<'END'\n{blocks('README.md', 'python')[0]}END\n"
-    printed = session(node, checks, scratch, script, 'the examples of README.md run').stdout
-    found = re.findall(r'"body": "hello"|^first message$|^HTTP/1.1 201|^FIRST JOB|^can lose |^hello from boto3$', printed, re.M)
-    checks.check('and print their messages', len(found) == 6, printed[-800:])
+def readme(node, checks, scratch):
+    programs = [f"python3 -B - <<'END'\n{program}END\n" for program in blocks('README.md', 'python')]
+    os.symlink(ROOT + '/deploy', scratch + '/deploy')
+    printed = session(node, checks, scratch, ''.join(blocks('README.md', 'sh') + programs), 'the examples of README.md run').stdout
+    promised = ['hello from boto3', *re.findall(r'# prints: (.*)', section('README.md'))]
+    checks.equal('and print what it says', [line for line in promised if line not in printed.splitlines()], [])
+
+
+def readme_figures(checks):
+    def rows(page):
+        figures = (set(re.findall(r'\| (\d[\d .]*) (?=\|)', line)) for line in section(page).splitlines())
+        return [row for row in figures if row]
+
+    quoted, measured = rows('README.md#Figures'), rows(MANUAL + 'performance.md')
+    stale = [row for row in quoted if not any(row <= source for source in measured)]
+    checks.check('the figures of README.md are those of performance.md', quoted and not stale, stale)
 
 
 def tutorial(node, checks, scratch):
@@ -108,6 +119,7 @@ def api_worker(node, checks, scratch):
 
 def monitoring(node, checks, scratch):
     client = node.client()
+    client.call('PUT', '/v1.0/demo/jobs/first', b'x')
     client.call('PATCH', '/v1.0/shop/mail/~settings', {'dead_letter': {'queue': 'orders-dead', 'max_claims': 1}})
     client.call('PUT', '/v1.0/shop/mail/failing', b'x')
     client.call('POST', '/v1.0/shop/mail?hide=60')
@@ -203,10 +215,11 @@ def main():
     checks = Checks()
     commands_exist(checks)
     no_sections(checks)
+    readme_figures(checks)
     arguments = ['--sqs', f'127.0.0.1:{free_ports(1)[0]}', *ALLOW_RECEIVER]
     with tempfile.TemporaryDirectory() as scratch, Node(arguments=arguments) as node:
         node.start()
-        for test in (first_message, tutorial, api_examples, api_tables, api_worker, monitoring, security, subscriptions,
+        for test in (readme, tutorial, api_examples, api_tables, api_worker, monitoring, security, subscriptions,
                      backup):
             test(node, checks, scratch)
     return checks.finish()
