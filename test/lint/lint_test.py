@@ -108,6 +108,7 @@ CASES = [  # lint, file, content, what must be printed (None: nothing may be)
     ('references', 'test/a.py', 'x = 1\n# see gone.hpp\n', 'a.py:2: gone.hpp is no file'),
     ('references', 'README.md', '[a](cluster/raft) [b](cluster/gone.hpp)\n', 'the link to cluster/gone.hpp leads nowhere'),
     ('references', 'README.md', '# A b\n[a](#a-b) [b](#gone)\n', 'README.md has no heading #gone'),
+    ('references', 'README.md', '<a id="moved"></a> [a](#moved)\n', None),
     ('references', 'README.md', 'Call `gone_away()`.\n', '`gone_away()` is not in the code'),
     ('references', 'README.md', 'In `cluster/raft` and `cluster/gone`.\n', 'cluster/gone is not there'),
     ('manual', 'deploy/manual/a.md', '## Kept\n', None),
