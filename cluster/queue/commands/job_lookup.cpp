@@ -39,7 +39,7 @@ jobs_answer read_jobs(work& txn, queue_state& queue, const get_jobs& request) {
       request_keys_of_job(txn, queue, id);
   }
   if (!txn.ok()) return found;
-  store_endings(txn, queue); // of the messages that this query has expired
+  apply_ending_changes(txn, queue); // of the messages that this query has expired
   for (std::size_t i = 0; i < found.items.size(); ++i) {
     auto& job = found.items[i];
     if (!job) job = find_ending(txn, queue, request.ids[i]);

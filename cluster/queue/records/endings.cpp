@@ -192,14 +192,19 @@ bool add_result(work& txn, queue_state& queue, const settle_target& report, cons
   return true;
 }
 
-void store_endings(work& txn, queue_state& queue) {
-  if (queue.endings.changes.empty()) return;
+std::size_t apply_ending_changes(work& txn, queue_state& queue) {
+  if (queue.endings.changes.empty()) return 0;
   queue_endings& endings = queue.record.endings;
   if (endings.number.value == 0) endings.number = {txn.number()};
   queue.passed = true;
   std::size_t written = 0;
   // After a failed read the loop continues, to request the other keys.
   for (ending_change& change : queue.endings.changes) written += apply_ending_change(txn, endings, change) ? 1 : 0;
+  return written;
+}
+
+void store_endings(work& txn, queue_state& queue) {
+  const std::size_t written = apply_ending_changes(txn, queue);
   if (written > 0 && txn.ok()) limit_endings(txn, queue, written);
 }
 

@@ -24,7 +24,9 @@ void erase_ending(queue_state& queue, const message& job);
 /// Adds the result to the ending that was noted last. Returns false if it is left out. Check txn.ok().
 [[nodiscard]] bool add_result(work& txn, queue_state& queue, const settle_target& report, const defaults& account);
 
-/// Applies the listed changes. Check txn.ok().
+/// Applies the listed changes, and returns how many endings it has written. Check txn.ok().
+std::size_t apply_ending_changes(work& txn, queue_state& queue);
+/// The same at the end of an entry, which also enforces the limit of bytes and schedules the sweep.
 void store_endings(work& txn, queue_state& queue);
 /// Call it after every change of the queue's rules.
 void adapt_endings(work& txn, queue_state& queue, const queue_rules& before);
