@@ -117,6 +117,20 @@ TEST_CASE("wide accounts: a partitioned queue counts as one queue") {
   CHECK(node.put({jobs.tenant, "second"}, 0, 2) == errc::ok);
 }
 
+TEST_CASE("wide accounts: results get the bytes that the other shards leave") {
+  tenant_account account({shard_id{1}, shard_id{2}});
+  account.settle({1}, {}, queue::tenant_usage{"acme", 1, 100});
+  account.settle({3}, {}, queue::tenant_usage{"acme", 0, 700});
+  const auto limit_of_shard = [&](std::uint64_t account_limit) {
+    queue::settle command{{{.id = "job", .guard = {}, .result = "1"}}, {.tenant_bytes_max = account_limit}};
+    account.limit_results({1}, command);
+    return command.fallback.tenant_bytes_max;
+  };
+  CHECK(limit_of_shard(1000) == 300);
+  CHECK(limit_of_shard(700) == 1);
+  CHECK(limit_of_shard(0) == 0);
+}
+
 TEST_CASE("wide accounts: a refresh asks the shards with partitions, and all of them once per second") {
   refreshed_account account;
   CHECK(account.run() == 1);

@@ -73,7 +73,7 @@ queue::insert_item any_item(dice& r, std::vector<raft::body_part>& bodies) {
 
 std::vector<queue::target> any_targets(dice& r) {
   std::vector<queue::target> out;
-  for (auto n = r.below(4); n > 0; --n) out.push_back({text(r, 26), any_condition(r)});
+  for (auto n = r.below(4); n > 0; --n) out.push_back({text(r, 26), any_condition(r), text(r, 3)});
   return out;
 }
 
@@ -186,6 +186,10 @@ queue::action any_settle(dice& r) {
   queue::settle out;
   for (const auto& one : any_targets(r))
     out.targets.push_back({one.id, one.guard, static_cast<queue::job_outcome>(r.below(4)), maybe_time(r), text(r, 50)});
+  if (out.targets.empty() || r.chance(500)) return out;
+  out.targets.front().result = "1" + text(r, 50);
+  out.targets.back().result_omitted = static_cast<queue::result_omission>(r.below(5));
+  out.fallback = any_defaults(r);
   return out;
 }
 
@@ -383,4 +387,15 @@ TEST_CASE("the records of replica, node and applied state come back, and not if 
     CHECK_FALSE(codec::decode_replica({1}, bad).ok());
   }
   for (std::size_t size = 0; size < c.size(); ++size) CHECK_FALSE(codec::decode_applied({1}, c.substr(0, size)).ok());
+}
+
+TEST_CASE("outcomes without results are logged as in 0.5.0, and reports have limits") {
+  const auto command_of = [](queue::action body) { return queue::command{{"acme", "jobs"}, {}, std::move(body)}; };
+  const auto encoded = [&](const queue::settle& body) { return codec::encode_command({{1}, {{command_of(body)}}}); };
+  queue::settle outcomes{{{"job", {}}}, {.tenant_bytes_max = 1000}};
+  CHECK(encoded(outcomes) == encoded(queue::settle{outcomes.targets}));
+  outcomes.targets[0].result.assign(queue::job_result_bytes_max + 1, '1');
+  CHECK_FALSE(codec::check_limits(command_of(outcomes)).ok());
+  const queue::target report{"job", {}, std::string(queue::job_progress_bytes_max + 1, '1')};
+  CHECK_FALSE(codec::check_limits(command_of(queue::change{{report}, {}, {}})).ok());
 }

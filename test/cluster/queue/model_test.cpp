@@ -60,6 +60,7 @@ class life {
   void with_jobs(std::uint64_t seed) { draw_.with_jobs(seed + 4); }
   void with_due_times(std::uint64_t seed) { due_times_.emplace(seed + 5); }
   void with_group_limits(std::uint64_t seed) { group_limits_.emplace(seed + 6); }
+  void with_endings(std::uint64_t seed) { endings_.emplace(seed + 7); }
   void with_named_claims(std::uint64_t seed) {
     draw_.with_named_claims(seed + 3);
     has_named_claims_ = true;
@@ -121,6 +122,8 @@ class life {
       for (auto& drawn : entry.commands) test::use_due_times(drawn, now_, *due_times_);
     if (group_limits_)
       for (auto& drawn : entry.commands) test::use_group_limits(drawn, model_, *group_limits_);
+    if (endings_)
+      for (auto& drawn : entry.commands) test::use_endings(drawn, model_, *endings_);
     for (const auto& c : entry.commands)
       if (auto wrong = idle(meta, c); !wrong.empty()) return wrong;
     outcome out;
@@ -129,9 +132,42 @@ class life {
     if (const auto wrong = view_.accept(out.changes); !wrong.empty()) return wrong;
     history_.add(out.changes);
     if (const auto wrong = bodies_of(entry, out, meta); !wrong.empty()) return wrong;
+    const auto awaited = awaited_jobs();
     if (const auto wrong = compare(meta, entry, out); !wrong.empty()) return wrong;
+    if (auto wrong = check_waiters(awaited, out); !wrong.empty()) return wrong;
     if (const auto wrong = test::check_state(view_, bodies_); !wrong.empty()) return wrong;
     return questions();
+  }
+
+  using job_set = std::set<std::pair<queue_ref, std::string>>;
+
+  /// The live jobs of queues that keep endings.
+  [[nodiscard]] job_set awaited_jobs() const {
+    job_set jobs;
+    for (const auto& [ref, messages] : model_.queues)
+      if (model_.rules_of(ref).keeps_endings())
+        for (const auto& one : messages) jobs.emplace(ref, one.m.shown_id());
+    return jobs;
+  }
+
+  [[nodiscard]] std::string check_waiters(job_set awaited, const outcome& out) const {
+    for (const auto& job : awaited_jobs()) awaited.erase(job);
+    for (const auto& one : out.effects) {
+      const auto* const notice = std::get_if<jobs_ended>(&one);
+      if (notice == nullptr) continue;
+      std::erase_if(awaited, [&](const auto& job) {
+        return job.first == notice->queue && (notice->affects_all || std::ranges::count(notice->ids, job.second) > 0);
+      });
+    }
+    return awaited.empty() ? "" : "no effect wakes the waiters of " + awaited.begin()->second;
+  }
+
+  [[nodiscard]] get_jobs all_jobs_of(const queue_ref& ref) {
+    const auto& past = model_.endings[ref].past_ids();
+    get_jobs request{{past.begin(), past.end()}, chance_.chance(800)};
+    if (const auto* const live = model_.of(ref))
+      for (const auto& one : *live) request.ids.push_back(one.m.shown_id());
+    return request;
   }
 
   /// What is said to do nothing gets the same reply from an entry, which leaves all messages as one without it does.
@@ -204,6 +240,7 @@ class life {
     std::map<queue_ref, std::uint64_t> shown;
     std::map<queue_ref, std::uint64_t> left;
     for (const auto& e : out.effects) {
+      if (endings_ && std::holds_alternative<jobs_ended>(e)) continue;
       const auto& told = std::get<became_visible>(e);
       shown[told.queue] += told.count;
       if (told.count > 0) left[told.queue] = told.left;
@@ -286,6 +323,7 @@ class life {
     const query queues{{}, list_queues{"ann", {}, {}, 1000, chance_.chance(500)}};
     std::vector<query> asked{{ref, all},          {ref, taken}, {ref, queue_stats{}}, {ref, get_settings{}},
                              {ref, list_tasks{}}, queues,       {{}, list_tenants{}}};
+    if (endings_) asked.back() = {ref, all_jobs_of(ref)}; // check_state() covers the tenants' bytes
     for (const auto claim : model_.claims_on_record(ref)) asked.push_back({ref, get_claim{claim}});
     if (has_named_claims_) {
       all.filter = {{}, {}, chance_.chance(500), chance_.chance(500)};
@@ -320,7 +358,7 @@ class life {
   }
 
   burrow::random chance_;
-  std::optional<burrow::random> due_times_, group_limits_;
+  std::optional<burrow::random> due_times_, group_limits_, endings_;
   test::map_view view_;
   test::queue_model model_;
   test::queue_generator draw_;
@@ -339,7 +377,7 @@ class life {
 
 struct life_features {
   bool cold = false, groups = false, sqs = false, named_claims = false, jobs = false, due_times = false;
-  bool group_limits = false;
+  bool group_limits = false, endings = false;
 };
 
 test::state_history run_life(std::uint64_t seed, version_plan versions, life_features with) {
@@ -349,6 +387,7 @@ test::state_history run_life(std::uint64_t seed, version_plan versions, life_fea
   if (with.jobs) one.with_jobs(seed);
   if (with.due_times) one.with_due_times(seed);
   if (with.group_limits) one.with_group_limits(seed);
+  if (with.endings) one.with_endings(seed);
   auto wrong = one.run(150);
   if (wrong.empty()) wrong = one.rebuilt();
   REQUIRE_MESSAGE(wrong.empty(), "BURROW_SEED=" << seed << " burrow_unit -tc='*reference model*', versions "
@@ -426,6 +465,14 @@ TEST_CASE("holds and rates of groups work as the reference model says") {
     run_life(
         seed, versions,
         {.cold = seed % 3 == 0, .groups = true, .sqs = seed % 4 == 0, .jobs = seed % 2 == 0, .group_limits = true});
+  }
+}
+
+TEST_CASE("every lookup of a job gives the state of the reference model") {
+  for (const auto seed : test::seeds(30, 15'000)) {
+    const version_plan versions{seed % 7 == 0 ? version_0_5 : version_supported, version_supported};
+    run_life(seed, versions,
+             {.cold = seed % 3 == 0, .groups = seed % 4 == 0, .sqs = seed % 5 < 2, .jobs = true, .endings = true});
   }
 }
 

@@ -62,6 +62,7 @@ public:
     replica_->tick(now());
     pump();
   }
+  void set_disk_low(bool is_low) { replica_->disk_low(is_low); }
   /// Writes what is not written yet.
   void finish() {
     replica_->drain(now());

@@ -60,6 +60,7 @@ struct drawing {
     out.ttl_restarted = time();
     out.first_claimed = time();
     out.redriven = {time(), digit()};
+    out.progress = text();
     if (yes()) out.dead_letter = dead_letter_origin{text(), shard(), text(), text(), small(), time(), digit()};
     return out;
   }
@@ -101,6 +102,7 @@ struct drawing {
     out.delivery = health();
     out.rate_due = time();
     out.schedules = small();
+    out.endings = {number(), number(), time()};
     if (yes()) out.topic = topic_counts{number(), number(), number()};
     out.partition = digit();
     out.partitions = 12;
@@ -141,6 +143,14 @@ struct drawing {
     group_waits groups{{number(), time()}, {number(), time()}};
     if (yes()) groups.backlog_since = time();
     return {summary(), minute, yes(), time(), number(), duration{small()}, setbacks, groups};
+  }
+  job_status a_job() {
+    job_status out{static_cast<job_state>(chance.below(8)), {number(), number()}, small()};
+    for (instant* field : {&out.created, &out.ended, &out.due, &out.expires}) *field = time();
+    for (auto* field : {&out.progress, &out.result, &out.dead_queue, &out.dead_reason}) *field = text();
+    out.result_omitted = static_cast<result_omission>(chance.below(5));
+    if (yes()) out.last_error = job_error{"failed " + text(), time()};
+    return out;
   }
   position from() {
     position out;
@@ -192,7 +202,7 @@ query some_query(random& chance) {
   drawing d{chance};
   query out{{"t" + d.text(), "q" + d.text()}, queue_stats{}, d.yes() ? d.number() : 0};
   const auto limit = static_cast<std::uint32_t>(chance.below(257));
-  switch (chance.below(20)) {
+  switch (chance.below(21)) {
   case 0: {
     list_messages list;
     list.limit = limit;
@@ -227,6 +237,7 @@ query some_query(random& chance) {
   case 16: out.what = list_purges{{d.text(), d.text()}, d.text()}; break;
   case 17: out.what = list_schedules{d.text(), d.text(), limit, d.yes()}; break;
   case 18: out.what = list_due_schedules{d.time(), d.number()}; break;
+  case 19: out.what = get_jobs{{d.text(), d.text()}, d.yes()}; break;
   default: out.what = names_taken{{d.text(), d.text()}};
   }
   return out;
@@ -254,7 +265,7 @@ reply some_reply(random& chance) {
                       {d.number()}, d.yes(),    d.yes(),      d.digit(),
                       d.yes(),      d.yes(),    d.yes(),      d.number(),
                       d.problem(),  d.time(),   d.moves(),    static_cast<group_mode>(chance.below(3)),
-                      {},           d.digit()};
+                      {},           d.digit(),  d.small()};
   case 2: {
     targets_reply out{{}, d.yes(), d.yes(), d.time(), d.moves()};
     for (auto n = chance.below(4); n > 0; --n) {
@@ -278,7 +289,7 @@ reply some_reply(random& chance) {
 
 answer some_answer(random& chance) {
   drawing d{chance};
-  switch (chance.below(18)) {
+  switch (chance.below(19)) {
   case 0: {
     messages_answer out{d.messages(), {d.number()}, d.yes(), d.yes(), std::nullopt, d.time(), d.yes(), d.yes(),
                         d.digit(), d.problem(), d.yes()};
@@ -316,6 +327,7 @@ answer some_answer(random& chance) {
   }
   case 15: return schedules_answer{{d.a_schedule(), d.a_schedule()}, d.yes(), d.time()};
   case 16: return due_schedules_answer{{{{d.text(), d.text()}, d.text(), d.time(), d.number()}}, d.yes()};
+  case 17: return jobs_answer{{d.a_job(), std::nullopt, job_status{}}, d.time(), d.time(), d.small()};
   default: return names_answer{{d.yes(), d.yes(), d.yes()}, {{2}, {7}}};
   }
 }

@@ -1,5 +1,6 @@
 #include "test/support/queue/queue_generator_jobs.hpp"
 
+#include "cluster/queue/types/tasks/stamp.hpp"
 #include "cluster/queue/types/version.hpp"
 
 namespace burrow::test {
@@ -76,7 +77,43 @@ queue::configure draw_group_limits(random& chance) {
   return change;
 }
 
+void draw_keep_finished(queue::settings_change& change, random& chance) {
+  change.named |= bit_of(queue::setting::keep_finished);
+  change.values.rules.keep_finished_s = static_cast<std::uint32_t>(chance.below(12) * 5);
+}
+
+queue::action draw_report(const queue::message& job, random& chance) {
+  queue::condition guard;
+  if (chance.chance(900)) guard.receipt = job.claim;
+  const std::string text = std::to_string(chance.below(2000));
+  if (chance.chance(300)) return queue::settle{{{.id = job.shown_id(), .guard = guard, .result = text}}};
+  queue::change report{{{job.shown_id(), guard, text}}, {}, {}};
+  if (chance.chance(700)) report.hide = std::chrono::seconds(chance.below(6));
+  return report;
+}
+
 } // namespace
+
+void use_endings(queue::command& drawn, const queue_model& model, random& chance) {
+  if (auto* const batch = std::get_if<queue::insert>(&drawn.what)) batch->fallback.tenant_bytes_max = 0;
+  if (model.version < queue::version_0_6 || drawn.request != queue::request_id{}) return;
+  const auto* const stored = model.of(drawn.queue);
+  if (auto* const change = std::get_if<queue::configure>(&drawn.what)) {
+    draw_keep_finished(change->to, chance);
+  } else if (auto* const task = std::get_if<queue::redrive>(&drawn.what)) {
+    if (stored != nullptr && task->idempotency_key.empty() && chance.chance(500))
+      task->ids.push_back(queue::stamped_id(stored->at(chance.below(stored->size())).m));
+  } else if (std::holds_alternative<queue::clock>(drawn.what) || std::holds_alternative<queue::take>(drawn.what)) {
+    if (!model.rules_of(drawn.queue).keeps_endings() && chance.chance(600)) {
+      queue::configure merge;
+      merge.action = queue::configure_action::merge;
+      draw_keep_finished(merge.to, chance);
+      drawn.what = merge;
+    } else if (const auto* const job = draw_received(stored, chance); job != nullptr && chance.chance(600)) {
+      drawn.what = draw_report(*job, chance);
+    }
+  }
+}
 
 void use_group_limits(queue::command& drawn, const queue_model& model, random& chance) {
   if (model.version < queue::version_0_6 || drawn.request != queue::request_id{}) return;

@@ -11,5 +11,8 @@ void use_jobs(queue::command& drawn, const queue_model& model, random& chance);
 void use_due_times(queue::command& drawn, instant now, random& chance);
 /// Keeps most queues with groups, holds and group rates, and often releases jobs with a delay.
 void use_group_limits(queue::command& drawn, const queue_model& model, random& chance);
+/// Keeps endings in most queues, reports progress and results, and stamps the ids of redrives. It lifts the quota of
+/// bytes, because the model does not know when the sweep frees those of endings.
+void use_endings(queue::command& drawn, const queue_model& model, random& chance);
 
 } // namespace burrow::test

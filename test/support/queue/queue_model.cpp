@@ -56,6 +56,7 @@ errc queue_model::overflow(turn& t, const insert_item& item, bool replaces, std:
     for (const auto& e : t.list) before += e.m.place == old ? 0 : e.m.body.size;
     for (auto at = t.list.begin(); over() && at != t.list.end();) {
       dropped += at->m.place == old ? 0U : 1U;
+      if (at->m.place != old) endings[t.ref].end(at->m, job_state::dropped, t.now());
       at = at->m.place == old ? at + 1 : t.list.erase(at);
     }
     // What is moving away cannot be dropped.
@@ -98,6 +99,7 @@ void fill(message& m, const insert_item& item, const defaults& d, const queue_ru
   m.dead_letter.reset();
   m.lateness = late_retry::unknown;
   m.last_error.reset();
+  m.progress.clear();
   m.first_claimed = m.ttl_restarted = m.rerun_at = no_instant;
   if (item.due) {
     m.hidden_until = m.ttl_restarted = *item.due > meta.now ? *item.due : no_instant;
@@ -157,12 +159,11 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
   if ((new_producer || returns) && most > 0 && t.memory.remembered_producers() >= most) return errc::dedupe_full;
   const std::uint64_t counted = item.body_size + surcharge(message_of(item), t.list.size() - (found ? 1 : 0));
   const std::uint64_t size = counted + (new_producer ? limits::dedupe_record_bytes : 0);
-  const std::uint64_t bytes = size + stored_bytes(t.ref.tenant);
-  const std::uint64_t old = found ? at->m.body.size + at->surcharge : 0;
+  const std::uint64_t old = found ? at->m.body.size + at->surcharge : 0, stored = stored_bytes(t.ref.tenant);
   const bool is_there = !t.list.empty() || counts(t.ref);
   if (d.tenant_queues_max > 0 && !is_there && queue_count(t.ref.tenant) >= d.tenant_queues_max)
     return errc::quota_exceeded;
-  if (d.tenant_bytes_max > 0 && size > old && bytes - old > d.tenant_bytes_max) return errc::quota_exceeded;
+  if (d.tenant_bytes_max > 0 && size > old && stored + size - old > d.tenant_bytes_max) return errc::quota_exceeded;
   if (item.ttl && rules.too_long(*item.ttl)) return errc::ttl_too_long;
   if (rules.durability == durability_level::memory && item.attributes.persistent == true)
     return errc::durability_unavailable;
@@ -195,6 +196,7 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
     if (m.hidden_until == no_instant) ++shown[t.ref];
   }
   e.surcharge = surcharge(m, t.list.size() - 1);
+  endings[t.ref].arrive(m);
   report_stored(out, m, found);
   return errc::ok;
 }
@@ -219,6 +221,7 @@ insert_reply queue_model::insert(turn& t, const queue::insert& what, const inser
   const auto producers_before = t.memory.producers;
   const auto ids_before = t.memory.ids;
   const auto shown_before = shown;
+  const auto endings_before = endings[t.ref];
   insert_reply out;
   if (rules_of(t.ref).pause_insert == true) {
     out.problem = errc::queue_paused;
@@ -242,6 +245,7 @@ insert_reply queue_model::insert(turn& t, const queue::insert& what, const inser
   t.memory.producers = producers_before;
   t.memory.ids = ids_before;
   shown = shown_before;
+  endings[t.ref] = endings_before;
   out.problem = errc::batch_rejected;
   out.dropped = 0;
   const bool never_fits = version >= version_whole_queue_limits && exceeds_limits(what, out, rules_of(t.ref));
@@ -316,6 +320,11 @@ reply queue_model::targets(turn& t, const std::vector<target>& list, const queue
     ttl_choice ttl = what ? what->ttl : ttl_choice{};
     if (ttl && ttl->count() > 0 && x.guard.receipt && at->m.rerun_at != no_instant && !at->m.is_gone(t.now() + *ttl))
       ttl.reset();
+    if (what && !x.progress.empty() && x.guard.receipt && rules.keeps_endings() && at->m.rerun_at == no_instant) {
+      at->surcharge += x.progress.size() - at->m.progress.size();
+      at->m.progress = x.progress;
+    }
+    if (!what && !reruns) endings[t.ref].end(at->m, x.guard.receipt ? job_state::done : job_state::deleted, t.now());
     const bool goes = what ? change(t, *at, ttl, what->hide) : !reruns;
     result.item = at->m;
     if (goes) t.list.erase(at);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cluster/queue/machine.hpp"
+#include "test/support/queue/endings_model.hpp"
 #include "test/support/queue/group_limits_model.hpp"
 
 #include <functional>
@@ -142,6 +143,7 @@ struct queue_model_state {
   std::set<queue_ref> deleted_by_sqs;
   std::map<queue_ref, credit> credits;
   mutable std::map<queue_ref, group_limits_model> limits_of_groups; ///< reads add entries that have no limits
+  mutable std::map<queue_ref, endings_model> endings;               ///< likewise
   std::map<queue_ref, std::vector<model_task>> tasks;               ///< oldest first
   std::map<queue_ref, bool> regrouping; ///< until the entry ends; whether takes have to wait for that
 };

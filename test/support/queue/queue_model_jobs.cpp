@@ -152,6 +152,8 @@ target_result queue_model::job_rules::settle_one(turn& t, messages::iterator at,
     return staying();
   }
   if (report.outcome == done) {
+    auto& ending = model.endings[t.ref].end(item, report.guard.receipt ? job_state::done : job_state::deleted, t.now());
+    if (report.guard.receipt) ending.result = report.result;
     target_result deleted{errc::ok, item, settled_state::deleted};
     t.list.erase(at);
     return deleted;

@@ -30,7 +30,10 @@ void apply_rules_to_copy(queue_model_state& model, const queue_ref& to, message&
     const auto messages_max = rules.max_messages.value_or(0), bytes_max = rules.max_bytes.value_or(0);
     return (messages_max > 0 && list.size() >= messages_max) || (bytes_max > 0 && bytes > bytes_max);
   };
-  while (rules.overflow == overflow_rule::drop_oldest && !list.empty() && is_over()) list.erase(list.begin());
+  while (rules.overflow == overflow_rule::drop_oldest && !list.empty() && is_over()) {
+    model.endings[to].end(list.front().m, job_state::dropped, now);
+    list.erase(list.begin());
+  }
 }
 
 } // namespace
@@ -80,6 +83,7 @@ void queue_model::deliver(const queue_ref& to, entry e, const move_terms& terms,
     highest_ = std::max(highest_, m.place.value);
   }
   e.surcharge = surcharge(m, list.size());
+  endings[to].arrive(m);
   shown[to] += m.hidden_until == no_instant ? 1 : 0;
   list.push_back(std::move(e));
   std::sort(list.begin(), list.end(), [](const entry& a, const entry& b) { return a.m.place < b.m.place; });
@@ -87,6 +91,7 @@ void queue_model::deliver(const queue_ref& to, entry e, const move_terms& terms,
 
 void queue_model::move(const queue_ref& from, const queue_ref& to, shard_id shard, entry e, const move_terms& terms,
                        instant now, std::uint64_t task) {
+  e.m.progress.clear();
   if (shard == own_shard) return deliver(to, std::move(e), terms, now);
   leaving_one gone{from, e.m.body.size, task, terms.original};
   gone.surcharge = surcharge(e.m, moving(from));
@@ -120,6 +125,9 @@ void queue_model::send_off(const queue_ref& ref, entry e, instant now, bool expi
                             static_cast<std::uint8_t>(hops)};
   if (m.rejected) origin.reason = "rejected";
   m.dead_letter = origin;
+  auto& ending = endings[ref].end(m, job_state::dead, now);
+  ending.dead_queue = rule.queue;
+  ending.dead_reason = origin.reason;
   if (rule.resets_claims) m.claims = 0;
   move(ref, {ref.tenant, rule.queue}, rule.shard, std::move(e), terms, now, 0);
 }
@@ -157,6 +165,7 @@ void queue_model::settle_queue(const queue_ref& ref, instant now) {
     const bool gives_up = due && (!gone || ended_in_time(e.m)) && job_rules{*this}.lacks_time(ref, e.m);
     if (gives_up) e.m.lateness = late_retry::given_up;
     if (moves || gives_up) away.push_back(e);
+    if (gone && !moves && !gives_up) endings[ref].end(e.m, job_state::expired, now);
     if (gone || moves || gives_up) {
       at = list.erase(at);
       continue;
@@ -168,6 +177,8 @@ void queue_model::settle_queue(const queue_ref& ref, instant now) {
     const bool expired = e.m.is_gone(now) && !was_spent(e);
     send_off(ref, std::move(e), now, expired);
   }
+  // Within a sweep, a dead letter can arrive here before the model has removed the job whose name it takes.
+  for (const auto& e : list) endings[ref].arrive(e.m);
 }
 
 std::uint64_t queue_model_state::moving_bytes(const queue_ref& ref) const {
@@ -210,6 +221,7 @@ reply queue_model::left(const queue::left& what, const apply_meta& meta) {
     out.changed = true;
     const bool refused = at->second.original && std::ranges::count(what.refused, number) > 0;
     if (refused && !at->second.purged) sqs_rules{*this}.put_back(at->second, meta.now);
+    if (refused && at->second.purged) endings[at->second.from].correct(at->second.original->m, job_state::deleted);
     for (auto& t : tasks[at->second.from]) {
       if (t.view.id.value != at->second.task) continue;
       --t.open;
@@ -232,7 +244,7 @@ queue_model::model_task* queue_model::running(const queue_ref& ref) {
 task_reply queue_model::redrive(turn& t, const queue::redrive& what, const task_reply& real) {
   task_reply out;
   const auto came = [&](const std::string& id) {
-    const auto at = t.find(id);
+    const auto at = t.find_chosen(id);
     return at != t.list.end() && at->m.dead_letter;
   };
   const auto& list = t.list;
@@ -306,6 +318,7 @@ void queue_model::redrive_one(turn& t, model_task& task, messages::iterator at, 
   const bool may_return = task.what.needs_queue || version >= 6; // a topic refuses it
   const move_terms terms{task.what.fallback.ttl, false, may_return ? std::optional(e) : std::nullopt};
   t.list.erase(at);
+  endings[t.ref].end(e.m, job_state::deleted, t.now());
   e.m.first_claimed = no_instant;
   if (version >= 8 && task.what.needs_queue) e.m.redriven = e.m.redriven.next(t.now());
   e.m.ttl_from = ttl_source::unknown;
@@ -327,7 +340,7 @@ reply queue_model::step(turn& t, const queue::redrive_step& what) {
     if (full() || (task.lacks_queue && task.view.to)) {
       task.walked = true;
     } else if (!task.what.ids.empty() && task.next < end) {
-      at = t.find(task.what.ids[task.next++]);
+      at = t.find_chosen(task.what.ids[task.next++]);
       if (at == t.list.end()) ++task.view.failed;
       else redrive_one(t, task, at, what.taken);
     } else if (at = std::ranges::find_if(t.list, [&](const entry& e) { return e.m.place.value >= task.next; });

@@ -179,6 +179,10 @@ answer queue_model_state::list(instant now, const list_queues& what) const {
 answer queue_model_state::ask_settled(instant now, const query& question) const {
   if (const auto* what = std::get_if<list_messages>(&question.what)) return list(now, question.queue, *what);
   if (const auto* what = std::get_if<get_claim>(&question.what)) return show_claim(now, question.queue, what->claim);
+  if (const auto* request = std::get_if<get_jobs>(&question.what)) {
+    const messages* const live = of(question.queue);
+    return endings[question.queue].look_up(*request, in_order(live != nullptr ? *live : messages{}, false, false), now);
+  }
   if (std::holds_alternative<queue_stats>(question.what)) return stats(now, question.queue);
   if (std::holds_alternative<get_settings>(question.what)) {
     const auto kept = settings.find(question.queue);
@@ -220,6 +224,7 @@ reply queue_model::configure(turn& t, const queue::configure& what, const settin
   if (!forget) deleted_by_sqs.erase(t.ref);
   job_rules{*this}.change_rate(t, next.rules);
   limits_of_groups[t.ref].configure(next.rules, t.now());
+  endings[t.ref].configure(next.rules, t.now());
   const queue_rules before = out.value.rules;
   const std::uint64_t created = had ? kept->second.created : version >= 5 ? real.revision : 0;
   static_cast<void>(regroup(t.ref, out.value.rules, next.rules, true));

@@ -1,6 +1,7 @@
 // One command on one queue of the model. Only for the files of the model itself.
 #pragma once
 
+#include "cluster/queue/types/tasks/stamp.hpp"
 #include "test/support/queue/queue_model.hpp"
 
 #include <algorithm>
@@ -21,6 +22,11 @@ struct queue_model::turn {
     if (at != list.end() || id.empty()) return id.empty() ? list.end() : at;
     return std::find_if(list.begin(), list.end(),
                         [&](const entry& e) { return e.m.name.empty() && e.m.id.text26() == id; });
+  }
+  /// The id may have a stamp.
+  messages::iterator find_chosen(const std::string& id) {
+    const auto stamped = std::ranges::find(list, id, [](const entry& e) { return queue::stamped_id(e.m); });
+    return stamped != list.end() ? stamped : find(id);
   }
   messages::iterator at(place p) {
     return std::find_if(list.begin(), list.end(), [&](const entry& e) { return e.m.place == p; });
