@@ -1,6 +1,7 @@
 // Cost of the queue machine alone, over a map in memory: nanoseconds a message for inserts, takes and
 // acknowledgements. The map's reads are in it (a look-up among millions of keys), its writes are not.
 // usage: bench_queue_apply [messages] [rules | priorities]   the queue has settings; the second: messages of ten levels
+#include "cluster/queue/types/version.hpp"
 #include "test/bench/queue_machine.hpp"
 
 #include <cstdlib>
@@ -58,6 +59,7 @@ void measure(machine& m, const char* what, std::size_t messages, Work work) {
 int main(int argc, char** argv) {
   const std::size_t count = argc > 1 ? static_cast<std::size_t>(std::atoll(argv[1])) : 100'000;
   machine m;
+  m.run({{{}, {}, set_version{version_supported}}});
   const std::string with = argc > 2 ? argv[2] : "";
   levels = with == "priorities";
   if (!with.empty()) m.run({of(rules(levels))});

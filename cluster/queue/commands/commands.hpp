@@ -72,5 +72,7 @@ void note_what_is_left(take_reply& out, const queue_record& queue, instant now);
 
 /// The message as it will be once a hide that has run out is processed. One that waits to move stays hidden.
 [[nodiscard]] message as_seen(const queue_record& q, message&& m, instant now);
+/// The same in place, which saves a move of each message that is taken or acknowledged.
+void update_as_seen(const queue_record& q, message& m, instant now);
 
 } // namespace burrow::queue

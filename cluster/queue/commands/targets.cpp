@@ -23,15 +23,11 @@ namespace {
 
 template <class Target>
 std::optional<held> locate(work& w, queue_state& q, const Target& t) {
-  if (!q.exists()) return std::nullopt;
-  // A receipt knows the place, which saves the look-up of the name.
-  if (t.guard.receipt_place) {
-    auto h = read(w, q, *t.guard.receipt_place);
-    if (!w.ok()) return std::nullopt;
-    const bool live = h && !h->item().is_gone(w.now());
-    if (live && (t.id.empty() || h->item().shown_id() == t.id)) return h;
-  }
-  return t.id.empty() ? std::nullopt : find(w, q, t.id);
+  // A receipt knows the place, which saves the look-up of the name. The single return saves a move of the message.
+  auto h = q.exists() && t.guard.receipt_place ? read(w, q, *t.guard.receipt_place) : std::nullopt;
+  const bool is_target = h && !h->item().is_gone(w.now()) && (t.id.empty() || h->item().shown_id() == t.id);
+  if (!is_target) h = t.id.empty() || !w.ok() ? std::nullopt : find(w, q, t.id);
+  return h;
 }
 
 bool ignores_receipt_rule(const remove& command) { return command.is_purge; }
@@ -75,7 +71,7 @@ targets_reply each(work& w, queue_state& q, const Command& command, errc refused
     if (!w.ok()) return out;
     if (result.problem != errc::ok) continue;
     if (has_copies) result.caveats |= caveat::copies_remain;
-    result.item = as_seen(q.record, std::move(h->item()), w.now());
+    update_as_seen(q.record, result.item.emplace(std::move(h->item())), w.now());
   }
   out.visible_left = can_take_now(q.record, w.now());
   return out;

@@ -6,6 +6,7 @@
 #include "cluster/queue/types/stored_size.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace burrow::queue {
 namespace {
@@ -264,7 +265,6 @@ void erase_message(work& txn, queue_state& queue, const held& loaded) {
 
 /// Writes the message and wakes waiters. A group wakes them itself, when it can deliver.
 void add_message(work& txn, queue_state& queue, message&& item, held& added, bool is_last) {
-  added = {};
   added.item() = std::move(item);
   const bool arrives_late = added.item().hidden_until == no_instant && added.item().created < txn.now();
   if (arrives_late && txn.version() >= version_visible_since) added.now.visible_since = txn.now();
@@ -328,7 +328,7 @@ bool is_free(work& txn, queue_state& queue, std::string_view id) {
   return !loaded || loaded->item().is_gone(txn.now());
 }
 
-errc append(work& txn, queue_state& queue, message item, held& added) {
+errc append(work& txn, queue_state& queue, message&& item, held& added) {
   if (queue.record.number.value == 0) queue.record.number = {txn.number()};
   for (int tries = 0; tries < 4; ++tries) {
     assign_id(txn, item);
@@ -467,7 +467,7 @@ void replace_message(work& txn, queue_state& queue, held& loaded, message&& inco
     item.hidden_until = incoming.hidden_until;
     item.due_date = incoming.due_date;
     item.claimed = false;
-    return append_moved(txn, queue, item, loaded);
+    return append_moved(txn, queue, std::exchange(loaded, {}).now.item, loaded);
   }
   if (txn.version() >= version_job_progress) loaded.now.first_valid_claim = {txn.next_place().value};
   txn.body_gone(item.body);

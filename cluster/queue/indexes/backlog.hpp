@@ -29,11 +29,11 @@ namespace burrow::queue {
 /// Whether no live message shows this id. An expired message gives up its name here.
 [[nodiscard]] bool is_free(work& txn, queue_state& queue, std::string_view id);
 
-// ---- adding ---------------------------------------------------------------------------------------------------------
+// ---- adding: `added` must be empty, and receives the stored message -------------------------------------------------
 
 /// Appends a new message, and assigns its id and place. Errors: already_exists, if several ids in a row are in use as
 /// names.
-[[nodiscard]] errc append(work& txn, queue_state& queue, message item, held& added);
+[[nodiscard]] errc append(work& txn, queue_state& queue, message&& item, held& added);
 /// Appends a message that has an id already, and cannot fail. The message loses its name if that is in use, and gets
 /// another id if its own is.
 void append_moved(work& txn, queue_state& queue, message item, held& added);

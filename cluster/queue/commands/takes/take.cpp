@@ -118,17 +118,21 @@ void take_only(taking& t, const walk_request& range) {
 
 } // namespace
 
-message as_seen(const queue_record& q, message&& m, instant now) {
+void update_as_seen(const queue_record& q, message& m, instant now) {
   if (m.overrun_from != no_instant) m.expires = not_yet_due(std::exchange(m.overrun_from, no_instant), now);
-  if (m.hidden_until == no_instant || m.hidden_until > now) return std::move(m);
+  if (m.hidden_until == no_instant || m.hidden_until > now) return;
   if (is_doomed(q, m)) {
     m.hidden_until = now + duration{1};
-    return std::move(m);
+    return;
   }
   const instant due = visible_from(q, m);
   if (is_replaced(m)) reset_claims(m);
   m.hidden_until = due > now ? due : no_instant;
   m.claimed = false;
+}
+
+message as_seen(const queue_record& q, message&& m, instant now) {
+  update_as_seen(q, m, now);
   return std::move(m);
 }
 

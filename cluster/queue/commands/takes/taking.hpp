@@ -80,7 +80,7 @@ struct taking {
     if (obeys_group_limits) spend_group_rate(w, q, h.item().attributes.group);
     bytes += h.item().body.size;
     ++out.count;
-    out.items.push_back(as_seen(q.record, std::move(h.item()), w.now()));
+    update_as_seen(q.record, out.items.emplace_back(std::move(h.item())), w.now());
   }
 };
 
