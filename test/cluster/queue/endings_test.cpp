@@ -134,7 +134,7 @@ TEST_CASE_FIXTURE(endings_fixture, "endings: a longer time brings none back, and
   pass(1ms);
   CHECK(state_of("job") == "unknown");
   SUBCASE("raised") { keep(3600); }
-  SUBCASE("unchanged") { now = queue::pending(state).earliest; }
+  SUBCASE("unchanged") {}
   CHECK(state_of("job") == "unknown");
   tick();
   pass(4s);
