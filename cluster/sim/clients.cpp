@@ -22,6 +22,7 @@ operation clients::draw(std::size_t shard, random& chance) {
   }
   if (plan_.jobs > 0 && chance.chance(plan_.jobs)) {
     draw_job(op, s, chance);
+    if (plan_.endings) use_endings(op, s, chance);
     return op;
   }
   if (plan_.changing > 0 && (!s.planned.empty() || chance.chance(plan_.changing)))

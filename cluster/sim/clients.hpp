@@ -73,6 +73,7 @@ class clients {
   void learn_schedules(const operation& op);
   // clients_jobs.cpp
   void draw_job(operation& op, shard_memory& memory, random& chance);
+  static void use_endings(operation& op, const shard_memory& memory, random& chance);
   // clients_moving.cpp
   void draw_moving(operation& op, shard_memory& s, random& chance);
   void draw_moving_insert(operation& op, queue_ref queue, random& chance);

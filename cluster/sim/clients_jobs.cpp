@@ -35,10 +35,47 @@ queue::settle draw_outcome(const queue::target& claimed, random& chance) {
   return {{std::move(one)}};
 }
 
+/// Endings leave only by the limit of bytes, so that no step of a clock changes a lookup.
+void add_endings_and_group_limits(queue::settings_change& change, random& chance) {
+  auto& rules = change.values.rules;
+  rules.keep_finished_s = 1'209'600;
+  rules.keep_finished_bytes = chance.between(500, 5'000);
+  rules.groups = queue::group_mode::fair;
+  rules.release_holds_group = chance.chance(700);
+  rules.group_rate = static_cast<std::uint32_t>(chance.below(10));
+  change.named |= bit_of(queue::setting::groups) | queue::later_settings_in(rules);
+}
+
 } // namespace
 
+void clients::use_endings(operation& op, const shard_memory& memory, random& chance) {
+  queue::action& drawn = op.command.value().what;
+  const auto& receipts = memory.job_receipts;
+  if (auto* const settings = std::get_if<queue::configure>(&drawn)) {
+    add_endings_and_group_limits(settings->to, chance);
+  } else if (auto* const batch = std::get_if<queue::insert>(&drawn)) {
+    for (auto& item : batch->items) item.attributes.group = item.name.empty() ? "unnamed" : item.name;
+  } else if (auto* const outcomes = std::get_if<queue::settle>(&drawn)) {
+    for (auto& report : outcomes->targets)
+      if (chance.chance(500)) report.result = std::to_string(chance.next());
+  } else if (chance.chance(350)) {
+    queue::get_jobs lookup{{"m0", "m1", "m2", "m3", "m4"}, true};
+    for (const auto& one : receipts) lookup.ids.push_back(one.target.id);
+    op.query = queue::query{op.queue(), std::move(lookup)};
+    op.command.reset();
+  } else if (chance.chance(30)) {
+    drawn = queue::purge{};
+  } else if (chance.chance(60)) {
+    drawn = queue::remove{{{"m" + std::to_string(chance.below(5)), {}}}};
+  } else if (!receipts.empty() && chance.chance(150)) {
+    queue::target report = receipts.back().target;
+    report.progress = std::to_string(chance.below(100));
+    drawn = queue::change{{std::move(report)}, {}, {}};
+  }
+}
+
 void clients::draw_job(operation& op, shard_memory& memory, random& chance) {
-  const queue_ref name{tenant_id(jobs_tenant), "j" + std::to_string(op.shard.value)};
+  const queue_ref name = jobs_queue_of(op.shard);
   const auto action = chance.below(100);
   if (action < 2 || !std::exchange(memory.has_job_rules, true)) {
     op.command = queue::command{name, {}, draw_job_rules(plan_.shards, chance)};

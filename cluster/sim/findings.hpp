@@ -36,7 +36,7 @@ struct replica_coverage {
                 body_reads_during_installs = 0, body_fetches_failed = 0;
   std::uint64_t entries_before_finalize = 0, entries_with_mixed_versions = 0;
   std::uint64_t copies_delivered = 0;
-  std::uint64_t jobs_settled = 0, takes_at_rate = 0;
+  std::uint64_t jobs_settled = 0, takes_at_rate = 0, endings_read = 0;
   std::uint64_t schedule_runs = 0;
 };
 
@@ -104,6 +104,7 @@ inline constexpr coverage_field coverage_fields[] = {
     {"schedule_runs", &coverage::schedule_runs},
     {"jobs_settled", &coverage::jobs_settled},
     {"takes_at_rate", &coverage::takes_at_rate},
+    {"endings_read", &coverage::endings_read},
     {"bodies_from_zone", &coverage::bodies_from_zone},
     {"bodies_from_leader", &coverage::bodies_from_leader},
     {"bodies_missed", &coverage::bodies_missed},

@@ -35,6 +35,9 @@ inline constexpr std::string_view moving_tenant = "moving";
 inline constexpr std::string_view fanout_tenant = "fanout";
 /// This one's workers report outcomes, and only checkers/job_promises.hpp follows its messages.
 inline constexpr std::string_view jobs_tenant = "jobs";
+[[nodiscard]] inline queue_ref jobs_queue_of(shard_id shard) {
+  return {tenant_id(jobs_tenant), "j" + std::to_string(shard.value)};
+}
 /// This one has schedules, and only checkers/schedule_runs.hpp follows its messages.
 inline constexpr std::string_view timed_tenant = "timed";
 [[nodiscard]] inline bool has_own_checker(std::string_view tenant) {

@@ -33,6 +33,8 @@ void job_promises::logged(const state_hashes::told& entry, findings& found) {
     check_take(state, entry, found);
   else if (std::holds_alternative<queue::settle>(entry.command.what))
     check_outcomes(state, entry, found);
+  else if (std::holds_alternative<queue::purge>(entry.command.what))
+    state.group_returns.clear();
 }
 
 /// A message whose date has come stays visible, even if the date is then set back.
@@ -50,6 +52,7 @@ void job_promises::note_settings(job_queue& state, const queue::queue_rules& nex
     state.takes.clear();
   if (before != next)
     for (auto& [at, one] : state.jobs) one.back_off_ends = no_instant;
+  if (before != next) state.group_returns.clear();
   state.rules = next;
 }
 
@@ -71,6 +74,10 @@ void job_promises::check_take(job_queue& state, const state_hashes::told& entry,
   const auto& rules = state.rules;
   const auto& taken = std::get<queue::take_reply>(entry.reply).items;
   for (const auto& item : taken) {
+    instant& group_return = state.group_returns[item.attributes.group];
+    if (entry.at < group_return)
+      add_job_finding(found, entry, "group " + item.attributes.group + " delivers too early");
+    if (rules.has_group_rate()) group_return = entry.at + duration{1000 / rules.group_rate.value_or(1)}; // no burst
     job& one = state.jobs[item.place];
     const bool is_due_by_date = one.due_date != no_instant && one.due_date <= entry.date();
     if (!is_due_by_date && entry.at < std::max(one.not_before, one.back_off_ends))
@@ -104,6 +111,9 @@ void job_promises::check_outcomes(job_queue& state, const state_hashes::told& en
     if (is_gone && one.rerun_at != no_instant) add_job_finding(found, entry, "a replacement is lost");
     const bool retries = reports[n].outcome == queue::job_outcome::retry;
     const duration delay = reports[n].after.value_or(retries ? least_back_off(state.rules, one.attempt) : duration{0});
+    instant& group_return = state.group_returns[result.item->attributes.group];
+    if (reports[n].outcome == queue::job_outcome::release && state.rules.holds_groups())
+      group_return = std::max(group_return, entry.at + delay);
     one = {one.rerun_at != no_instant ? one.rerun_at : entry.at + delay, no_instant, no_instant, no_instant};
     if (is_gone) state.jobs.erase(result.item->place);
   }

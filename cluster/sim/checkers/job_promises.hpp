@@ -2,6 +2,7 @@
 // - No message is taken before its claim, its delay or its back-off has ended.
 // - Between two changes of the rate, any interval T has at most burst + T * rate / period messages.
 // - A message that was replaced under its claim is not removed by the outcome of that claim.
+// - No message is taken while its group is held, or sooner than its group's rate allows.
 #pragma once
 
 #include "cluster/sim/checkers/state_hashes.hpp"
@@ -28,6 +29,7 @@ class job_promises {
     queue::queue_rules rules;
     std::map<place, job> jobs;
     std::vector<std::pair<instant, std::uint64_t>> takes; ///< since the rate was changed
+    std::map<std::string, instant> group_returns;         ///< since the last purge or change of settings
   };
 
   void note_date_step(const state_hashes::told& entry);

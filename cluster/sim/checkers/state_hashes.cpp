@@ -60,6 +60,11 @@ void state_hashes::committed(log_index index, std::string_view record, const lis
   whole(command->what, out);
 }
 
+queue::answer state_hashes::read(const queue::query& request) const {
+  view state(state_);
+  return queue::ask(shard_, time_, request, state).result;
+}
+
 void state_hashes::has(replica_id who, log_index index, const hash128& state, findings& found) const {
   if (index.value >= hashes_.size()) {
     found.add("states", "replica " + std::to_string(who.value) + " has a state of index " +

@@ -36,6 +36,8 @@ class state_hashes {
                  findings& found);
   /// A replica has this state at this index.
   void has(replica_id who, log_index index, const hash128& state, findings& found) const;
+  /// Runs a query on the state after the last entry, at that entry's time.
+  [[nodiscard]] queue::answer read(const queue::query& request) const;
   [[nodiscard]] shard_id shard() const { return shard_; }
   [[nodiscard]] log_index last() const { return {hashes_.size() - 1}; }
   /// The shard's time at the last entry.

@@ -1,6 +1,7 @@
 #include "cluster/sim/replicas/replica_plan.hpp"
 
 #include "cluster/queue/types/version.hpp"
+#include "cluster/sim/checkers/job_lookups.hpp"
 
 #include <algorithm>
 #include <vector>
@@ -21,7 +22,9 @@ constexpr std::uint64_t first_upgrade_seed = 5'000'000'000;
 constexpr std::uint64_t first_fanout_seed = 7'000'000'000, fanout_only_seeds = 1'000'000;
 /// The first million seeds from here on run jobs, and one of eight after them.
 constexpr std::uint64_t first_jobs_seed = 8'000'000'000, jobs_only_seeds = 1'000'000;
-/// Likewise for schedules.
+/// The second half of that million keeps endings, and so does every other new seed with jobs.
+constexpr std::uint64_t first_endings_seed = first_jobs_seed + jobs_only_seeds / 2;
+/// As for jobs.
 constexpr std::uint64_t first_schedule_seed = 9'000'000'000, schedule_only_seeds = 1'000'000;
 
 /// Consecutive odd seeds go through the versions that a released program can leave a cluster in.
@@ -126,6 +129,10 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
   }
   if (seed >= first_jobs_seed && (seed < first_jobs_seed + jobs_only_seeds || seed % 8 == 5) && !p.backups)
     add_jobs(p, random(seed ^ 0x70B5).between(600, 900));
+  const bool may_keep_endings = seed < first_jobs_seed + jobs_only_seeds
+                                    ? seed >= first_endings_seed
+                                    : seed >= first_seed_after_endings && seed % 16 == 5;
+  p.endings = p.jobs > 0 && may_keep_endings;
   if (seed >= first_schedule_seed && (seed < first_schedule_seed + schedule_only_seeds || seed % 8 == 3) && !p.backups)
     add_schedules(p, random(seed ^ 0x5C4ED).between(600, 900));
   return p;
@@ -142,6 +149,7 @@ std::string replica_plan::text() const {
          (changing > 0 ? ", " + n(changing) + " changing" : "") + (named_claims ? ", named claims" : "") +
          (schedules > 0 ? ", " + n(schedules) + " with schedules" : "") +
          (fanout > 0 ? ", " + n(fanout) + " with subscriptions" : "") + (jobs > 0 ? ", " + n(jobs) + " jobs" : "") +
+         (endings ? " with endings" : "") +
          (by_ref_above > 0 ? ", bodies above " + n(by_ref_above) + " bytes by reference" : "") +
          (finalize_at > 0 ? ", version " + n(upgrade_from) + " until step " + n(finalize_at) : "") +
          (flight > 0 ? ", " + n(flight) + " unwritten beside others" : "") +

@@ -27,6 +27,7 @@ struct replica_plan {
   std::uint64_t changing = 0; ///< per mille of the operations: on queues whose settings change
   std::uint64_t fanout = 0;   ///< per mille of the operations: on queues with subscriptions
   std::uint64_t jobs = 0;     ///< likewise: on queues with outcomes, a back-off and a rate
+  bool endings = false;       ///< those queues keep endings, and limit their groups
   std::uint64_t schedules = 0; ///< likewise: on a queue with schedules
   bool named_claims = false;   ///< some claims on those queues are named, and are renewed and released by name
   std::uint64_t disk_low = 0; ///< per mille: a fault is a disk that runs low, or has room again

@@ -94,6 +94,7 @@ void replica_world::commit(replica_slot& s, log_index index) {
         live_claims::logged(t, facts.book, found_);
         fanout_.logged(t, found_);
         facts.jobs.logged(t, found_);
+        if (plan_.endings && t.command.queue.tenant == jobs_tenant) facts.lookups.ran(s.shard, t.command, t.reply);
         if (facts.schedules.logged(t, found_)) ++met_.schedule_runs;
         if (std::holds_alternative<queue::settle>(t.command.what)) ++met_.jobs_settled;
         const auto* const taken = std::get_if<queue::take_reply>(&t.reply);
@@ -105,6 +106,8 @@ void replica_world::commit(replica_slot& s, log_index index) {
       [&](const queue::entry_command& entry, const queue::outcome& out) {
         if (plan_.finalize_at > 0) check_version(entry, out);
         if (plan_.moving > 0) moves_.applied(s.shard, entry, out, found_);
+        const auto read_state = [&](const queue::query& request) { return facts.states.read(request); };
+        if (plan_.endings) facts.lookups.applied(s.shard, jobs_queue_of(s.shard), read_state, now_);
         for (const auto& c : out.changes.changes)
           if (c.value && c.key.front() == queue::key::regroup_family) ++met_.long_regroups;
       },

@@ -79,6 +79,11 @@ void replica_world::finish(operation op) {
   if (op.reply) facts.answers.replied(op, found_);
   if (op.answer) {
     ++met_.reads_served;
+    if (const auto* const jobs = std::get_if<queue::jobs_answer>(&*op.answer); jobs != nullptr && op.query) {
+      const auto wrong = facts.lookups.check(op.queue(), std::get<queue::get_jobs>(op.query->what), *jobs, op.invoked);
+      if (!wrong.empty()) found_.add("lookups", wrong);
+      for (const auto& job : jobs->items) met_.endings_read += job && job->has_ended() ? 1 : 0;
+    }
     if (const auto* const list = std::get_if<queue::messages_answer>(&*op.answer)) {
       // A clock that was set back may be the median of the two that were asked, a slow one falls behind, and what a
       // stopped process hears late looks like one.

@@ -9,6 +9,7 @@
 #include "cluster/sim/checkers/bodies.hpp"
 #include "cluster/sim/checkers/bounds.hpp"
 #include "cluster/sim/checkers/commits.hpp"
+#include "cluster/sim/checkers/job_lookups.hpp"
 #include "cluster/sim/checkers/job_promises.hpp"
 #include "cluster/sim/checkers/leaders.hpp"
 #include "cluster/sim/checkers/linearizable.hpp"
@@ -85,6 +86,7 @@ class replica_world {
     state_hashes states;
     ledger book;
     job_promises jobs;
+    job_lookups lookups{};
     schedule_runs schedules;
     acknowledged answers;
     repeats again;

@@ -78,6 +78,11 @@ void clients::inspect() {
     return send(take_on(name_, std::move(trim), 0ms), next);
   }
   const std::string id = ids_[ids_.size() - 1 - world_.chance.below(ids_.size())];
+  if (choice < 80 && world_.setup.keeps_endings) {
+    queue::get_jobs lookup{{id}};
+    if (choice % 2 == 0) lookup.ids.assign(ids_.begin(), ids_.end());
+    return send(operation_on(name_, std::move(lookup)), next);
+  }
   if (choice < 80) return send(operation_on(name_, queue::get_message{id}), next);
   send(operation_on(name_, queue::remove{{{id, {}}}}), next);
 }

@@ -100,6 +100,10 @@ queue::configure clients::ordinary_settings() {
   auto& rules = out.to.values.rules;
   if (has_own_window(world_.setup)) rules.dedupe_window_s = own_window_s;
   if (world_.setup.max_messages > 0) rules.max_messages = world_.setup.max_messages;
+  if (world_.setup.keeps_endings) {
+    out.to.named |= bit_of(setting::keep_finished);
+    rules.keep_finished_s = 86'400;
+  }
   if (role_ == role::groups) rules.groups = queue::group_mode::fifo;
   if (role_ == role::jobs && world_.setup.has_dead_letters)
     rules.dead_letter = queue::dead_letter_rule{dead_letter_queue().queue, world_.setup.home_of(dead_letter_queue())};

@@ -1,6 +1,7 @@
 #include "test/sim/partitions/plan.hpp"
 
 #include "cluster/base/random.hpp"
+#include "cluster/sim/checkers/job_lookups.hpp"
 
 #include <array>
 #include <string_view>
@@ -9,6 +10,7 @@ namespace burrow::partition_sim {
 namespace {
 
 constexpr std::array<std::string_view, 4> role_names{"jobs", "groups", "names", "log"};
+constexpr std::uint64_t first_lookup_seed = 11'000'500'000, lookup_seeds = 500'000;
 
 } // namespace
 
@@ -47,6 +49,8 @@ plan draw_plan(std::uint64_t seed) {
   out.crashes = rate(6);
   out.holds = rate(5);
   out.leader_changes = rate(50);
+  out.keeps_endings = (seed >= first_lookup_seed && seed < first_lookup_seed + lookup_seeds) ||
+                      (seed >= sim::first_seed_after_endings && chance.chance(500));
   return out;
 }
 
@@ -64,6 +68,7 @@ std::string plan::text() const {
   add("operators", operators);
   add("layouts", layouts_max);
   add("dead letters", has_dead_letters);
+  add("endings", keeps_endings);
   add("max_messages", max_messages);
   add("loss", loss);
   add("stalls", stalls);

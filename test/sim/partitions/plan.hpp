@@ -32,7 +32,7 @@ struct plan {
   duration producer_pause_max{0}, worker_pause_max{0};
   std::size_t operators = 0;   ///< clients that change the settings of each queue
   std::size_t layouts_max = 0; ///< of each router
-  bool has_dead_letters = false, has_sequences = false;
+  bool has_dead_letters = false, has_sequences = false, keeps_endings = false;
   std::uint64_t max_messages = 0; ///< of each queue; 0 = no limit
 
   // Faults, per mille.

@@ -14,9 +14,13 @@ checkers::checkers(context& world)
 
 void checkers::applied(const applied_entry& entry, shard_log& log) {
   layouts_.applying(entry);
+  const bool follows_jobs = world_.setup.keeps_endings;
+  const auto read = [&](const queue::query& request) { return log.ask(request); };
+  if (follows_jobs && !entry.is_repeated()) lookups_.ran(entry.shard, entry.command, entry.reply());
   for (const auto& name : stored_.update(entry, log)) {
     layouts_.changed(name, entry.shard);
     acknowledged_.changed(name);
+    if (follows_jobs) lookups_.applied(entry.shard, name, read, static_cast<std::uint64_t>(world_.now().ms));
   }
   acknowledged_.applied(entry);
   repeats_.applied(entry);
@@ -45,6 +49,16 @@ void checkers::finished(const client_request& request, const operation_result& o
   live_claims_.finished(request, outcome);
   polls_.finished(request, outcome);
   cursors_.finished(request, outcome);
+  if (const auto* const jobs = std::get_if<queue::jobs_answer>(&outcome.what)) check_lookup(request, *jobs);
+}
+
+void checkers::check_lookup(const client_request& request, const queue::jobs_answer& response) {
+  const queue_ref& name = request.what.queue;
+  // During a deletion, partitions still hold jobs that no request reaches.
+  if (stored_.layout_of(name).ending || stored_.of(name).deleted >= request.started) return;
+  const auto wrong = lookups_.check(name, std::get<queue::get_jobs>(request.what.what), response,
+                                    static_cast<std::uint64_t>(request.started.ms));
+  if (!wrong.empty()) world_.fail("lookups", wrong);
 }
 
 } // namespace burrow::partition_sim

@@ -1,6 +1,7 @@
 // Shows each event to the checkers, in the order that they need. The header of each states its property.
 #pragma once
 
+#include "cluster/sim/checkers/job_lookups.hpp"
 #include "cluster/sim/checkers/moves.hpp"
 #include "test/sim/partitions/checkers/acknowledged.hpp"
 #include "test/sim/partitions/checkers/cursors.hpp"
@@ -31,9 +32,12 @@ class checkers {
   [[nodiscard]] std::uint64_t takes_logged() const { return takes_logged_; }
 
  private:
+  void check_lookup(const client_request& request, const queue::jobs_answer& response);
+
   context& world_;
   ledger stored_;
   sim::moves moves_;
+  sim::job_lookups lookups_;
   acknowledged acknowledged_;
   layouts layouts_;
   repeats repeats_;
