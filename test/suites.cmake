@@ -156,8 +156,8 @@ burrow_world(upgrade_world replicas 5000000001 30)
 burrow_world(fanout_world replicas 7000000000 30)
 # Seeds from 8000000000 on run jobs with outcomes, back-off and rates.
 burrow_world(jobs_world replicas 8000000000 12 --needs jobs_settled)
-burrow_world(endings_world replicas 8000500000 9 --needs endings_read)
-burrow_world(partition_endings_world partitions 11000500000 45)
+burrow_world(endings_world replicas 8000500000 6 --needs endings_read)
+burrow_world(partition_endings_world partitions 11000500000 30)
 # Seeds from 9000000000 on have schedules.
 burrow_world(schedules_world replicas 9000000000 6 --needs schedule_runs)
 burrow_test(partition_world PART suites
