@@ -2,6 +2,7 @@
 
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/codec/log_records.hpp"
+#include "cluster/queue/records/ending_records.hpp"
 #include "cluster/queue/records/group_records.hpp"
 #include "cluster/queue/records/idempotency_records.hpp"
 #include "cluster/queue/records/move_records.hpp"
@@ -115,6 +116,8 @@ std::string rewritten(shard_id shard, std::string_view relative, std::string_vie
     case queue::key::kind::group: return places();
     case queue::key::kind::line: return {};
     case queue::key::kind::message_group: return queue::encode(queue::decode_group(value).value());
+    case queue::key::kind::ending: return queue::encode(queue::decode_ending(value).value());
+    case queue::key::kind::ending_time: return queue::encode(queue::decode_ending_index(value).value());
     case queue::key::kind::timer:
     case queue::key::kind::follower: return {};
     case queue::key::kind::id: return queue::decode_places(value).size() == 1 ? places() : "not one place";
