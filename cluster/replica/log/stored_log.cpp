@@ -129,8 +129,10 @@ log_index stored_log::cut_from(bool idle, std::optional<log_index> pinned, bool 
   const auto& state = in_.unflushed.written_state();
   if (!state) return {};
   const auto& bounds = in_.options.bounds;
-  const auto kept = idle ? 0 : bounds.log_entries_kept;
-  const auto interval = idle ? idle_entries : bounds.cut_interval;
+  // The results of jobs are part of their commands, so the usual number of entries could take gigabytes.
+  const bool is_oversized = sizes_.bytes() > 2 * std::max(bounds.log_bytes_max, limits::entry_bytes_max);
+  const auto kept = idle || is_oversized ? 0 : bounds.log_entries_kept;
+  const auto interval = idle || is_oversized ? idle_entries : bounds.cut_interval;
   const auto next = state->index.value + 1;
   if (next < first_.value + kept + interval) return {};
   auto from = next - kept;

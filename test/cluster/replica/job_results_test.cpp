@@ -14,6 +14,7 @@ struct results_fixture {
   static replica_options options() {
     replica_options out{shard_id{1}, node_id{77}, false, nullptr};
     out.version_known = queue::version_supported;
+    out.bounds.log_bytes_max = 1;
     return out;
   }
 
@@ -51,6 +52,14 @@ TEST_CASE_FIXTURE(results_fixture, "results: a full batch of the largest fits in
   direct_shard restarted(data, options());
   REQUIRE(restarted.why_not.empty());
   CHECK(last_job(restarted).result.size() == queue::job_result_bytes_max);
+}
+
+TEST_CASE_FIXTURE(results_fixture, "results: a log of large entries is cut before it has the usual number") {
+  start_jobs(32);
+  constexpr std::size_t entries = 22; // of 2 MiB
+  for (std::size_t n = 0; n < entries; ++n) shard.run({name, {}, outcomes});
+  shard.pass(duration{100});
+  CHECK(data.size(family::raft_log) < entries / 2);
 }
 
 TEST_CASE_FIXTURE(results_fixture, "results: on a low disk a job is done without its result") {
