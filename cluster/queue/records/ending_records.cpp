@@ -6,6 +6,7 @@
 namespace burrow::queue {
 namespace {
 
+constexpr char endings_family = 0x30;
 constexpr std::uint64_t ending_fixed_bytes = 96;
 
 std::string ending_key_prefix(queue_number number, key::kind kind, std::size_t rest_bytes) {
@@ -23,23 +24,30 @@ std::string key::ending(queue_number number, std::string_view id) {
   return bytes;
 }
 
-std::string key::ending_time(queue_number number, instant ended, std::string_view id) {
-  std::string bytes = ending_key_prefix(number, kind::ending_time, sizeof(std::uint64_t) + id.size());
+std::string key::ending_time(queue_number number, const ending_index_key& parts) {
+  std::string bytes =
+      ending_key_prefix(number, kind::ending_time, sizeof parts.ended + sizeof parts.bytes + parts.id.size());
   byte_writer out(bytes);
-  out.u64(ms(ended));
-  out.raw(id);
+  out.u64(ms(parts.ended));
+  out.u32(parts.bytes);
+  out.raw(parts.id);
   return bytes;
 }
 
-std::pair<instant, std::string_view> key::split_ending_time(std::string_view key) {
+ending_index_key key::split_ending_time(std::string_view key) {
   byte_reader in(key.substr(kind_bytes));
-  const instant ended{static_cast<std::int64_t>(in.u64())};
-  return {ended, in.rest()};
+  return {{static_cast<std::int64_t>(in.u64())}, in.u32(), in.rest()};
 }
 
-std::uint64_t ending_bytes(std::string_view id, const job_status& ending) {
-  return ending_fixed_bytes + 2 * id.size() + ending.progress.size() + ending.result.size() +
-         error_bytes(ending.last_error) + ending.dead_queue.size() + ending.dead_reason.size();
+std::uint32_t key::indexed_ending_bytes(std::string_view key) {
+  const bool is_index = key.size() > kind_bytes && key.front() == endings_family && kind_of(key) == kind::ending_time;
+  return is_index ? split_ending_time(key).bytes : 0;
+}
+
+std::uint32_t ending_bytes(std::string_view id, const job_status& ending) {
+  const std::size_t texts = ending.progress.size() + ending.result.size() + error_bytes(ending.last_error) +
+                            ending.dead_queue.size() + ending.dead_reason.size();
+  return static_cast<std::uint32_t>(ending_fixed_bytes + 2 * id.size() + texts);
 }
 
 std::string encode(const job_status& ending) {
@@ -73,18 +81,10 @@ std::optional<job_status> decode_ending(std::string_view bytes) {
   return ending;
 }
 
-std::string encode(const ending_index_entry& entry) {
+std::string encode_ending_hash(const hash128& hash) {
   std::string bytes;
-  byte_writer out(bytes);
-  out.varint(entry.bytes);
-  out.hash(entry.hash);
+  byte_writer(bytes).hash(hash);
   return bytes;
-}
-
-std::optional<ending_index_entry> decode_ending_index(std::string_view bytes) {
-  byte_reader in(bytes);
-  const ending_index_entry entry{in.varint(), in.hash()};
-  return in.done() ? std::optional(entry) : std::nullopt;
 }
 
 } // namespace burrow::queue

@@ -52,18 +52,16 @@ void sweep_no_later_than(work& txn, queue_state& queue, instant due) {
 /// or nothing if none does. Check txn.ok().
 template <class Decide>
 std::optional<instant> erase_oldest_endings(work& txn, queue_number number, Decide erases) {
-  scan_request request{.from = key::ending_time(number, no_instant, {}),
+  scan_request request{.from = key::ending_time(number, {}),
                        .to = key::everything({number.value + 1}),
                        .order = direction::ascending,
                        .items_max = endings_page_max};
   for (bool complete = false; !complete;) {
     const auto page = txn.state().scan(request);
     for (const auto& [index_key, value] : page.items) {
-      const auto [ended, id] = key::split_ending_time(index_key);
-      const auto entry = decode_ending_index(value);
-      BURROW_ASSERT(entry);
-      if (!erases(ended, entry->bytes)) return ended;
-      txn.state().erase_hashed(key::ending(number, id), entry->hash);
+      const auto [ended, bytes, id] = key::split_ending_time(index_key);
+      if (!erases(ended, bytes)) return ended;
+      txn.state().erase_hashed(key::ending(number, id), byte_reader(value).hash());
       txn.state().erase(index_key, value);
     }
     complete = page.complete;
@@ -119,17 +117,19 @@ bool apply_ending_change(work& txn, queue_endings& endings, ending_change& chang
       if (previous->id != change.ending->id) return false;
       change.ending->ended = previous->ended;
     }
-    const ending_index_entry entry{ending_bytes(change.id, *previous), hash_of(ending_key, *stored)};
-    state.erase_hashed(ending_key, entry.hash);
-    state.erase(key::ending_time(endings.number, previous->ended, change.id), encode(entry));
+    const ending_index_key entry{previous->ended, ending_bytes(change.id, *previous), change.id};
+    const hash128 hash = hash_of(ending_key, *stored);
+    state.erase_hashed(ending_key, hash);
+    state.erase(key::ending_time(endings.number, entry), encode_ending_hash(hash));
     --endings.count;
     endings.bytes -= entry.bytes;
   }
   if (!change.ending) return false;
   std::string value = encode(*change.ending);
-  const ending_index_entry entry{ending_bytes(change.id, *change.ending), hash_of(ending_key, value)};
+  const ending_index_key entry{change.ending->ended, ending_bytes(change.id, *change.ending), change.id};
+  const hash128 hash = hash_of(ending_key, value);
   state.put(ending_key, std::move(value), std::nullopt);
-  state.put(key::ending_time(endings.number, change.ending->ended, change.id), encode(entry), std::nullopt);
+  state.put(key::ending_time(endings.number, entry), encode_ending_hash(hash), std::nullopt);
   ++endings.count;
   endings.bytes += entry.bytes;
   return true;

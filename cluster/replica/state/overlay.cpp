@@ -1,5 +1,6 @@
 #include "cluster/replica/state/overlay.hpp"
 
+#include "cluster/queue/records/ending_records.hpp"
 #include "cluster/queue/records/records.hpp"
 #include "cluster/storage/keys.hpp"
 
@@ -73,7 +74,8 @@ std::uint64_t overlay::write_to(write_batch& batch, const target& where, const s
         continue; // it came and went meanwhile
       auto key = keys::queue(where.shard, where.generation, relative);
       if (c.value) batch.put(family::queue, std::move(key), *c.value);
-      else batch.erase(family::queue, std::move(key));
+      else
+        batch.erase(family::queue, std::move(key), queue::key::indexed_ending_bytes(relative));
     }
     for (const auto& b : d.changes.bodies_erased) {
       batch.erase(family::body, keys::body(where.shard, where.generation, b.index, b.n), b.size);

@@ -106,6 +106,7 @@ struct rocks_store::implementation {
   std::set<family> uncompacted;          ///< have a table in broken_tables
   std::set<std::uint64_t> broken_tables; ///< by number
   std::atomic<bool> bodies_uncompacted{false}; ///< tells the reclaimer that `uncompacted` has family body
+  std::atomic<bool> state_uncompacted{false};  ///< likewise for family queue
 
   // The writer's own.
   rocksdb::WriteBatch batch;

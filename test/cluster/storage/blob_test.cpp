@@ -3,6 +3,7 @@
 #include "cluster/storage/rocks/recovery/rocks_blob_repair.hpp"
 #include "cluster/storage/rocks/recovery/rocks_rescue.hpp"
 #include "cluster/storage/rocks/rocks_internal.hpp"
+#include "test/support/cluster/direct_shard.hpp"
 #include "test/support/storage/rocks_directory.hpp"
 
 #include <doctest/doctest.h>
@@ -123,6 +124,34 @@ std::uint64_t thread_io(std::string_view counter) {
 }
 
 } // namespace
+
+TEST_CASE("the space of erased results returns") {
+  blob_store s;
+  replica_options options{shard_id{1}, node_id{77}, false, nullptr};
+  options.version_known = queue::version_supported;
+  direct_shard shard(*s.opened, options);
+  const queue_ref name{"acme", "exports"};
+  queue::configure keep;
+  keep.to.named = bit_of(queue::setting::keep_finished);
+  keep.to.values.rules.keep_finished_s = 1;
+  shard.run({name, {}, keep});
+  queue::insert send;
+  send.items.emplace_back();
+  queue::take claim;
+  claim.hide = std::chrono::seconds(1);
+  for (std::uint64_t n = 0; n < 6 * bodies_per_mib; ++n) {
+    shard.run({name, {}, send}, {""});
+    const auto job = std::get<queue::take_reply>(shard.run({name, {}, claim})).items.at(0);
+    queue::settle_target report{.id = job.shown_id(), .guard = {}, .result = blob_body(1, n)};
+    report.guard.receipt = job.claim;
+    shard.run({name, {}, queue::settle{{report}}});
+  }
+  REQUIRE(s.opened->flush_idle().ok());
+  const auto full = s.mib_on_disk();
+  shard.pass(std::chrono::seconds(3));
+  REQUIRE(s.reclaim() == errc::ok);
+  CHECK(s.mib_on_disk() + 5 <= full);
+}
 
 TEST_CASE("neighbouring blobs are read together, and little else is read") {
   blob_store s;

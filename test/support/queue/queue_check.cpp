@@ -65,8 +65,8 @@ struct checker {
       const job_status ending = decode_ending(v).value();
       expect(encode(ending) == v, "an ending is not canonical");
       const std::string id = k.substr(key::kind_bytes);
-      const ending_index_entry entry{ending_bytes(id, ending), hash_of(k, v)};
-      wanted[key::ending_time(number, ending.ended, id)] = encode(entry);
+      const ending_index_key entry{ending.ended, ending_bytes(id, ending), id};
+      wanted[key::ending_time(number, entry)] = encode_ending_hash(hash_of(k, v));
       sum += {1, entry.bytes};
     });
     expect(wanted == indexed, "the index of endings");

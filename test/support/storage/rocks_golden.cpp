@@ -117,7 +117,7 @@ std::string rewritten(shard_id shard, std::string_view relative, std::string_vie
     case queue::key::kind::line: return {};
     case queue::key::kind::message_group: return queue::encode(queue::decode_group(value).value());
     case queue::key::kind::ending: return queue::encode(queue::decode_ending(value).value());
-    case queue::key::kind::ending_time: return queue::encode(queue::decode_ending_index(value).value());
+    case queue::key::kind::ending_time: return queue::encode_ending_hash(byte_reader(value).hash());
     case queue::key::kind::timer:
     case queue::key::kind::follower: return {};
     case queue::key::kind::id: return queue::decode_places(value).size() == 1 ? places() : "not one place";

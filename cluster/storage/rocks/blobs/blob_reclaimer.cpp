@@ -21,6 +21,8 @@ constexpr std::uint64_t copied_per_run_bytes_max = 1 * limits::gib;
 constexpr std::uint64_t formerly_inline_bytes = 4096;
 /// Release 0.4.0 stored bodies from this size in blob files.
 constexpr std::uint64_t formerly_blob_bytes = 512;
+/// The endings of one queue share a prefix of this length (queue/records/ending_records.hpp).
+constexpr std::size_t state_range_prefix_bytes = keys::prefix_bytes + 9;
 
 key_span span_of(const std::string& prefix, const erased_interval& interval) {
   if (prefix.size() < keys::prefix_bytes) return {prefix, keys::after_prefix(prefix)};
@@ -31,14 +33,14 @@ key_span span_of(const std::string& prefix, const erased_interval& interval) {
   return span;
 }
 
-std::uint64_t body_table_bytes(const rocks_store::implementation& store, const key_span& span) {
+std::uint64_t span_table_bytes(const rocks_store::implementation& store, family where, const key_span& span) {
   const rocksdb::Range range(span.first, span.second);
   std::uint64_t bytes = 0;
-  return store.db->GetApproximateSizes(store.handle(family::body), &range, 1, &bytes).ok() ? bytes : 0;
+  return store.db->GetApproximateSizes(store.handle(where), &range, 1, &bytes).ok() ? bytes : 0;
 }
 
 /// Joins spans with less than a table between them, or their common tables would be rewritten for each.
-rocksdb::Status compact_spans(const rocks_store::implementation& store, std::vector<key_span> spans,
+rocksdb::Status compact_spans(const rocks_store::implementation& store, family where, std::vector<key_span> spans,
                               rocksdb::CompactRangeOptions options, std::atomic<bool>& cancelled) {
   constexpr std::uint64_t gap_bytes_max = backlog_table_bytes;
   options.exclusive_manual_compaction = false;
@@ -48,19 +50,19 @@ rocksdb::Status compact_spans(const rocks_store::implementation& store, std::vec
   for (auto next = spans.begin(); next != spans.end();) {
     auto joined = *next++;
     for (; next != spans.end(); ++next) {
-      if (next->first > joined.second && body_table_bytes(store, {joined.second, next->first}) > gap_bytes_max) break;
+      if (next->first > joined.second && span_table_bytes(store, where, {joined.second, next->first}) > gap_bytes_max)
+        break;
       joined.second = std::max(joined.second, next->second);
     }
     const rocksdb::Slice from = joined.first, to = joined.second;
-    if (auto status = store.db->CompactRange(options, store.handle(family::body), &from, &to); !status.ok())
-      return status;
+    if (auto status = store.db->CompactRange(options, store.handle(where), &from, &to); !status.ok()) return status;
   }
   return rocksdb::Status::OK();
 }
 
 result<void> outcome_of(const rocksdb::Status& status, const std::atomic<bool>& cancelled) {
   if (status.ok() || cancelled) return {};
-  return rocks_error(rocks_unreadable(status) ? errc::corrupt : errc::io_failed, "cannot compact bodies", status);
+  return rocks_error(rocks_unreadable(status) ? errc::corrupt : errc::io_failed, "cannot compact", status);
 }
 
 /// The key of the same length that precedes `key`, which is not all zeros.
@@ -85,6 +87,8 @@ void blob_reclaimer::note_erasures(const write_batch& batch) {
   const std::lock_guard lock(mutex_);
   auto current = erased_.end();
   for (const auto& op : batch.operations) {
+    if (op.where == family::queue && op.erased_bytes > 0)
+      erased_state_[op.key.substr(0, state_range_prefix_bytes)] += op.erased_bytes;
     if (op.where != family::body) continue;
     if (op.what == write_batch::kind::erase && op.erased_bytes > 0 && op.key.size() > keys::prefix_bytes) {
       if (current == erased_.end() || !op.key.starts_with(current->first))
@@ -105,6 +109,7 @@ void blob_reclaimer::note_erasures(const write_batch& batch) {
 }
 
 result<void> blob_reclaimer::run(std::uint64_t free_bytes, std::atomic<bool>& cancelled) {
+  if (auto compacted = compact_state(cancelled); !compacted) return compacted;
   if (store_.bodies_uncompacted) return {};
   if (auto compacted = compact_deletions(cancelled); !compacted) return compacted;
   return empty_old_files(free_bytes, cancelled);
@@ -130,7 +135,7 @@ result<void> blob_reclaimer::compact_deletions(std::atomic<bool>& cancelled) {
       const auto in_blobs = std::min(interval.blob_bytes, blobs);
       const bool is_empty = in_blobs == 0 && interval.inline_bytes == 0;
       if (is_empty && prefix.size() < keys::prefix_bytes) continue; // nothing is left from before the start
-      const auto tables = is_empty ? 0 : body_table_bytes(store_, span_of(prefix, interval));
+      const auto tables = is_empty ? 0 : span_table_bytes(store_, family::body, span_of(prefix, interval));
       candidates.emplace_back(prefix, interval);
       garbage.push_back({in_blobs + std::min(interval.inline_bytes, tables), tables});
     }
@@ -146,7 +151,34 @@ result<void> blob_reclaimer::compact_deletions(std::atomic<bool>& cancelled) {
       add_erased_interval(erased_[prefix], interval);
   }
   lock.unlock();
-  return outcome_of(compact_spans(store_, std::move(spans), {}, cancelled), cancelled);
+  return outcome_of(compact_spans(store_, family::body, std::move(spans), {}, cancelled), cancelled);
+}
+
+result<void> blob_reclaimer::compact_state(std::atomic<bool>& cancelled) {
+  std::unique_lock lock(mutex_);
+  const auto erased = std::exchange(erased_state_, {});
+  lock.unlock();
+  if (erased.empty() || store_.state_uncompacted) return {};
+
+  std::vector<key_span> candidates, spans;
+  std::vector<range_garbage> garbage;
+  for (const auto& [prefix, bytes] : erased) {
+    const auto& span = candidates.emplace_back(prefix, keys::after_prefix(prefix));
+    const auto tables = span_table_bytes(store_, family::queue, span);
+    garbage.push_back({std::min(bytes, tables), tables});
+  }
+  rocksdb::ColumnFamilyMetaData files;
+  store_.db->GetColumnFamilyMetaData(store_.handle(family::queue), &files);
+  const auto due = ranges_to_compact(garbage, files.size);
+  lock.lock();
+  for (std::size_t i = 0; i < candidates.size(); ++i) {
+    if (std::ranges::binary_search(due, i))
+      spans.push_back(candidates[i]);
+    else if (garbage[i].erased_bytes > 0)
+      erased_state_[candidates[i].first] += garbage[i].erased_bytes;
+  }
+  lock.unlock();
+  return outcome_of(compact_spans(store_, family::queue, std::move(spans), {}, cancelled), cancelled);
 }
 
 result<void> blob_reclaimer::empty_old_files(std::uint64_t free_bytes, std::atomic<bool>& cancelled) {
@@ -178,7 +210,7 @@ result<void> blob_reclaimer::empty_old_files(std::uint64_t free_bytes, std::atom
   options.blob_garbage_collection_age_cutoff =
       std::min(1.0, (static_cast<double>(count) + 0.25) / static_cast<double>(candidates.size()));
   store_.damage->expect_blob_errors(true);
-  const auto status = compact_spans(store_, std::move(spans), options, cancelled);
+  const auto status = compact_spans(store_, family::body, std::move(spans), options, cancelled);
   store_.damage->expect_blob_errors(false);
   if (rocks_unreadable(status) && !table_named_in(status.ToString())) report_damage(last_file, status.ToString());
   return outcome_of(status, cancelled);

@@ -90,6 +90,7 @@ result<std::vector<damaged_table>> rocks_store::contain_damage() {
     const auto where = static_cast<family>(at - self.families.begin());
     self.uncompacted.insert(where);
     if (where == family::body) self.bodies_uncompacted = true;
+    if (where == family::queue) self.state_uncompacted = true;
     const auto status = self.db->SetOptions(*at, {{"disable_auto_compactions", "true"}});
     if (!status.ok()) return rocks_error(errc::io_failed, "cannot stop compactions", status);
     out.push_back({why, find_unreadable(table->db_path + table->name, where)});
