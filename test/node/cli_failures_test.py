@@ -78,8 +78,8 @@ CASES = [
     Case('queue settings shop/jobs'),
     Case('queue pause shop/jobs'),
     Case('queue resume shop/jobs'),
-    Case('queue put shop/jobs hello --id first'),
-    Case('queue import shop/jobs - --id one', stdin='{"body": "hello"}\n' * 4),
+    Case('queue put shop/jobs hello --id first --timeout 3000'),  # a hint that takes a hundredth of that is dropped silently
+    Case('queue import shop/jobs - --id one --timeout 3000', stdin='{"body": "hello"}\n' * 4),
     Case('queue export shop/jobs'),
     Case('queue peek jobs', key='owner'),
     Case('queue tail shop/jobs --limit 1'),

@@ -3,6 +3,7 @@
 
 usage: references_test.py [--full]     --full runs the table on three nodes instead of one
 """
+import contextlib
 import dataclasses
 import itertools
 import json
@@ -13,6 +14,7 @@ import signal
 import socket
 import sys
 import tempfile
+import threading
 import urllib.parse
 from typing import Any
 
@@ -21,6 +23,7 @@ from support.burrow_cluster import Cluster
 from support.burrow_node import Checks, Client, Node, operator_token
 from support.cli_run import cli
 from support.ports import free_ports
+from support.stand_in import StandIn
 from support.waiting import eventually, wait
 
 checks = Checks()
@@ -32,6 +35,7 @@ ROLES = {'source': 'source', 'schedule': 'source', 'target': 'target', 'arn': 't
 ONLY_IN_FILES = ('sns', 'redrive')
 STATES = ('exists', 'empty', 'misspelt', 'deleted', 'topic')
 ARGUMENTS = ['--shards', '2', '--webhooks-allow', '127.0.0.1/32', '--actors-passivate', '3600']
+PATIENT = '--timeout=3000'  # the search for a topic with a queue's name gets a hundredth of it
 # It never listens, so every attempt of a webhook fails.
 receiver = socket.socket()
 receiver.bind(('127.0.0.1', 0))
@@ -214,7 +218,7 @@ def mistaken_names(node: Node) -> None:
     equal('--quiet omits that a queue will be created',
           run(node, 'subscription', 'create', 'twin/mail', '--queue', 'bookkeeping', '--quiet'), '')
     for verb in 'put', 'import':
-        check(f'queue {verb} names the topic', 'write twin/news:topic' in run(node, 'queue', verb, 'twin/news', '-', stdin='{"body": "x"}'))
+        check(f'queue {verb} names the topic', 'write twin/news:topic' in run(node, 'queue', verb, 'twin/news', '-', PATIENT, stdin='{"body": "x"}'))
     for line, text in (('queue pause twin/news', 'write twin/news:topic'),
                        ('subscription list twin/news', 'write twin/news:topic'),
                        ('queue settings twin/alerts labels.a=b', 'an SNS topic has that name'),
@@ -278,9 +282,40 @@ def low_rate(node: Node) -> None:
     for tenant, rate, warns in ('slow', '50', False), ('fast', '1000', True):
         owner = new_owner(node, tenant, '--requests', rate)
         run(node, 'topic', 'create', tenant + '/news', '--sns')
-        sent = cli(node, 'queue', 'put', tenant + '/news', 'x', **owner)
+        sent = cli(node, 'queue', 'put', tenant + '/news', 'x', PATIENT, **owner)
         equal(f'put looks for a topic only with requests to spare: {rate} per second',
               (sent.returncode, 'SNS topic' in sent.stderr), (0, warns))
+
+
+def sends_without_refusals(node: Node) -> None:
+    def refusals() -> list[str]:
+        page = Client(node.admin, token=operator_token(node.data)).call('GET', '/metrics').body.decode()
+        return re.findall(r'^burrow_(?:auth|account)_refused_total.*', page, re.M)
+    run(node, 'topic', 'create', 'shop/news', '--sns')
+    for n, (flags, verbs, warns) in enumerate((('shop --role producer', ['put'], False),
+                                               ('shop --role owner --queue news', ['put', 'import'], False),
+                                               ('shop --role worker --queue new*', ['put'], True),
+                                               ('--role operator', ['put', 'import'], False))):
+        run(node, 'key', 'create', *flags.split(), '--out', key := f'{node.scratch}/sender{n}.key')
+        before = refusals()
+        for verb in verbs:
+            sent = cli(node, 'queue', verb, 'shop/news', '-', PATIENT, stdin='{"body": "x"}', key=key, endpoint=f'http://127.0.0.1:{node.http}')
+            equal(f'{verb} causes no refusal for {flags}', (sent.returncode, 'SNS topic' in sent.stderr, refusals()), (0, warns, before))
+
+
+def silent_topic(node: Node) -> None:
+    has_exited = threading.Event()
+
+    class SilentShard(StandIn):
+        def answer(self, request: Any) -> None:
+            if 'topic' in request.path:
+                has_exited.wait(120)
+            else:
+                super().answer(request)
+    with contextlib.closing(SilentShard(node.http, prefix='')) as proxy:
+        sent = cli(node, 'queue', 'put', 'twin/news', 'x', endpoint=proxy.url)
+        has_exited.set()
+    equal("the outage of a topic's shard does not concern put", (sent.returncode, sent.stderr), (0, ''))
 
 
 def key_patterns() -> None:
@@ -298,6 +333,7 @@ def key_patterns() -> None:
               ['a-orders', None])
         other_accounts(node)
         low_rate(node)
+        sends_without_refusals(node)
 
 
 def main(directory: str) -> None:
@@ -314,6 +350,7 @@ def main(directory: str) -> None:
         node.start()
         sns_targets(node, port)
         mistaken_names(node)
+        silent_topic(node)
         recreated_topic(node, directory)
         table(node, ['command', 'form', 'apply', 'startup'], directory)
     key_patterns()

@@ -28,6 +28,19 @@ std::string without_listener_host(const std::string& url) {
   return url.substr(0, url.find("//") + 2) + "0.0.0.0" + url.substr(url.rfind(':'));
 }
 
+json readable_patterns(const queue_api::viewer& viewer) {
+  if (!viewer) return json::array({"*"});
+  json patterns = json::array();
+  const auto add = [&](identity::role role, const std::vector<std::string>& queues) {
+    if (!identity::may(role, identity::right::read)) return;
+    if (queues.empty()) patterns.push_back("*");
+    for (const auto& pattern : queues) patterns.push_back(pattern);
+  };
+  if (viewer->keys.empty()) add(viewer->role, viewer->queues);
+  for (const auto& key : viewer->keys) add(key->role, key->queues);
+  return patterns;
+}
+
 json endpoints_json(admin_context& admin, const admin_request& request, const std::string& account) {
   const auto& config = admin.facts.with.values;
   json urls = json::object();
@@ -46,6 +59,7 @@ json endpoints_json(admin_context& admin, const admin_request& request, const st
           {"region", config.sqs_region == "client" ? settings{}.sqs_region : config.sqs_region},
           {"urls", std::move(urls)},
           {"role", request.viewer ? json(identity::to_string(request.viewer->role)) : json()},
+          {"readable_queues", readable_patterns(request.viewer)},
           {"version", admin.facts.version->in_force()}};
 }
 

@@ -54,6 +54,15 @@ bool is_unknown_path(const http_reply& reply) {
   return type == "/problems/not-found" || (type == "-" && reply.field("x-request-id").empty());
 }
 
+bool reports_spare_requests(const http_reply& reply) {
+  constexpr std::uint64_t reserved_requests = 100;
+  constexpr std::string_view prefix = R"("requests";r=)";
+  auto allowance = reply.field("ratelimit");
+  if (!allowance.starts_with(prefix)) return true;
+  allowance.remove_prefix(prefix.size());
+  return parse_number(allowance.substr(0, allowance.find(';'))).value_or(0) > reserved_requests;
+}
+
 std::string json_request_body(const cli_json& body) {
   try {
     return body.dump();
@@ -87,6 +96,7 @@ http_reply cli_client::send(std::string_view method, const std::string& target, 
   }
   auto reply = send_with_retries(method, target, options);
   print_warnings(reply, target);
+  has_spare_requests_ = reports_spare_requests(reply);
   if (reply.status < 400) {
     if (!is_success_of_node(reply)) throw foreign_response(reply);
     return reply;

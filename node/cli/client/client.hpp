@@ -43,6 +43,8 @@ class cli_client {
   void set_timeout(double seconds) { timeout_s_ = seconds; }
   [[nodiscard]] const http_client& connection() const { return client_; }
   [[nodiscard]] bool has_reached_node() const { return reached_; }
+  /// Whether the account's rate has room for optional requests. Near the limit they would displace a later send.
+  [[nodiscard]] bool has_spare_requests() const { return has_spare_requests_; }
 
  private:
   [[nodiscard]] http_reply send_with_retries(std::string_view method, const std::string& target,
@@ -53,6 +55,7 @@ class cli_client {
   http_client client_;
   retries retries_ = retries::none;
   bool reached_ = false; ///< whether the node has ever responded
+  bool has_spare_requests_ = true;
   double timeout_s_;
 };
 

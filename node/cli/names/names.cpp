@@ -1,27 +1,49 @@
 #include "node/cli/names/names.hpp"
 
+#include "cluster/base/name_patterns.hpp"
 #include "node/base/text.hpp"
 #include "node/server/dialects.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 
 namespace burrow {
 namespace {
 
-optional_read queues_with_prefix(optional_reads& reads, const std::string& account, const std::string& prefix,
-                                 std::size_t limit) {
+std::string queue_list_target(const std::string& account, const std::string& prefix, std::size_t limit) {
   const auto list =
       fmt::format("/v1.0/{}?include_empty=true&detail=full&on_empty=200&limit={}", url_segment(account), limit);
-  return reads.get("the account's queues", with_query(list, {{"prefix", prefix}}), json_array);
+  return with_query(list, {{"prefix", prefix}});
 }
 
-bool is_twin_queue(optional_reads& reads, const named_queue& target) {
+optional_read queues_with_prefix(optional_reads& reads, const std::string& account, const std::string& prefix,
+                                 std::size_t limit) {
+  return reads.get("the account's queues", queue_list_target(account, prefix, limit), json_array);
+}
+
+/// Null if the node, or a proxy before it, does not serve the request.
+cli_json read_if_served(cli_client& client, const std::string& target, json_shape shape) {
+  const auto reply = client.send("GET", target, {.expected = {400, 401, 403, 404}});
+  return reply.status == 200 ? json_of(reply, shape) : cli_json();
+}
+
+/// Trying the read instead would count as a refusal, in the metrics and the audit log.
+bool is_known_readable(cli_client& client, const named_queue& target) {
+  if (!client.connection().has_credential()) return true;
+  const auto caller = read_if_served(client, "/admin/v1/endpoints", "urls");
+  if (!caller.contains("readable_queues")) return false;
+  if (caller.at("account").is_string() && text_of(caller, "account") != target.account) return false;
+  const auto patterns = caller.at("readable_queues").get<std::vector<std::string>>();
+  return !patterns.empty() && matches_patterns(patterns, target.name);
+}
+
+bool is_twin_queue(cli_client& client, const named_queue& target) {
   const named_queue topic{target.account, target.name + sns_topic_suffix()};
-  const auto stats = reads.get("whether an SNS topic has this name", topic.path() + "/~stats", "visible").value;
-  if (!stats.contains("topic")) return false;
-  const auto first = queues_with_prefix(reads, target.account, target.name, 1).value;
+  if (!is_known_readable(client, topic)) return false;
+  if (!read_if_served(client, topic.path() + "/~stats", "visible").contains("topic")) return false;
+  const auto first = read_if_served(client, queue_list_target(target.account, target.name, 1), json_array);
   if (!first.is_array()) return false;
   return first.empty() || text_of(first.front(), "id") != target.name || !first.front().value("has_settings", false);
 }
@@ -77,16 +99,22 @@ bool note_unknown_queue(const cli_context& context, optional_reads& reads) {
 }
 
 void warn_of_twin_queue(const cli_context& context, cli_client& client) {
-  if (is_sns_topic(context.target.name)) return;
-  // The topic would be on another shard, whose outage must not hold up the command.
-  constexpr double lookup_timeout_s = 2;
+  if (is_sns_topic(context.target.name) || !client.has_spare_requests()) return;
+  // The topic would be on another shard, whose outage must neither hold up the command nor make it warn.
+  const std::chrono::duration<double> timeout(context.timeout_s / 100);
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
   client.retry(cli_client::retries::none);
-  client.set_timeout(std::min(context.timeout_s, lookup_timeout_s));
-  if (optional_reads reads(client); is_twin_queue(reads, context.target))
+  client.set_timeout(timeout.count());
+  try {
+    if (!is_twin_queue(client, context.target)) return;
     fmt::print(stderr,
                "warning: {0} is a queue, and the subscribers of the SNS topic with that name get nothing from it; to "
                "publish, write {0}{1}\n",
                context.target.shown(), sns_topic_suffix());
+  } catch (const cli_failure& failure) {
+    if (std::chrono::steady_clock::now() < deadline)
+      fmt::print(stderr, "warning: cannot read whether an SNS topic has this name: {}\n", failure.what());
+  }
 }
 
 } // namespace burrow

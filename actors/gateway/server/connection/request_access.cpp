@@ -340,8 +340,14 @@ http_response request_access::refuse_sender(const dialect& spoken) {
     referral.fields.emplace_back("Burrow-Client-Endpoint", shared.client_url);
     return referral;
   }
-  shared.metrics.turned_away(admitted_.why);
-  if (const auto& tell = shared.options.refused) tell(admitted_.why, request_.client, admitted_.who.get());
+  // The CLI learns from this route what its key may do. It cannot know beforehand that the key is an operator's.
+  const bool is_operator_probe = admitted_.why == identity::refusal::forbidden && admitted_.who &&
+                                 admitted_.who->role == identity::role::operator_ &&
+                                 request_.path == "/admin/v1/endpoints";
+  if (!is_operator_probe) {
+    shared.metrics.turned_away(admitted_.why);
+    if (const auto& tell = shared.options.refused) tell(admitted_.why, request_.client, admitted_.who.get());
+  }
   // A path that this listener does not serve is 404 with any key, and without one.
   if (!request_.admin && is_of_admin(request_.path) && !home_.gate().account_right(request_))
     return problem_response(request_, {problem_type::not_found, shared.where_admin_is(request_), {}});

@@ -137,16 +137,6 @@ http_reply send_put(const cli_context& context, cli_client& client, const std::s
   return client.send("POST", path + "/~messages" + query, {.json = batch, .headers = fields});
 }
 
-/// Whether the account's rate has room for an optional request. Near the limit it would displace a later send.
-bool has_spare_requests(const http_reply& reply) {
-  constexpr std::uint64_t reserved_requests = 100;
-  constexpr std::string_view prefix = R"("requests";r=)";
-  auto allowance = reply.field("ratelimit");
-  if (!allowance.starts_with(prefix)) return true;
-  allowance.remove_prefix(prefix.size());
-  return parse_number(allowance.substr(0, allowance.find(';'))).value_or(0) > reserved_requests;
-}
-
 int put(const cli_context& context) {
   const auto path = context.target.path();
   http_client::fields fields;
@@ -164,7 +154,7 @@ int put(const cli_context& context) {
     if (status >= 400) throw cli_failure(exit_failed, one.dump());
     shown = one.value("id", "");
   }
-  if (has_spare_requests(reply)) warn_of_twin_queue(context, client);
+  warn_of_twin_queue(context, client);
   const bool duplicate = status == 208 || !reply.field("burrow-duplicate").empty();
   cli_json result{{"id", shown}, {"created", status == 201}};
   if (duplicate) result["duplicate"] = true;
