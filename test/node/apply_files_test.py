@@ -69,6 +69,7 @@ def pasted_templates() -> None:
                 ('queues: [{queue: shop/news, sns: {Tags: [{Key: a, Value: b}]}}]', 2, 'settings: {labels:'),
                 ('queues: [{queue: shop/jobs, sqs: {FifoQueue: true}}]', 2, 'ends in .fifo'),
                 (topic + subscription % '{Protocol: sqs}', 2, 'queue: NAME'),
+                (subscription % '{}', 2, 'must be a topic. First declare'),
                 (subscription % '{}', 2, '{queue: shop/news, sns: {}}')):
             fails(checks, f'{file!r} gets advice', apply(node, HEAD + file), code, advice)
         fails(checks, 'a function that 0.5.0 accepts only warns', apply(node, HEAD + topic + subscription % policy), 0, 'deadLetterTargetArn: orders-dead')

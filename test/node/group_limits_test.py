@@ -142,7 +142,8 @@ def declare_limits(node):
     exported = json.loads(cli(node, 'export').stdout)['queues']
     check('an export has the settings', any(DECLARED.items() <= one['settings'].items() for one in exported), exported)
     check_views(node, 'shop/declared', 'a-1', 'limited')
-    defaults = {'groups': 'fifo', 'group_rate': 0, 'group_rate_period': 1, 'release_holds_group': False}
+    defaults = {'groups': 'fifo', 'group_rate': 0, 'group_rate_period': 1, 'release_holds_group': False,
+                'rate': 0, 'rate_period': 1, 'retry_delay': 0}
     apply(defaults)
     checks.equal('without the setting, the group continues in order', take(), ['a-1', 'a-2'])
     check('declared defaults are no change', 'shop/declared' not in apply(defaults))

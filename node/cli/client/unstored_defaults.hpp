@@ -12,7 +12,7 @@ template <class Json>
 [[nodiscard]] bool is_unstored_default(std::string_view name, const Json& value) {
   const auto* const row = std::ranges::find(queue::setting_rows, name, &queue::setting_row::name);
   if (row == queue::setting_rows.end() || !row->unset_means.empty()) return false;
-  if (!row->is_optional() && name != "partitions" && name != "topic") return false;
+  if (row->version < queue::version_partitions || !row->is_scalar()) return false;
   return row->type == queue::setting_type::boolean ? value == (row->default_value != 0) : value == row->default_value;
 }
 

@@ -179,8 +179,9 @@ class cluster_model {
     if (!options.needs_topic()) return std::nullopt;
     needing_topic_.emplace(step.name, step.source);
     if (rules_[step.source].is_topic()) return std::nullopt;
-    return refuse_step(exit_usage, subscription_rules_.refusal({errc::not_a_topic}).detail + " First " +
-                                       missing_topic_advice(step.source));
+    const auto cause = options.topic.filter.empty() ? "The source of this subscription must be a topic."
+                                                    : subscription_rules_.refusal({errc::not_a_topic}).detail;
+    return refuse_step(exit_usage, cause + " First " + missing_topic_advice(step.source));
   }
 
   step_verdict check_partitions(const std::string& name, const queue::settings& wanted) {

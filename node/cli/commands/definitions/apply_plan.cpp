@@ -36,7 +36,6 @@ value_by_path set_values(const apply_json& object) {
     const bool is_unset_flag = leaf.value() == false && std::ranges::count(leaf.key(), '/') == 2;
     if (leaf.value().is_null() || is_unset_flag) continue;
     auto path = leaf.key().substr(1);
-    if (is_unstored_default(path, leaf.value())) continue;
     std::ranges::replace(path, '/', '.');
     out.emplace(std::move(path), leaf.value().dump());
   }
@@ -52,6 +51,7 @@ std::string differences(const apply_json& before, const apply_json& after) {
   };
   for (const auto& [path, value] : new_values) {
     const auto old = old_values.find(path);
+    if (old == old_values.end() && after.contains(path) && is_unstored_default(path, after.at(path))) continue;
     if (old == old_values.end())
       add(path, one_line(value, 40));
     else if (old->second != value)

@@ -12,7 +12,8 @@ namespace burrow {
 
 inline constexpr cli_flag search_text_flag{
     "text", "TEXT",
-    "Only messages with TEXT in their body, metadata or last error. Ignores the case of ASCII letters. Default: all."};
+    "Only messages with TEXT in their body, metadata or last error, also after decoding Base64 and JSON escapes. "
+    "Ignores the case of ASCII letters. Default: all."};
 inline constexpr cli_flag error_group_flag{
     "error-group", "GROUP", "Only the messages of a group that queue dead or queue errors shows. Default: all."};
 
