@@ -3,15 +3,18 @@
 usage: queue_health_test.py [--full]     --full adds three nodes, a survey with a low limit, and a minute-old backlog
 """
 import json
+import os
 import re
+import shutil
 import sys
+import tempfile
 from collections.abc import Callable
 from typing import Any
 
 from support.backup_drills import call
 from support.burrow_cluster import Cluster, Member
 from support.burrow_node import Checks, Client, Node
-from support.cli_run import cli, start_cli
+from support.cli_run import burrow, cli, start_cli
 from support.ports import free_ports
 from support.waiting import eventually, wait
 from support.webhook_receiver import ALLOW_RECEIVER
@@ -177,6 +180,47 @@ def subscriptions(node: Node) -> None:
         lambda: detail(node, 'hooks')['health']['cause'].endswith('because its URL did not respond.'), 60), detail(node, 'hooks'))
 
 
+def other_causes(secrets: str) -> None:
+    def send(queue: str, key: str = '') -> int:
+        return int(node.client().call('POST', f'/v1.0/shop/{queue}/~raw', b'x', {'Idempotency-Key': key} if key else {}).status)
+
+    def expect(queue: str, state: str, cause: str, act: Callable[[str], object] = send) -> None:
+        def is_reported() -> bool:
+            act(queue)
+            health = detail(node, queue)['health']
+            return health['state'] == state and cause in health['cause']
+        checks.check(f'{queue} is {state}: {cause}', eventually(is_reported, 90, 0.2), detail(node, queue))
+
+    def restart(*arguments: str) -> None:
+        node.kill()
+        node.arguments = [*common, *arguments]
+        node.start()
+
+    def subscribe(topic: str, **options: object) -> None:
+        call(node, 'PUT', f'shop/{topic}/~settings', {'topic': True})
+        call(node, 'POST', f'shop/{topic}/~subscriptions', options)
+
+    url = f'http://127.0.0.1:{free_ports(1)[0]}/'
+    burrow('cert', 'secrets', '--out', secrets).check_returncode()
+    common = ['--shards=1', f'--secret-key-file={secrets}/secret-keys', '--limits-idempotency-keys=2']
+    with Node(arguments=[*common, *ALLOW_RECEIVER]) as node:
+        node.start()
+        expect('keyed', 'full', 'limit of idempotency keys', lambda queue: [send(queue, key) for key in 'abc'])
+        subscribe('orphan', queue='gone', dialect_data='{}')  # as SNS subscribes
+        call(node, 'DELETE', 'shop/gone/~settings')
+        expect('orphan', 'subscription_failing', 'its queue was missing')
+        for topic in 'forbidden', 'sealed':
+            subscribe(topic, url=url)
+        restart()
+        expect('forbidden', 'subscription_failing', 'did not allow its URL')
+        os.remove(secrets + '/secret-keys')
+        burrow('cert', 'secrets', '--out', secrets).check_returncode()
+        restart(*ALLOW_RECEIVER)
+        expect('sealed', 'subscription_failing', 'secrets could not be decrypted')
+        restart(f'--disk-low={shutil.disk_usage(node.scratch).free + 2**36}')
+        expect('keyed', 'full', 'a disk is nearly full')
+
+
 def failures_outlast_a_crash(node: Node) -> None:
     claim_new_jobs(node, 'timeouts', 1)
     for hide in (1, 600):
@@ -252,6 +296,8 @@ def main() -> int:
         expected_wait(node)
         subscriptions(node)
         failures_outlast_a_crash(node)
+    with tempfile.TemporaryDirectory() as secrets:
+        other_causes(secrets)
     if '--full' in sys.argv:
         exceeded_quota()
         low_limit()

@@ -313,7 +313,7 @@ def silent_topic(node: Node) -> None:
             else:
                 super().answer(request)
     with contextlib.closing(SilentShard(node.http, prefix='')) as proxy:
-        sent = cli(node, 'queue', 'put', 'twin/news', 'x', endpoint=proxy.url)
+        sent = cli(node, 'queue', 'put', 'twin/jobs', 'x', endpoint=proxy.url)
         has_exited.set()
     equal("the outage of a topic's shard does not concern put", (sent.returncode, sent.stderr), (0, ''))
 
