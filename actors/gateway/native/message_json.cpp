@@ -1,7 +1,7 @@
 #include "actors/gateway/native/message_json.hpp"
 
 #include "actors/gateway/native/export/topic_json.hpp"
-#include "actors/gateway/native/job_json.hpp"
+#include "actors/gateway/api/job_json.hpp"
 #include "actors/text/json_scan.hpp"
 #include "cluster/queue/types/retention.hpp"
 

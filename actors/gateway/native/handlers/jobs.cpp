@@ -1,7 +1,7 @@
 // ~jobs (proto/api/jobs.md).
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/native/handlers/handlers.hpp"
-#include "actors/gateway/native/job_json.hpp"
+#include "actors/gateway/api/job_json.hpp"
 #include "actors/text/uuid.hpp"
 
 namespace burrow::native {

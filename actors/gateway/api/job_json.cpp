@@ -1,4 +1,4 @@
-#include "actors/gateway/native/job_json.hpp"
+#include "actors/gateway/api/job_json.hpp"
 
 #include "cluster/base/time_format.hpp"
 
