@@ -28,6 +28,13 @@ void note_reading(const admin_context& admin, const admin_request& request) {
                            account.empty() ? "all accounts" : account + (queue.empty() ? "" : '/' + queue));
 }
 
+/// For a response of `why`. Its only problem with further members is the one that has a job's ending.
+bool has_worker_reports(const queue_api::answer& outcome) {
+  const auto* const page = std::get_if<json>(&outcome);
+  if (page == nullptr) return !std::get<problem>(outcome).members.empty();
+  return page->contains("last_error") || page->contains("progress_json") || page->contains("ending");
+}
+
 /// Serves a view that can search. The bodies that it reads for a tenant count against the account's byte rate.
 http_response serve_search(admin_context& admin, const admin_request& request, decltype(&queue_api::messages) view) {
   const auto& viewer = request.viewer;
@@ -99,8 +106,7 @@ http_response serve_retry_errors(admin_context& admin, const admin_request& requ
 
 http_response serve_why(admin_context& admin, const admin_request& request) {
   const auto outcome = admin.queues->why(request.query, request.viewer);
-  if (const auto* const page = std::get_if<json>(&outcome); page != nullptr && page->contains("last_error"))
-    note_reading(admin, request);
+  if (has_worker_reports(outcome)) note_reading(admin, request);
   return admin_response(request, outcome);
 }
 

@@ -51,6 +51,7 @@ constexpr versioned_feature versioned_features[] = {
     {8, "SQS receipt handles, ids and move tasks as on Amazon SQS"},
     {8, "fixes to the ttl of dead letters, imported messages, and queues or topics that are created again"},
     {9, "the queue settings release_holds_group, group_rate and group_rate_period"},
+    {9, "the states, progress and results of jobs, and the queue setting keep_finished"},
     {9, "pauses in exports, and a fix to the ttl of imported messages"},
     {9, "the queue setting expected_wait, and verdicts on jobs that keep failing or are only handed back"},
 };

@@ -23,7 +23,9 @@ std::vector<std::size_t> scan_shares(std::span<const std::uint64_t> sizes, std::
 
 void message_access::redact(queue::message& message) const {
   if (message.dead_letter && !matches_patterns(patterns, message.dead_letter->queue)) message.dead_letter.reset();
-  if (!shows_content) message.last_error.reset();
+  if (shows_content) return;
+  message.last_error.reset();
+  message.progress.clear();
 }
 
 std::optional<queue_partitions> message_scanner::partitions_of(const queue_ref& name) const {

@@ -19,7 +19,8 @@ using json = nlohmann::ordered_json;
 
 json time_or_null(instant at) { return at == no_instant ? json() : json(at_text(at)); }
 
-void put_last_error(json& into, const queue::message& m) {
+void put_worker_reports(json& into, const queue::message& m) {
+  if (!m.progress.empty()) into["progress_json"] = m.progress;
   if (m.last_error) into["last_error"] = {{"text", m.last_error->text}, {"at", at_text(m.last_error->at)}};
 }
 
@@ -44,7 +45,7 @@ std::size_t selected_bytes(const queue::message& message) {
 /// Returns when the hold and the rate of the message's group allow a delivery; no_instant = now.
 result<instant> add_group_waits(json& reasons, const message_scanner& scanner, const found_message& found,
                                 const queue::queue_rules& rules) {
-  if (!rules.limits_groups() || found.message.claimed) return no_instant;
+  if (!rules.limits_groups() || message_state(found.message, found.now) == "claimed") return no_instant;
   const auto stored = scanner.shards.read_one<queue::message_answer>(
       found.holder.query(found.partition, queue::get_message{found.message.shown_id()}));
   if (!stored) return errc::not_leader;
@@ -55,6 +56,15 @@ result<instant> add_group_waits(json& reasons, const message_scanner& scanner, c
     reasons.back()["period"] = rules.group_rate_period_s.value_or(1);
   }
   return std::max(held_until, limited_until);
+}
+
+/// A busy group's timer runs out between its deliveries, but the rate still decides how long its messages wait.
+void note_group_rate(json& explanation, const queue::message& message, const queue::queue_rules& rules) {
+  if (!rules.has_group_rate() || message.attributes.group.empty() || explanation.at("state") == "claimed") return;
+  for (const auto& one : explanation.at("reasons"))
+    if (one.at("reason") == "group_rate") return;
+  explanation["notes"].push_back(fmt::format("Its group is limited by the group_rate of {} per {} s.",
+                                             rules.group_rate.value_or(0), rules.group_rate_period_s.value_or(1)));
 }
 
 } // namespace
@@ -72,7 +82,7 @@ json inspected_message_json(const queue::message& m, instant now) {
            {"type", m.attributes.content_type.empty() ? "application/octet-stream" : m.attributes.content_type},
            {"size", m.body.size}};
   out["dead_letter"] = dead_letter_source_json(m);
-  put_last_error(out, m);
+  put_worker_reports(out, m);
   return out;
 }
 
@@ -337,8 +347,9 @@ result<json> message_views::explain_wait(const found_message& found, std::uint64
                    {"reasons", std::move(reasons)},
                    {"exact", exact},
                    {"taken_per_second", static_cast<double>(status->minute.claimed) / 60}};
-  put_last_error(explanation, m);
+  put_worker_reports(explanation, m);
   put_discards(explanation, status->whole_queue.discards, status->whole_queue.next_expiry, found.now);
+  note_group_rate(explanation, m, rules);
   if (m.rerun_at != no_instant)
     explanation["notes"].push_back("The message was replaced with if_claimed=wait. The worker has the previous body, "
                                    "and the new one is delivered after that claim has ended.");

@@ -52,6 +52,11 @@ void add_queue_series(metric_page& page, const surveyed_queue& record, instant n
     page.add("burrow_queue_last_minute_attempts", minute.finished, {account, name, partition, "finished"});
     page.add("burrow_queue_last_minute_attempts", minute.failed, {account, name, partition, "failed"});
   }
+  if (const auto& endings = summary.endings; endings.kept_since != no_instant) {
+    page.add("burrow_queue_finished_jobs", endings.count, {account, name, partition});
+    page.add("burrow_queue_finished_bytes", endings.bytes, {account, name, partition});
+    page.add("burrow_queue_finished_span_seconds", seconds_from(endings.kept_since, now), {account, name, partition});
+  }
   if (summary.rate_due > now)
     page.add("burrow_queue_rate_wait_seconds", seconds_from(now, summary.rate_due), {account, name, partition});
   if (const auto& groups = record.stats.groups; groups.backlog_since) {

@@ -9,6 +9,7 @@
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/health/delivery_views.hpp"
 #include "node/admin/health/discard_views.hpp"
+#include "node/admin/messages/ending_lookup.hpp"
 #include "node/admin/messages/failure_views.hpp"
 #include "node/admin/messages/message_deletion.hpp"
 #include "node/admin/messages/message_views.hpp"
@@ -149,6 +150,17 @@ queue_api::answer metered_page(result<message_page> page, search_meter& meter) {
   if (!page) return problem_from(page.error());
   meter.bytes_read = page->searched_bytes;
   return std::move(page->body);
+}
+
+/// A job that has ended is still a 404, because released clients take any other response for a message in the queue.
+problem absence_with_ending(const error& absence, const ending_lookup& job) {
+  auto out = problem_from(absence);
+  if (!job.ending.is_null()) {
+    out.detail = "The message is not in the queue.";
+    out.members = json{{"ending", job.ending}}.dump(-1, ' ', false, json::error_handler_t::replace);
+  }
+  if (!job.summary.empty()) out.detail += ' ' + job.summary;
+  return out;
 }
 
 } // namespace
@@ -295,7 +307,12 @@ queue_api::answer queue_api::why(std::string_view query, const viewer& of) {
   if (id.empty()) read.wrong("The parameter id is required.");
   if (read.mistake()) return *read.mistake();
   auto found = views_->why(request, o_.claimed_max);
-  if (!found) return problem_from(found.error());
+  if (!found && found.code() != errc::message_not_found) return problem_from(found.error());
+  if (found && found->at("queue") == request.queue.queue) return std::move(*found);
+  const auto job = look_up_ending(o_.shards, request);
+  if (!job) return problem_from(job.error());
+  if (!found) return absence_with_ending(found.error(), *job);
+  if (!job->ending.is_null()) (*found)["ending"] = job->ending;
   return std::move(*found);
 }
 
