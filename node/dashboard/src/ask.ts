@@ -11,6 +11,7 @@ export class Refusal extends Error {
     readonly id = "",
     readonly type = "",
     readonly fields: [name: string, text: string][] = [],
+    readonly problem: Record<string, unknown> = {},
   ) {
     super(detail || title);
   }
@@ -30,7 +31,7 @@ async function refusalOf(response: Response): Promise<Refusal> {
   const detail = fields.map(field => field.join(": ")).join(" ") || (problem.detail ?? "");
   if (problem.parameter) fields.push([problem.parameter, detail]);
   const title = problem.title ?? (response.statusText || `HTTP ${response.status}`);
-  return new Refusal(response.status, title, detail, problem.request_id, problem.type, fields);
+  return new Refusal(response.status, title, detail, problem.request_id, problem.type, fields, problem);
 }
 
 export interface Order {

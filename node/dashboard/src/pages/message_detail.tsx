@@ -16,6 +16,20 @@ export const hiddenWhy = (account: string) =>
 export const messageLink = (account: string, { queue, id }: { queue: string; id: string }): string =>
   link(["queue", account, queue, "messages"], { open: id });
 
+export const detailTitle = (id: string, close: () => void): HTMLElement => (
+  <div class="title">
+    <h2 class="mono">{id}</h2>
+    <button type="button" class="quiet" aria-label="Close" onClick={close}>
+      ×
+    </button>
+  </div>
+);
+
+type Fact = [term: string, text: string | false | null | undefined];
+export const factList = (facts: Fact[]): HTMLElement => (
+  <dl>{facts.map(([term, text]) => text && [<dt>{term}</dt>, <dd>{text}</dd>])}</dl>
+);
+
 /** In words, what keeps a message back; the first is what hides it. */
 function reasons({ reasons: all, exact, taken_per_second: pace }: api.Why): string[] {
   const until = (at: string | null) =>
@@ -71,12 +85,13 @@ export async function detail(
   const from = why.dead_letter,
     failure = why.last_error,
     claims = seen ?? m;
-  const facts: [string, string | false | null | undefined][] = [
+  const facts: Fact[] = [
     ["Type", seen?.type ?? m.content_type],
     ["Created", full(claims.created)],
     ["Expires", claims.expires === null ? "never" : full(claims.expires)],
     ["Claims", count(claims.claims) + (claims.claims_total > claims.claims ? `, ${claims.claims_total} in total` : "")],
     ["Hidden for", !!m.hide && age(m.hide, true)],
+    ["Progress", why.progress_json],
     ["Last error", failure && `${failure.text} (${when(failure.at)})`],
     ["Group", m.group],
     ...Object.entries(m.meta ?? {}),
@@ -103,12 +118,7 @@ export async function detail(
   const release = () => order(`${one}?hide=0`, { method: "POST", match: etag }, `${name} is now visible`).then(again);
   return (
     <div>
-      <div class="title">
-        <h2 class="mono">{id}</h2>
-        <button type="button" class="quiet" aria-label="Close" onClick={close}>
-          ×
-        </button>
-      </div>
+      {detailTitle(id, close)}
       <div class="why">
         <b>Delivery status</b>
         {[...reasons(why), ...why.notes].map(text => (
@@ -143,7 +153,7 @@ export async function detail(
           </button>,
         ]}
       </div>
-      <dl>{facts.map(([term, text]) => text && [<dt>{term}</dt>, <dd>{text}</dd>])}</dl>
+      {factList(facts)}
       {me.bodies && command(curl(`${one}?detail=body`))}
     </div>
   );

@@ -1,5 +1,5 @@
 // The Messages tab of a queue: a live list, or the results of a search.
-import { admin, again, ask } from "../ask";
+import { admin, again, ask, Refusal } from "../ask";
 import type { admin as api } from "../api";
 import { tell } from "../dialog";
 import { h, say } from "../dom";
@@ -10,6 +10,7 @@ import { idShortener } from "../short_ids";
 import { Table, type Column } from "../table";
 import { age, count, many, size } from "../text";
 import { deleteDialog, redriveDialog } from "./bulk";
+import { jobEnding } from "./job_ending";
 import { detail, hiddenWhy, messageLink } from "./message_detail";
 import { MessageSearch, type Filter } from "./message_search";
 import { redriveProgress } from "./tasks";
@@ -33,6 +34,8 @@ const pageSize = 100;
 /** Several partitions can have one id, and a replaced message must not inherit a tick. */
 const rowKey = (m: Seen): string => `${m.id} ${m.stamp ?? ""}`;
 
+const runningProgress = (m: Seen): string | undefined => (m.state === "claimed" ? m.progress_json : undefined);
+
 const columns: Column<Seen>[] = [
   {
     name: "State",
@@ -46,7 +49,14 @@ const columns: Column<Seen>[] = [
   { name: "Type", text: true, show: m => kind(m.type), wide: true },
   { name: "Size", show: m => size(m.size), wide: true },
   { name: "Body", text: true, part: 3.5, show: preview, wide: true },
-  { name: "Error", text: true, part: 2, show: m => m.last_error?.text ?? "", tone: () => "bad", wide: true },
+  {
+    name: "Progress or error",
+    text: true,
+    part: 2.5,
+    show: m => runningProgress(m) ?? m.last_error?.text ?? "",
+    tone: m => (runningProgress(m) ? "" : "bad"),
+    wide: true,
+  },
 ];
 
 const button = (text: string, onClick: () => void, style = ""): HTMLButtonElement =>
@@ -254,15 +264,22 @@ class MessagesTab {
     let content: HTMLElement[];
     try {
       const why = await ask<api.Why>(admin("why", { account, queue, id }));
-      if (why.queue !== queue && isCurrent()) {
+      if (why.ending && why.ending.state !== "dead") {
+        const other = <a href={messageLink(account, why)}>{why.queue}</a>;
+        content = [jobEnding(account, queue, why.ending, close), <p>Another message with this id is in {other}.</p>];
+      } else if (why.queue !== queue && isCurrent()) {
         close(); // or Back would lead forward again
         location.hash = messageLink(account, why);
         return tell(`The message is now in ${account}/${why.queue}`);
+      } else {
+        const row = this.list.find(m => m.id === why.id);
+        content = [await detail(account, why, row, close, () => this.restart())];
       }
-      const row = this.list.find(m => m.id === why.id);
-      content = [await detail(account, why, row, close, () => this.restart())];
     } catch (error) {
-      content = [<h2>{id}</h2>, <p>{(error as Error).message}</p>, button("Close", close)];
+      const ending = error instanceof Refusal && (error.problem.ending as api.JobEnding | undefined);
+      content = ending
+        ? [jobEnding(account, queue, ending, close)]
+        : [<h2>{id}</h2>, <p>{(error as Error).message}</p>, button("Close", close)];
     }
     if (!isCurrent()) return;
     side.replaceChildren(...content);

@@ -1,9 +1,9 @@
-// The addresses under which clients reach a queue, and what it has discarded.
+// The addresses under which clients reach a queue, the endings that it keeps, and what it has discarded.
 import type { admin as api, native } from "../api";
 import { queuePath } from "../ask";
 import { h, Rows } from "../dom";
 import { command } from "../place";
-import { age, count } from "../text";
+import { age, count, full, many, size } from "../text";
 
 type Fact = [title: string, text: string, isAddress?: boolean];
 const addressTitles: Record<string, string> = { native: "URL", sqs: "SQS URL", zaqar: "Zaqar URL", arn: "ARN" };
@@ -17,6 +17,10 @@ function factsOf({ account, queue, addresses, visibility_timeout }: api.QueueDet
     true,
   ]);
   if (visibility_timeout !== undefined) facts.push(["SQS visibility timeout", age(visibility_timeout, true)]);
+  if (stats.finished) {
+    const { count: kept, bytes, kept_since: since } = stats.finished;
+    facts.push(["Finished jobs", `${many(kept, "ending")} kept, ${size(bytes)}; they reach back to ${full(since)}`]);
+  }
   const discards = Object.entries(stats.discarded).flatMap(([reason, n]) =>
     n ? `${count(n)} ${reason.replace("_", " ")}` : [],
   );

@@ -1,0 +1,50 @@
+// What became of a job that has left its queue, beside the list of messages.
+import type { admin as api } from "../api";
+import { h } from "../dom";
+import { burrow, command } from "../place";
+import { count, full, when } from "../text";
+import { detailTitle, factList, hiddenWhy } from "./message_detail";
+
+const stateTexts: Record<api.JobEnding["state"], string> = {
+  done: "A worker has finished this job.",
+  dead: "This job became a dead letter.",
+  deleted: "This job was cancelled, deleted or moved away before a worker finished it.",
+  expired: "This job expired before a worker finished it.",
+  dropped: "This job was dropped to make room in a full queue.",
+};
+const omissionTexts: Record<string, string> = {
+  too_large: "it was too large",
+  invalid: "it was not valid JSON",
+  quota: "the account was over its quota",
+  low_disk: "a disk was nearly full",
+};
+
+export function jobEnding(account: string, queue: string, job: api.JobEnding, close: () => void): HTMLElement {
+  const { last_error: failure, dead_letter: letter, result_omitted: omission } = job;
+  return (
+    <div>
+      {detailTitle(job.id, close)}
+      <div class="why">
+        <b>Ended as {job.state}</b>
+        <p>{stateTexts[job.state]}</p>
+        {omission && <p>Its result was not stored: {omissionTexts[omission] ?? omission}.</p>}
+      </div>
+      {job.content_hidden && <p>{hiddenWhy(account)}</p>}
+      {job.result_json && [
+        <b>Result</b>,
+        <div class="body" tabIndex={0}>
+          <pre>{job.result_json}</pre>
+        </div>,
+      ]}
+      {factList([
+        ["Created", full(job.created)],
+        ["Ended", full(job.ended)],
+        ["Attempts", count(job.attempts)],
+        ["Progress", job.progress_json],
+        ["Last error", failure && `${failure.text} (${when(failure.at)})`],
+        ["Dead letter", letter && `sent to ${letter.queue}, ${letter.reason}`],
+      ])}
+      {!job.content_hidden && command(burrow("queue", "job", `${account}/${queue}`, job.id))}
+    </div>
+  );
+}
