@@ -153,6 +153,9 @@ def declare_limits(node):
 def limit_busy_groups(node, large, small):
     set_up(node, 'shop/paced', 'groups=fair', 'group_rate=10')
     send(node, 'shop/paced', large=large, **{f'small{n}': small for n in range(10)})
+    why, shown = (cli(node, 'queue', *line.split()).stdout for line in ('why shop/paced large-9', 'show shop/paced'))
+    check('why names the rate even while the group may deliver', 'limited by the group_rate of 10' in why, why)
+    check('and show does not blame earlier messages', 'earlier messages' not in shown, shown)
     start = time.monotonic()
     with worker(node, 'shop/paced', lambda _: time.sleep(0.3) or 204) as calls:
         wait(lambda: sum(map(len, calls().values())) == large + 10 * small, 'all jobs', 120, 0.2)

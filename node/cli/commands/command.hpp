@@ -32,6 +32,7 @@ struct cli_command {
 /// `serve` reads its arguments by the settings table, not by the shared flags.
 int serve_command(const std::vector<std::string>& arguments);
 std::vector<cli_command> queue_commands();
+std::vector<cli_command> job_commands();
 std::vector<cli_command> queue_settings_commands();
 std::vector<cli_command> redrive_commands();
 std::vector<cli_command> subscription_commands();

@@ -1,10 +1,12 @@
 // What an operator asks about one queue and its messages, and changes nothing by it: `burrow queue messages`, `queue
 // why`, `queue takers`, `queue history`.
+#include "actors/text/json_document.hpp"
 #include "actors/text/timestamp.hpp"
 #include "cluster/base/time_format.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/commands/queue/search.hpp"
 #include "node/cli/names/names.hpp"
+#include "node/cli/output/job_output.hpp"
 
 #include <fmt/format.h>
 
@@ -31,14 +33,19 @@ std::string view_target(const cli_context& context, const std::string& view, htt
 
 void print_message_table(const cli_context& context, const cli_json& list) {
   const auto now = std::time(nullptr);
+  const bool has_progress =
+      std::any_of(list.begin(), list.end(), [](const cli_json& m) { return m.contains("progress_json"); });
+  std::vector<std::string> heads{"ID", "STATE", "AGE", "CLAIMS", "TYPE", "SIZE", "BODY"};
+  if (has_progress) heads.emplace_back("PROGRESS");
   std::vector<std::vector<std::string>> rows;
-  for (const auto& m : list)
+  for (const auto& m : list) {
     rows.push_back({one_line(text_of(m, "id"), 32), text_of(m, "state"),
                     human_time(static_cast<double>(std::max<std::time_t>(0, now - time_in(m, "created")))),
                     human_count(count_in(m, "claims")), one_line(text_of(m, "type"), 26),
                     human_size(count_in(m, "size")), one_line(text_of(m, "preview"), 30)});
-  if (!rows.empty())
-    fmt::print("{}", table_text({"ID", "STATE", "AGE", "CLAIMS", "TYPE", "SIZE", "BODY"}, rows, context.heads));
+    if (has_progress) rows.back().push_back(one_line(text_of(m, "progress_json"), 40));
+  }
+  if (!rows.empty()) fmt::print("{}", table_text(heads, rows, context.heads));
 }
 
 int messages(const cli_context& context) {
@@ -122,12 +129,29 @@ void print_location(const cli_context& context, const cli_json& page) {
     fmt::print("another copy is {} in {}\n", text_of(copy, "state"), location_of(copy));
 }
 
+/// The exit code says that the message is gone, as it does for a queue that keeps no endings.
+int print_ending(const cli_context& context, const http_reply& reply) {
+  const auto problem = parse_json(reply.body);
+  if (!problem.contains("ending")) throw failure_of(reply);
+  if (!print_json_list(context, cli_json{{"ending", problem.at("ending")}})) print_job(problem.at("ending"));
+  return exit_not_found;
+}
+
 int why(const cli_context& context) {
-  const auto page = cli_client(context).get(view_target(context, "why", {{"id", context.words[1]}}), "reasons");
+  const auto reply =
+      cli_client(context).send("GET", view_target(context, "why", {{"id", context.words[1]}}), {.expected = {404}});
+  if (reply.status == 404) return print_ending(context, reply);
+  const auto page = json_of(reply, "reasons");
   if (print_json_list(context, page)) return exit_done;
+  if (page.contains("ending")) {
+    print_job(page.at("ending"));
+    fmt::print("\n");
+    if (text_of(page.at("ending"), "state") != "dead") fmt::print("another message had this id:\n");
+  }
   print_location(context, page);
   for (const auto& r : page.at("reasons")) fmt::print("{}\n", reason_text(r, page));
   if (page.at("reasons").empty()) fmt::print("nothing blocks it: the next worker will receive it\n");
+  if (page.contains("progress_json")) fmt::print("progress: {}\n", text_of(page, "progress_json"));
   if (page.contains("last_error")) {
     const auto& failure = page.at("last_error");
     fmt::print("last error, at {}: {}\n", clock_text(failure, "at"), one_line(text_of(failure, "text"), 1024));
@@ -216,7 +240,8 @@ std::vector<cli_command> inspect_commands() {
        messages_flags, arg::list(arg::queue), messages},
       {"queue why", "burrow queue why ACCOUNT/QUEUE ID",
        "Find a message, and explain why it is not being delivered. ID may be an SQS or SNS MessageId. The command "
-       "follows dead-letter rules and subscriptions.",
+       "follows dead-letter rules and subscriptions. If the message is gone, it exits with 3, and shows the job's "
+       "ending if that was kept.",
        "  burrow queue why demo/jobs first\n", no_flags, arg::list(arg::queue, arg::text("ID")), why},
       {"queue takers", "burrow queue takers ACCOUNT/QUEUE",
        "Show a queue's consumers, their addresses, and their claims with expiry times.",

@@ -138,30 +138,13 @@ http_reply send_put(const cli_context& context, cli_client& client, const std::s
 }
 
 int put(const cli_context& context) {
-  const auto path = context.target.path();
-  http_client::fields fields;
-  retry_fields(context, fields);
-  const auto attributes = put_attributes(context);
-  const auto body = read_body(context);
+  const put_request request(context);
   cli_client client(context);
-  const auto reply = send_put(context, client, path, body, attributes, std::move(fields));
-  std::string shown = context.option("id");
-  int status = reply.status;
-  if (shown.empty() && status != 204) {
-    const auto parsed = json_of(reply, parse_json(reply.body).contains("results") ? "results" : "id");
-    const auto& one = parsed.contains("results") ? parsed.at("results").at(0) : parsed;
-    status = one.value("status", 201);
-    if (status >= 400) throw cli_failure(exit_failed, one.dump());
-    shown = one.value("id", "");
-  }
+  const auto result = request.send(client);
   warn_of_twin_queue(context, client);
-  const bool duplicate = status == 208 || !reply.field("burrow-duplicate").empty();
-  cli_json result{{"id", shown}, {"created", status == 201}};
-  if (duplicate) result["duplicate"] = true;
-  if (!reply.field("idempotency-replayed").empty()) result["replayed"] = true;
   if (print_json_list(context, result)) return exit_done;
-  if (!shown.empty()) fmt::print("{}\n", shown);
-  if (duplicate && !context.quiet) fmt::print(stderr, "duplicate: the message was already stored\n");
+  if (const auto id = text_of(result, "id"); !id.empty()) fmt::print("{}\n", id);
+  if (result.contains("duplicate") && !context.quiet) fmt::print(stderr, "duplicate: the message was already stored\n");
   return exit_done;
 }
 
@@ -339,11 +322,12 @@ constexpr cli_flag put_flags[] = {
     {"producer", "P", "Producer name for deduplication; requires --sequence. Default: none."},
     {"sequence", "N", "The producer's sequence number for this message. Required with --producer."},
 };
-constexpr cli_flag take_flags[] = {{"limit", "N", "Maximum number of messages, 1 to 100. Default: 1."},
-                                   {"hide", "S", "Duration of the claim, such as 90, 15m or 2h. Default: 60."},
-                                   {"wait", "S", "Seconds to wait for a message, 0 to 120. Default: 0."},
-                                   {"ack", "", "Delete the messages after printing them."},
-                                   body_only};
+constexpr cli_flag take_flags[] = {
+    {"limit", "N", "Maximum number of messages, 1 to 100. Default: 1."},
+    {"hide", "S", "Duration of the claim, such as 90, 15m or 2h. Default: 60."},
+    {"wait", "S", "Seconds to wait for a message, 0 to 120. Default: 0."},
+    {"ack", "", "Acknowledge the messages after printing them, which deletes them as done."},
+    body_only};
 constexpr cli_flag settle_flags[] = {
     {"receipt", "R", "The receipt that the claim returned. Required."},
     {"after", "S", "Delay of retry or release, such as 90 or 15m. Default: the queue's back-off, or 0 for release."},
@@ -362,6 +346,33 @@ constexpr cli_flag purge_flags[] = {
 
 } // namespace
 
+std::span<const cli_flag> put_request::flags() { return put_flags; }
+
+put_request::put_request(const cli_context& context)
+    : context_(context) {
+  retry_fields(context, retry_headers_);
+  attributes_ = put_attributes(context);
+  body_ = read_body(context);
+}
+
+cli_json put_request::send(cli_client& client) const {
+  const auto reply = send_put(context_, client, context_.target.path(), body_, attributes_, retry_headers_);
+  std::string shown = context_.option("id");
+  int status = reply.status;
+  if (shown.empty() && status != 204) {
+    const auto parsed = json_of(reply, parse_json(reply.body).contains("results") ? "results" : "id");
+    const auto& one = parsed.contains("results") ? parsed.at("results").at(0) : parsed;
+    status = one.value("status", 201);
+    if (status >= 400) throw cli_failure(exit_failed, one.dump());
+    shown = one.value("id", "");
+  }
+  const bool duplicate = status == 208 || !reply.field("burrow-duplicate").empty();
+  cli_json result{{"id", shown}, {"created", status == 201}};
+  if (duplicate) result["duplicate"] = true;
+  if (!reply.field("idempotency-replayed").empty()) result["replayed"] = true;
+  return result;
+}
+
 outgoing_message message_in_arguments(const cli_context& context) {
   outgoing_message outgoing;
   retry_fields(context, outgoing.headers);
@@ -375,10 +386,8 @@ outgoing_message message_in_arguments(const cli_context& context) {
 std::vector<cli_command> queue_commands() {
   return {
       {"queue put",
-       "burrow queue put ACCOUNT/QUEUE [BODY | -] [--file F] [--id ID] [--ttl S]\n"
-       "       [--hide S | --at TIME] [--type T] [--group NAME] [--priority N] [--meta NAME=VALUE]...\n"
-       "       [--persistent BOOL] [--traceparent T [--tracestate T]] [--if-claimed MODE | --if-absent]\n"
-       "       [--idempotency-key K] [--producer P --sequence N]",
+       "burrow queue put ACCOUNT/QUEUE [BODY | -] [--file F] [--id ID] [--ttl S]\n" +
+           std::string(put_request::usage_lines),
        "Send one message and print its id. Without BODY or --file, the body is read from standard input. With "
        "--idempotency-key, or --producer and --sequence, a retry stores the message only once.",
        "  burrow queue put demo/jobs 'first message'\n"

@@ -1,5 +1,6 @@
 #include "node/cli/commands/queue/summary.hpp"
 
+#include "cluster/queue/types/settings.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/commands/queue/failures.hpp"
 #include "node/cli/output/subscription_output.hpp"
@@ -40,7 +41,7 @@ std::string state_summary(const cli_json& stats, const cli_json& rules) {
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
-summary_lines backlog_summary(const cli_json& stats) {
+summary_lines backlog_summary(const cli_json& stats, const cli_json& rules) {
   const auto count = [&](const char* key) { return human_count(count_in(stats, key)); };
   summary_lines lines{fmt::format("{} visible, {} claimed, {} delayed; {}", count("visible"), count("claimed"),
                                   count("delayed"), human_size(count_in(stats, "bytes")))};
@@ -48,7 +49,8 @@ summary_lines backlog_summary(const cli_json& stats) {
     lines.push_back("the oldest visible message has waited " + duration_in(stats, "oldest_visible_age"));
   if (count_in(stats, "oldest_ttl") > 0)
     lines.push_back("the oldest message expires in " + duration_in(stats, "oldest_ttl"));
-  const bool groups_wait = stats.contains("held_groups") || stats.contains("limited_groups");
+  const bool groups_wait =
+      stats.contains("held_groups") || stats.contains("limited_groups") || count_in(rules, "group_rate") > 0;
   if (count_in(stats, "blocked") > 0)
     lines.push_back(count("blocked") +
                     (groups_wait ? " blocked by their group" : " blocked by earlier messages of their group"));
@@ -111,6 +113,19 @@ summary_lines rule_summary(const optional_read& stored) {
     lines.push_back(fmt::format("dead letters go to {} after {}{}", text_of(rule, "queue"),
                                 human_count(count_in(rule, "max_claims"), "claim"),
                                 rule.value("expired", false) ? ", or when they expire" : ""));
+  return lines;
+}
+
+/// Empty if the queue keeps no endings. `rules` is empty for a key that cannot read them.
+summary_lines ending_summary(const cli_json& stats, const cli_json& rules) {
+  const auto kept = stats.find("finished");
+  if (kept == stats.end()) return {};
+  summary_lines lines{fmt::format("{} kept, {}; they reach back to {}", human_count(count_in(*kept, "count"), "ending"),
+                                  human_size(count_in(*kept, "bytes")), text_of(*kept, "kept_since"))};
+  if (count_in(rules, "keep_finished") == 0) return lines;
+  const auto bytes_max = rules.value("keep_finished_bytes", queue::keep_finished_bytes_default);
+  lines.push_back("each is kept for " + duration_in(rules, "keep_finished"));
+  if (bytes_max > 0) lines.back() += fmt::format("; above {}, the oldest are removed", human_size(bytes_max));
   return lines;
 }
 
@@ -219,7 +234,8 @@ int print_queue_summary(const cli_context& context, cli_client& client, const na
     print_summary_group("totals", {fmt::format("{} published; copies: {} filtered out, {} dropped", total("published"),
                                                total("filtered"), total("dropped"))});
   } else {
-    print_summary_group("backlog", backlog_summary(stats));
+    print_summary_group("backlog", backlog_summary(stats, rules));
+    print_summary_group("finished", ending_summary(stats, rules));
   }
   print_summary_group("rates", {rates.empty() ? std::string("no activity in the last minute") : rates});
   print_summary_group("rules", rule_lines);

@@ -1,0 +1,44 @@
+#include "node/cli/output/job_output.hpp"
+
+#include "node/base/text.hpp"
+
+namespace burrow {
+
+std::string job_state_text(const cli_json& job) {
+  auto text = text_of(job, "state");
+  if (job.contains("due")) text += " until " + text_of(job, "due");
+  if (const auto letter = job.value("dead_letter", cli_json()); letter.is_object())
+    text += fmt::format(" ({}), sent to {}", text_of(letter, "reason"), text_of(letter, "queue"));
+  return text;
+}
+
+std::string job_error_text(const cli_json& job) {
+  const auto failure = job.value("last_error", cli_json());
+  return failure.is_object() ? one_line(text_of(failure, "text"), 1024) : "";
+}
+
+std::string omitted_result_text(const cli_json& job) {
+  if (!job.contains("result_omitted")) return {};
+  const auto reason = text_of(job, "result_omitted");
+  if (reason == "too_large") return "not stored, because it was too large";
+  if (reason == "invalid") return "not stored, because it was not valid JSON";
+  if (reason == "quota") return "not stored, because the account was over its quota";
+  if (reason == "low_disk") return "not stored, because a disk was nearly full";
+  return fmt::format("not stored ({})", reason);
+}
+
+void print_job(const cli_json& job) {
+  const auto print_fact = [](std::string_view label, const std::string& text) {
+    if (!text.empty()) fmt::print("{:12}{}\n", label, text);
+  };
+  print_fact("state", job_state_text(job));
+  print_fact("attempts", number_of(job, "attempts"));
+  print_fact("created", text_of(job, "created"));
+  if (!job.at("ended").is_null()) print_fact("ended", text_of(job, "ended"));
+  print_fact("progress", job.value("progress_json", ""));
+  print_fact("last error", job_error_text(job));
+  print_fact("result", job.value("result_json", omitted_result_text(job)));
+  if (job.value("content_hidden", false)) print_fact("hidden", "progress, last error and result (dashboard.bodies)");
+}
+
+} // namespace burrow
