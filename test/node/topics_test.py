@@ -146,13 +146,18 @@ def transfers(node, scratch):
     check('messages cannot be restored into a topic', refused.returncode == 1 and 'a topic' in refused.stderr, refused)
     check('and the origins', [one['topic']['id'] for one in messages(node, 'copy/dead')] == [one['id'] for one in origins])
 
-    run(node, 'apply', '-f', '-', '--yes', stdin=run(node, 'export'))  # registers the missing targets
     exported = run(node, 'export')
+    run(node, 'apply', '-f', '-', '--yes', stdin=exported)
+    check('an export does not bring back deleted targets', run(node, 'export') == exported)
     call(node, 'DELETE', 'shop/events/~settings?purge=true')
     run(node, 'apply', '-f', '-', '--yes', stdin=exported)
     check('export and apply keep filters and SNS subscriptions', filters(node, 'shop/events') == before, exported)
-    check('and then change nothing', run(node, 'export') == exported)
-    plain = json.loads(exported)
+    plain = json.loads(run(node, 'export'))
+    added = [one for one in plain['queues'] if one not in json.loads(exported)['queues']]
+    missing = [f'shop/{name}' for name in ('gone0', 'gone1', 'gone2', 'gone3', 'kept1', 'kept2', 'kept3')]
+    check('new subscriptions create their missing targets', [one['queue'] for one in added] == missing, added)
+    others = plain | {'queues': [one for one in plain['queues'] if one not in added]}
+    check('and nothing else changes', others == json.loads(exported), others)
     plain['queues'] = [one for one in plain['queues'] if one['queue'] != 'shop/events']
     refused = cli(node, 'apply', '-f', '-', '--yes', '--prune', stdin=json.dumps(plain))
     check('apply refuses filters without a topic', refused.returncode == 2 and 'remain a topic' in refused.stderr, refused)
