@@ -36,8 +36,10 @@ report_files::report_files(guarded_job& guarded, bool is_kept, const progress_si
     : guarded_(guarded)
     , is_kept_(is_kept)
     , on_progress_(on_progress) {
-  // /dev/shm is writable even in a container with a read-only root.
-  for (const char* const parent : std::array<const char*, 3>{std::getenv("TMPDIR"), "/tmp", "/dev/shm"}) {
+  // /dev/shm is ten times as fast as a disk, but systemd removes a user's files from it at logout.
+  std::array<const char*, 3> parents{std::getenv("TMPDIR"), "/tmp", "/dev/shm"};
+  if (!is_kept) std::swap(parents[1], parents[2]);
+  for (const char* const parent : parents) {
     if (parent == nullptr || *parent != '/') continue;
     if (const auto directory = guarded_.create_directory(parent)) {
       result_path_ = *directory + "/result.json";

@@ -362,7 +362,7 @@ class Consumer {
  * @param {number} now
  */
 function settlement(claims, now) {
-  const messages = claims.map((claim) => ({ ...claim.entry, ...claim.outcome }));
+  const messages = claims.map(({ entry, outcome }) => ({ id: entry.id, receipt: entry.receipt, ...outcome }));
   return new Exchange('/~settle', { messages }, claims, now);
 }
 
