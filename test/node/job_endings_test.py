@@ -69,7 +69,7 @@ def changes_end_a_wait(node):
                'deletion': (404, [('DELETE', '/~settings?purge=true', None)]),
                'off': ('claimed', [('PATCH', '/~settings', {'keep_finished': 0})]),
                'growth': ('deleted', [('PATCH', '/~settings', {'partitions': 4}), ('DELETE', '/job-0', None)]),
-               'replacement': ('done', [('PUT', '/job-0', 'new'), ('DELETE', '?limit=1', None)])}
+               'replacement': ('done', [('PUT', '/job-0', 'new'), ('DELETE', '?limit=1&detail=all', None)])}
     for name, (expected, requests) in changes.items():
         start_jobs(client, f'shop/{name}', 1)
         with job_waiters(node, [node], f'shop/{name}', ['job-0']) as connections:

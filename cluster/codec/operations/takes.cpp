@@ -71,7 +71,7 @@ queue::look_answer read(const proto::look_answer& in) {
 
 void write(proto::command& out, const queue::take& in) {
   const auto& [action, limit, bytes_max, ttl, hide, match_hidden, order, from, below, only, idempotency_key,
-               request_hash, fallback, bounds, step, attempt, named, grace, batching, outlives_ttl] = in;
+               request_hash, fallback, bounds, step, attempt, named, grace, batching, outlives_ttl, returns_nothing] = in;
   auto& encoded = *out.mutable_take();
   encoded.set_action(static_cast<std::uint32_t>(action));
   encoded.set_limit(limit);
@@ -92,6 +92,7 @@ void write(proto::command& out, const queue::take& in) {
   encoded.set_named(named);
   encoded.set_batching(static_cast<std::uint32_t>(batching));
   encoded.set_outlives_ttl(outlives_ttl);
+  encoded.set_returns_nothing(returns_nothing);
   encoded.set_grace_ms(ms(grace));
 }
 
@@ -116,6 +117,7 @@ queue::take read(reader& r, const proto::take& in) {
   out.named = in.named();
   out.batching = r.one_of(in.batching(), queue::group_batching::by_group);
   out.outlives_ttl = in.outlives_ttl();
+  out.returns_nothing = in.returns_nothing();
   out.grace = r.time(in.grace_ms());
   return out;
 }

@@ -156,6 +156,8 @@ struct take {
   duration grace{0}; ///< if named: a message that would expire during the claim expires this long after it
   group_batching batching = group_batching::by_place; ///< from version_job_progress, as the next
   bool outlives_ttl = false;                          ///< sets message::outlives_ttl
+  /// A removal whose client receives no messages, so their jobs are deleted and not done (version_0_6).
+  bool returns_nothing = false;
   bool operator==(const take&) const = default;
 };
 

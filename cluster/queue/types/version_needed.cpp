@@ -102,6 +102,7 @@ std::uint16_t version_of(const configure& command) {
   return std::max(version_needed(command.to), version_if(has_layout, version_partitions));
 }
 std::uint16_t version_of(const take& command) {
+  if (command.returns_nothing) return version_0_6;
   if (command.batching != group_batching::by_place || command.outlives_ttl) return version_job_progress;
   const bool names = command.named || command.grace != duration{0};
   return std::max({version_if(command.attempt, version_groups), version_if(names, version_named_claims),

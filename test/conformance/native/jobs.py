@@ -55,6 +55,16 @@ def setting_off(t):
     that('finished' not in t.get(t.q + '/~stats').json(), 'the statistics have endings')
 
 
+@check('a deletion that returns no messages finishes no job')
+def deletions(t):
+    keep(t)
+    t.put_all('ab')
+    t.put(t.q + '/c', headers={'Burrow-Meta-Customer': 'ann'})
+    for query, name in (('?match_meta=customer:ann', 'c'), ('?limit=1', 'a'), ('', 'b')):
+        want(t.delete(t.q + query), 204)
+        eq(job(t, name)['state'], 'deleted')
+
+
 @check('each way to end has its state')
 def endings(t):
     keep(t, dead_letter={'queue': 'dead', 'max_claims': 3})
@@ -63,8 +73,8 @@ def endings(t):
     settle(t, a, result={'url': '/17.csv'})
     t.post(t.q + '/~ack', {'messages': [entry(b)]})
     settle(t, c, 'reject', error='no')
-    for path in ('/d', '?limit=1', '?limit=1&match_hidden=true'):
-        want(t.delete(t.q + path), 204)
+    for path in ('/d?', '?limit=1&', '?limit=1&match_hidden=true&'):
+        want(t.delete(f'{t.q}{path}detail=all'), 200)
     keep(t, max_messages=1, overflow='drop_oldest')
     t.put(t.q + '/g')
     t.put(t.q + '/h?ttl=1')

@@ -63,8 +63,9 @@ struct taking {
   }
   void act(held& h) {
     if (what.action == take_action::remove) {
+      const bool is_done = !what.match_hidden && !what.returns_nothing;
       if (!what.match_hidden) note_finished(q);
-      remove_message(w, q, h, what.match_hidden ? removal_reason::deleted : removal_reason::done);
+      remove_message(w, q, h, is_done ? removal_reason::done : removal_reason::deleted);
     } else if (claims) {
       if (claim.value == 0) claim = {w.number()};
       if (what.ttl) set_own_ttl(w, q, h, *what.ttl);
