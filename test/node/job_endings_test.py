@@ -150,6 +150,10 @@ def keys_limit_lookups(node):
         checks.equal(f'{name} cannot look up jobs',
                      [client.call('GET', f'/v1.0/shop/{queue}/~jobs{rest}').status for rest in ('/job-0', '?id=job-0')], [403, 403])
     cli(node, 'tenant', 'set', 'shop', '--stored-bytes', '10000').check_returncode()
+    responses = [owner.call('PATCH', '/v1.0/shop/small/~settings', settings)
+                 for settings in ({'keep_finished': 60}, {'keep_finished_bytes': 0}, {'keep_finished_bytes': 5000})]
+    checks.equal("a limit of endings that is too high for the tenant's quota warns",
+                 ['endings-fill-quota' in one.headers.get('burrow-warning', '') for one in responses], [True, True, False])
     for job, action in zip(others, ('~settle', '~settle?take=true&hide=60')):
         call(worker, 'POST', f'shop/mail/{action}', {'messages': [{**job, 'outcome': 'done', 'result': 'x' * 20000}]})
         ending = call(worker, 'GET', f'shop/mail/~jobs/{job["id"]}')

@@ -30,6 +30,7 @@ enum class warning_code : std::uint8_t {
   not_published,
   result_omitted,
   progress_ignored,
+  endings_fill_quota,
 };
 /// In the order of warning_code. Clients may depend on them.
 inline constexpr auto warning_code_names = std::to_array<std::string_view>({
@@ -47,6 +48,7 @@ inline constexpr auto warning_code_names = std::to_array<std::string_view>({
     "not-published",
     "result-omitted",
     "progress-ignored",
+    "endings-fill-quota",
 });
 
 struct warning {

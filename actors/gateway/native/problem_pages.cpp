@@ -100,8 +100,9 @@ constexpr std::array pages = {
     problem_page{"The account has exceeded its rate limit.", wait_and_repeat},
     problem_page{"The account has too many open long polls (`wait`) or streams.", wait_and_repeat},
     problem_page{"The queue has reached its limit of idempotency keys or producers.", wait_and_repeat},
-    problem_page{"The account has reached its limit of queues or stored bytes.",
-                 "Do not retry until you have deleted messages or queues, or the quota has been raised."},
+    problem_page{
+        "The account has reached its limit of queues or stored bytes, which include finished jobs that queues keep.",
+        "Do not retry until you have deleted messages or queues, or the quota has been raised."},
     problem_page{"The queue has reached its limit of messages or bytes.",
                  "Back off, then retry the request. Space is freed as consumers delete messages."},
     problem_page{"The service encountered a bug. The request alone did not cause it.",

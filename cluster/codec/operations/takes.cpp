@@ -71,7 +71,8 @@ queue::look_answer read(const proto::look_answer& in) {
 
 void write(proto::command& out, const queue::take& in) {
   const auto& [action, limit, bytes_max, ttl, hide, match_hidden, order, from, below, only, idempotency_key,
-               request_hash, fallback, bounds, step, attempt, named, grace, batching, outlives_ttl, returns_nothing] = in;
+               request_hash, fallback, bounds, step, attempt, named, grace, batching, outlives_ttl, returns_nothing] =
+      in;
   auto& encoded = *out.mutable_take();
   encoded.set_action(static_cast<std::uint32_t>(action));
   encoded.set_limit(limit);

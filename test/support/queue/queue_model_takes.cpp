@@ -77,7 +77,8 @@ void queue_model::take_matches(turn& t, const queue::take& what, const take_repl
   const auto act = [&](entry& e) {
     if (claims) return grant(t, e, what, claim), false;
     if (what.action == take_action::remove)
-      endings[t.ref].end(e.m, what.match_hidden || what.returns_nothing ? job_state::deleted : job_state::done, t.now());
+      endings[t.ref].end(e.m, what.match_hidden || what.returns_nothing ? job_state::deleted : job_state::done,
+                         t.now());
     return what.action == take_action::remove || change(t, e, what.ttl, what.hide);
   };
   std::uint64_t bytes = 0;

@@ -201,7 +201,8 @@ step take_page(const request& r, queue::take_action action) {
   if (query.lifo) take.order = *query.lifo ? queue::take_order::lifo : queue::take_order::fifo;
   if (r.shows_bodies()) take.bytes_max = limits::list_bytes_max;
   take.match_hidden = query.match_hidden;
-  take.returns_nothing = action == queue::take_action::remove && !shows_items && r.with.runs_version(queue::version_0_6);
+  take.returns_nothing =
+      action == queue::take_action::remove && !shows_items && r.with.runs_version(queue::version_0_6);
   take.fallback = r.with.options.defaults;
   if (is_claim) {
     if (auto invalid = read_key(r.http, hash_of(r.http.body), take)) return *invalid;

@@ -156,6 +156,18 @@ void warn_of_idle_settings(http_response& response, const queue::configure& chan
              std::to_string(delay_max) + " s; raise it too.");
 }
 
+/// The default limit of endings suits the default quota, but an account can have a smaller one.
+void warn_of_large_endings(http_response& response, const queue::configure& change, const queue::queue_rules& rules) {
+  const auto settings = bit_of(queue::setting::keep_finished) | bit_of(queue::setting::keep_finished_bytes);
+  const std::uint64_t quota = change.fallback.tenant_bytes_max;
+  if ((change.to.named & settings) == 0 || !rules.keeps_endings() || quota == 0) return;
+  const std::uint64_t limit = rules.keep_finished_bytes.value_or(queue::keep_finished_bytes_default);
+  if (limit > 0 && limit <= quota / 2) return;
+  add_warning(response, warning_code::endings_fill_quota,
+              "Finished jobs can take most of the account's quota of " + std::to_string(quota) +
+                  " bytes, and so block inserts. Set keep_finished_bytes to a small part of it.");
+}
+
 /// A command with the request's If-Match and `If-None-Match: *`.
 queue::configure settings_command(const request& r, queue::configure_action action) {
   queue::configure change;
@@ -227,6 +239,7 @@ step respond_to_settings(const request& r, const queue::configure& change, const
   warn_of_held_pauses(response, change, reply.value);
   if (reply.extends_ttls) response.fields.emplace_back("Burrow-Ttl-Extended", "true");
   warn_of_idle_settings(response, change, reply.value.rules);
+  warn_of_large_endings(response, change, reply.value.rules);
   if (change.action != queue::configure_action::forget) {
     response.status = change.action == queue::configure_action::replace && reply.created ? 201 : 200;
     add_settings(response, r, reply.value, reply.revision);
@@ -252,11 +265,14 @@ step replace_registration(const request& r, queue::configure change, std::uint64
 }
 
 step submit_settings(const request& r, const queue::configure& change) {
-  const auto respond = [&r, change](const queue::settings_reply& reply) {
-    if (has_met_registration(change, reply)) return replace_registration(r, change, reply.revision);
-    return respond_to_settings(r, change, reply);
+  const auto command = make_operation(r.queue, change);
+  const auto respond = [&r, change, command](const queue::settings_reply& reply) {
+    auto submitted = change;
+    submitted.fallback = std::get<queue::configure>(command->what).fallback; // now with the account's own quota
+    if (has_met_registration(submitted, reply)) return replace_registration(r, submitted, reply.revision);
+    return respond_to_settings(r, submitted, reply);
   };
-  step next = perform<queue::settings_reply>(r.queue, change, respond);
+  step next = perform<queue::settings_reply>(command, respond);
   next.options.unless = excluded_settings(r);
   return next;
 }
