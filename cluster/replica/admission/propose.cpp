@@ -47,6 +47,12 @@ bool is_tenant_restore(const queue::action& command) {
   return arrival != nullptr && arrival->from.value == 0;
 }
 
+/// A gateway can learn of a finalized upgrade before the leader. Its deletion need not wait, since no ending is kept
+/// yet.
+void clear_ending_of_take(queue::action& command) {
+  if (auto* const take = std::get_if<queue::take>(&command)) take->returns_nothing = false;
+}
+
 /// The jobs still end, which frees their space.
 void omit_results_for_low_disk(queue::settle& command) {
   for (auto& report : command.targets) {
@@ -92,6 +98,8 @@ void replica::impl::propose(proposal what) {
   if (auto* const outcomes = std::get_if<queue::settle>(&what.what.what);
       outcomes != nullptr && outcomes->has_results() && (disk_is_low || reports.most_are_low()))
     omit_results_for_low_disk(*outcomes);
+  if (version.in_force != 0 && version.in_force < queue::version_0_6 && version.known < queue::version_0_6)
+    clear_ending_of_take(what.what.what);
   if (auto fine = check(what); !fine) return refuse(fine.error());
   if (const auto needed = queue::version_needed(what.what);
       needed > queue::version_first && version.in_force < needed) {

@@ -138,3 +138,18 @@ TEST_CASE("a command that 0.1.0 also serves is logged without the fields of vers
   for (std::uint64_t one = 1; one <= 3; ++one) g.subject(one).know_version(queue::version_supported);
   CHECK(std::get<queue::purge_reply>(run(careful).value()).count == 0);
 }
+
+TEST_CASE("a deletion of version 9 works while its leader still knows only version 8") {
+  replica_group group(3, 3);
+  for (std::uint64_t node = 1; node <= 3; ++node) group.subject(node).know_version(queue::version_0_5);
+  REQUIRE(group.put("one", "body") != nullptr);
+  queue::take deletion;
+  deletion.action = queue::take_action::remove;
+  deletion.returns_nothing = true;
+  const auto leader = group.leader();
+  const auto from = group.propose(leader, {{"acme", "jobs"}, {}, deletion});
+  expect_all(group, queue::version_0_5);
+  const auto& outcome = group.at(leader).replies.at(from).outcome;
+  REQUIRE(outcome.ok());
+  CHECK(std::get<queue::take_reply>(outcome.value()).count == 1);
+}
