@@ -37,9 +37,9 @@ void write_job_error(json_writer& json, const std::optional<queue::job_error>& f
 std::string unknown_job_detail(const queue::jobs_answer& found) {
   if (found.keep_finished_s == 0)
     return "The queue holds no job with this id. It does not remember jobs that have ended, because keep_finished is "
-           "off.";
-  return "The queue holds no job with this id, and none has ended since " + format_time(found.kept_since) +
-         ". Earlier endings and purged jobs are not kept.";
+           "off or the queue does not exist.";
+  return "The queue holds no job with this id, and no job with this id has ended since " +
+         format_time(found.kept_since) + ". Earlier endings and purged jobs are not kept.";
 }
 
 } // namespace burrow

@@ -96,7 +96,8 @@ health_text explain_full(const surveyed_queue& queue) {
     return {"full",
             fmt::format("Inserts were refused in the last minute by the account's limit of stored bytes{}.",
                         queue.messages() > 0 || queue.summary().has_settings ? "" : " or of queues"),
-            "Remove messages from the account's queues, or ask an operator to raise the limit."};
+            "Remove messages from the account's queues, lower keep_finished_bytes where they keep finished jobs, or "
+            "ask an operator to raise the limit."};
   if (has_reached(queue::room_limit::deduplication))
     return {"full",
             "Inserts were refused in the last minute by the limit of idempotency keys, deduplication ids or producers.",
