@@ -35,7 +35,7 @@ def several_killers(world: World) -> bool:
 
 
 def scattered_killers(world: World) -> bool:
-    """jobs that kill their worker within hide take no other job with them, whatever their number and places"""
+    """jobs that kill their worker while young take no other job with them, whatever their number and places"""
     chance = world.chance
     queue = Queue(world, chance.choice((3, 5)))
     fuse = chance.choice(((0, 0), (0.001, 0.02), (0.3, 3), (0.3, 3)))

@@ -120,20 +120,17 @@ def killer_behind_last_attempt(case: Case) -> None:
 
 
 def last_attempt_beside_young_job(case: Case) -> None:
+    """The other job is young for four seconds, however long `hide` is."""
     case.keep_dead_letters(3)
-    show_suspect = prepare_suspects(case, [case.entry('suspect')])
+    show_suspect = prepare_suspects(case, [case.entry('suspect', 'hold')])
     case.send('young', 'hold')
+    sent_at = time.monotonic()
     case.start(concurrency=8, hide=600)
     case.wait_for('start')
     show_suspect()
-
-    def is_released() -> bool:
-        suspect = case.messages().get('suspect', {})
-        return suspect.get('claims') == 2 and suspect['claims_total'] == 4
-
-    case.check('the last attempt of a suspect is not held beside a young job', eventually(is_released), case.messages())
-    case.proceed()
-    case.check('it runs afterwards', eventually(lambda: finished(case) == ['young', 'suspect']), finished(case))
+    case.check('the last attempt of a suspect does not wait for the end of a long job',
+               eventually(lambda: case.attempts() == [1, 3], 30), case.events('start'))
+    case.check('but it does not start while that job is young', time.monotonic() >= sent_at + 4)
 
 
 def jobs_behind_last_attempts(case: Case) -> None:

@@ -227,13 +227,12 @@ TEST_CASE_FIXTURE(driven_loop, "worker loop: the last attempt of a suspect waits
   const auto release = respond(poll, third_attempts(poll, {2}, 3), 1200).requests.at(0);
   CHECK(release.entries.at(0).result.kind == outcome::release);
   CHECK(respond(release, reply_to(release), 1300).requests.empty());
-  const auto extension = only_request(30'000);
-  CHECK(respond(extension, reply_to(extension), 30'001).requests.empty());
+  CHECK(at(5099).requests.empty());
   SUBCASE("the job ends") { loop.on_result(1, {}, now); }
   SUBCASE("the job becomes old") { now = loop.wake_at(); }
   const auto next = only_request(now.ms);
-  CHECK(respond(next, third_attempts(next, {2}, 3), 31'200).requests.empty());
-  CHECK(at(31'450).starts.size() == 1);
+  CHECK(respond(next, third_attempts(next, {2}, 3), 5200).requests.empty());
+  CHECK(at(5450).starts.size() == 1);
 }
 
 } // namespace burrow::work

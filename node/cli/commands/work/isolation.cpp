@@ -7,12 +7,18 @@ namespace {
 
 /// For the jobs that were lost together with a suspect to arrive and be declined.
 constexpr duration arrival_time{250};
+/// Of a job that has lost no worker; short, because a released suspect suspends every busy worker.
+constexpr duration young_time{4000};
 /// Priorities, groups and partitions can put other jobs ahead of a released suspect every time.
 constexpr std::size_t deferrals_max = 3;
 
 /// Whether it runs, or will start even if claims are suspended.
 bool is_active_job(const held_job& job) {
   return job.state == phase::running || (job.state == phase::waiting && job.risk.has_lost_worker);
+}
+
+instant young_until(const held_job& job, duration hide) {
+  return job.received + (job.risk.has_lost_worker ? hide : std::min(hide, young_time));
 }
 
 } // namespace
@@ -38,7 +44,7 @@ bool isolation::make_room_for_last_suspect(const held_job& suspect, instant now)
   for (const auto& [number, job] : jobs_) {
     if (!is_active_job(job) || !job.risk.conflicts_with(suspect.risk)) continue;
     has_conflict = true;
-    if (now < job.received + hide_) continue;
+    if (now < young_until(job, hide_)) continue;
     has_old_conflict = true;
     if (job.risk.is_last && !job.risk.is_suspect) expect_suspect(now);
   }
@@ -58,7 +64,7 @@ void isolation::on_job_ended(const held_job& job) {
 instant isolation::quiet_at() const {
   instant time;
   for (const auto& [number, job] : jobs_)
-    if (is_active_job(job)) time = std::max(time, job.received + hide_);
+    if (is_active_job(job)) time = std::max(time, young_until(job, hide_));
   return time;
 }
 

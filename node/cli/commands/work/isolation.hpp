@@ -1,6 +1,6 @@
 // Decides which jobs a worker keeps, and when they start (rule 8 of worker-rules.md).
 //
-// A suspect may be healthy, and any job that is younger than `hide` may still kill the worker. So when the last attempt
+// A suspect may be healthy, and any young (newly received) job may still kill the worker. So when the last attempt
 // of a suspect arrives, the worker suspends its claims until it has no young job. If it has one already, the suspect
 // waits in its queue, where a crash costs it nothing.
 #pragma once

@@ -4,7 +4,7 @@
 // started, so a job that cannot run here is released. If it has lost a worker, it is then first in line again: a delay
 // would clear its `expired_claims`.
 //
-// A suspect may be healthy, and any job that is younger than `hide` may still kill the worker. So when the last attempt
+// A suspect may be healthy, and any young (newly received) job may still kill the worker. So when the last attempt
 // of a suspect arrives, the worker suspends its claims until it has no young job. If it has one already, the suspect
 // waits in its queue, where a crash costs it nothing.
 'use strict';
@@ -17,6 +17,7 @@ const { RELEASE } = require('./claims.js');
 
 const PAUSE_TIME = 1; // for other workers to take the declined jobs
 const ARRIVAL_TIME = 0.25; // for the jobs that were lost together with a suspect to arrive and be declined
+const YOUNG_TIME = 4; // of a job that has lost no worker; short, because a released suspect suspends every busy worker
 const MAX_DEFERRALS = 3; // priorities, groups and partitions can put other jobs ahead of a released suspect every time
 
 /**
@@ -148,7 +149,7 @@ class Isolation {
    * @param {number} now
    */
   #isYoung(claim, now) {
-    return now < claim.receivedAt + this.#hide;
+    return now < claim.receivedAt + (claim.hasLostWorker ? this.#hide : Math.min(this.#hide, YOUNG_TIME));
   }
 
   /** The jobs that run, or that will start even if claims are suspended. */

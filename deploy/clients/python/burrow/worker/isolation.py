@@ -4,7 +4,7 @@ This is rule 8 of worker-rules.md. A job loses an attempt if its worker dies whi
 started, so a job that cannot run here is released. If it has lost a worker, it is then first in line again: a delay
 would clear its `expired_claims`.
 
-A suspect may be healthy, and any job that is younger than `hide` may still kill the worker. So when the last attempt of
+A suspect may be healthy, and any young (newly received) job may still kill the worker. So when the last attempt of
 a suspect arrives, the worker suspends its claims until it has no young job. If it has one already, the suspect waits in
 its queue, where a crash costs it nothing.
 """
@@ -21,6 +21,7 @@ from .claims import RELEASE, Claim, Claims
 
 PAUSE_TIME = 1  # for other workers to take the declined jobs
 ARRIVAL_TIME = 0.25  # for the jobs that were lost together with a suspect to arrive and be declined
+YOUNG_TIME = 4  # of a job that has lost no worker; short, because a released suspect suspends every busy worker
 MAX_DEFERRALS = 3  # priorities, groups and partitions can put other jobs ahead of a released suspect every time
 
 
@@ -109,7 +110,7 @@ class Isolation:
             declined.pause_ends = -math.inf
 
     def _is_young(self, claim: Claim, now: float) -> bool:
-        return now < claim.received_at + self._hide
+        return now < claim.received_at + (self._hide if claim.has_lost_worker else min(self._hide, YOUNG_TIME))
 
     def _active_jobs(self) -> set[Claim]:
         """The jobs that run, or that will start even if claims are suspended."""
