@@ -24,9 +24,11 @@ test('a job is sent and retried', async () => {
 }, 100000);
 '''
 TYPESCRIPT = '''
-import { Job, Queue, work } from 'burrow-queue';
+import { type Handler, Job, Queue, work } from 'burrow-queue';
 const queue = new Queue('http://127.0.0.1/v1.0/shop/mail');
 export const run = () => work([[queue, (job: Job) => job.isLastAttempt]], { jobTimeout: 5, signals: false });
+const handler: Handler = (job) => job.progress(job.lastProgress);
+export const withDouble = (double: Omit<Job, 'progress' | 'lastProgress'>) => handler(double);
 // @ts-expect-error
 export const wrong = () => queue.send('x', { delay: 'soon' });
 '''

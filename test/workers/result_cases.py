@@ -140,6 +140,10 @@ def job_lookups(case):
     case.check('status, statuses and result tell the endings apart', passes(case, 'lookups'))
 
 
+def own_members(case):
+    case.check('an application can have its own status, result and progress', passes(case, 'own_members'))
+
+
 def many_waiters(case, count=300):
     case.check(f'{count} calls of result block neither each other, nor sends, nor a worker', passes(case, 'waiters', str(count)))
 
@@ -210,4 +214,4 @@ def result_programs(case):
 
 SHARED = (results, results_not_kept, results_behind_proxy, progress_and_cancel, checkpoint)
 COMMAND = (report_files, url_results)
-CLIENTS = (job_lookups, many_waiters, failed_lookups)
+CLIENTS = (job_lookups, own_members, many_waiters, failed_lookups)

@@ -52,6 +52,19 @@ const scenarios = {
     await Promise.all([worker, ...stuck]);
   },
 
+  async own_members() {
+    const queue = Object.assign(connect(), { status: 'own', statuses: 'own', result: 'own' });
+    await queue.configure({ keep_finished: 600 });
+    const id = await queue.send('');
+    await queue.work((job) => {
+      const { progress } = job;
+      progress(1);
+      job.progress = 50;
+      return { ...job }.progress;
+    }, { exitWhenEmpty: true });
+    assert.equal(await connect().result(id, { timeout: 30 }), 50);
+  },
+
   async old_node() {
     const queue = connect({ deadline: 0 });
     await Promise.all([queue.status('job'), queue.statuses(['job']), queue.result('job')].map((call) => fails(burrow.BurrowError, /0\.6\.0/, call)));

@@ -64,6 +64,23 @@ async def waiters(count):
     await worker
 
 
+def own_members():
+    class Mail(burrow.Queue):
+        def __init__(self, *arguments, **options):
+            super().__init__(*arguments, **options)
+            self.status = self.statuses = self.result = self._results = self._batcher = 'own'
+
+    def handle(job):
+        job.progress = 50
+        return job.progress
+
+    queue = connect(Mail)
+    queue.configure(keep_finished=600)
+    name = queue.send('')
+    queue.work(handle, exit_when_empty=True)
+    assert burrow.Queue.result(queue, name, 30) == 50
+
+
 def old_node():
     queue = connect(deadline=0)
     for method, argument in ((queue.status, 'job'), (queue.statuses, ['job']), (queue.result, 'job')):

@@ -173,9 +173,12 @@ export class Job extends ReceivedMessage {
   /** `signal.aborted` becomes true when the handler should stop. Its result is then ignored. */
   signal: AbortSignal;
   /** What an earlier attempt has last reported, or null. */
-  lastProgress: any;
-  /** Reports up to 1 KiB of JSON, if the queue has `keep_finished`. It neither blocks nor throws. */
-  progress(value: unknown): void;
+  lastProgress?: any;
+  /**
+   * `progress(value)` reports up to 1 KiB of JSON, if the queue has `keep_finished`. It neither blocks nor throws.
+   * Every real job has it. Only the type `any` lets test doubles omit it, and handlers call it without a check.
+   */
+  progress?: any;
 }
 
 /** A failed request, with the fields of the node's problem document. */

@@ -70,9 +70,17 @@ class Job extends ReceivedMessage {
     this.#onProgress = onProgress;
   }
 
-  /** @param {unknown} value */
-  progress(value) {
-    this.#onProgress?.(value);
+  /**
+   * A method could not be destructured, and a function in a field could not be cloned for a worker thread.
+   * @returns {(value: unknown) => void}
+   */
+  get progress() {
+    return this.#onProgress ?? (() => {});
+  }
+
+  /** Handlers that were written before 0.6.0 may keep their own data under this name. */
+  set progress(value) {
+    Object.defineProperty(this, 'progress', { value, writable: true, enumerable: true, configurable: true });
   }
 }
 

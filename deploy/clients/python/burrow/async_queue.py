@@ -48,7 +48,7 @@ class AsyncQueue:
                  context: ssl.SSLContext | None = None, proxy: str | None = None) -> None:
         self._queue = Queue(url, key, key_file=key_file, deadline=deadline, ca_file=ca_file, context=context,
                             proxy=proxy)
-        self._executor = PerProcess(functools.partial(DaemonExecutor, MAX_CONCURRENT_CALLS))
+        self._call_executor = PerProcess(functools.partial(DaemonExecutor, MAX_CONCURRENT_CALLS))
         self._send_limits: PerProcess[SendLimits] = PerProcess(weakref.WeakValueDictionary)
 
     async def __aenter__(self: AnyQueue) -> AnyQueue:
@@ -66,7 +66,7 @@ class AsyncQueue:
                                            meta=meta, traceparent=traceparent, content_type=content_type))
         if can_share(idempotency_key, if_absent, if_claimed):
             async with self._send_limit():
-                return await self._queue._batcher.get().send_async(single_entry(message))
+                return await self._queue._send_batcher.get().send_async(single_entry(message))
         return await self._call(lambda: self._queue.send(message, if_absent=if_absent, if_claimed=if_claimed,
                                                          idempotency_key=idempotency_key))
 
@@ -84,7 +84,7 @@ class AsyncQueue:
 
     async def result(self, id: Name, timeout: Duration | None = None) -> Any:
         with contextlib.closing(Waiter(id, timeout)) as waiter:
-            self._queue._results.get().add(waiter)
+            self._queue._result_waiters.get().add(waiter)
             await asyncio.wait([asyncio.wrap_future(waiter.finished)], timeout=waiter.patience)
             return waiter.result()
 
@@ -126,7 +126,7 @@ class AsyncQueue:
         context = contextvars.copy_context()
         context.run(call_cancelled.set, cancelled)
         try:
-            return await asyncio.wrap_future(self._executor.get().submit(lambda: context.run(function)))
+            return await asyncio.wrap_future(self._call_executor.get().submit(lambda: context.run(function)))
         finally:
             cancelled.set()
 

@@ -49,8 +49,8 @@ class Queue:
         credentials = Credentials(key, key_file)
         self._transport = Transport(url, credentials, values.seconds(deadline, 'deadline'), ca_file, context,
                                     Proxy(proxy) if proxy else None)
-        self._batcher = PerProcess(functools.partial(Batcher, self._transport))
-        self._results = PerProcess(functools.partial(Results, self._transport))
+        self._send_batcher = PerProcess(functools.partial(Batcher, self._transport))
+        self._result_waiters = PerProcess(functools.partial(Results, self._transport))
 
     def __enter__(self: AnyQueue) -> AnyQueue:
         return self
@@ -76,7 +76,7 @@ class Queue:
         message = with_defaults(body, dict(id=id, delay=delay, at=at, ttl=ttl, group=group, priority=priority,
                                            meta=meta, traceparent=traceparent, content_type=content_type))
         if can_share(idempotency_key, if_absent, if_claimed):
-            return self._batcher.get().send(single_entry(message))
+            return self._send_batcher.get().send(single_entry(message))
         return Sender(self._transport, idempotency_key, if_claimed).send_one(message, if_absent)
 
     def send_many(self, messages: Iterable[Any], *, if_claimed: IfClaimed = 'replace',
@@ -107,7 +107,7 @@ class Queue:
     def result(self, id: Name, timeout: Duration | None = None) -> Any:
         """Waits for the job's end, and returns what its handler has returned. Otherwise it raises a `ResultError`."""
         with contextlib.closing(Waiter(id, timeout)) as waiter:
-            self._results.get().add(waiter)
+            self._result_waiters.get().add(waiter)
             concurrent.futures.wait([waiter.finished], waiter.patience)
             return waiter.result()
 
