@@ -61,13 +61,15 @@ def results_behind_proxy(case):
     case.configure(keep_finished=600)
     case.send_all([case.entry(name, 'result', json.dumps(text).encode()) for name in names])
     proxy = FaultyProxy(case, refuse_large)
-    case.start(urls=[proxy.url], concurrency=30)
-    case.wait_until_empty()
+    case.start(urls=[proxy.url], concurrency=30, exit_when_empty=True).exit_code()
     case.check('many large results pass a limit of 1 MiB', set(answers(case, names).values()) == {('done', 1, text)})
     limit = 10_000
-    case.send('last', 'result', json.dumps(text).encode())
-    case.wait_until_empty()
-    case.check('a lower limit costs only the result', answers(case, ['last']) == {'last': ('done', 1, 'too_large')})
+    mixed = {f'mixed-{index}': text if index % 4 == 1 else 'x' * 3000 for index in range(12)}
+    names += mixed
+    case.send_all([case.entry(name, 'result', json.dumps(value).encode()) for name, value in mixed.items()])
+    case.start(urls=[proxy.url], concurrency=30, exit_when_empty=True).exit_code()
+    case.check('a lower limit costs only the results that exceed it',
+               answers(case, mixed) == {name: ('done', 1, 'too_large' if value == text else value) for name, value in mixed.items()})
     proxy.close()
 
 

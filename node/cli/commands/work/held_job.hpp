@@ -26,6 +26,7 @@ struct held_job {
   job_result result;
   instant report_at; ///< not before, after a node has refused the outcome
   unsigned report_failures = 0;
+  bool ends_batch = false; ///< its outcome was in a request that was too large
 };
 using job_map = std::map<std::uint64_t, held_job>; ///< in the order of their claims
 

@@ -120,7 +120,7 @@ void worker_loop::on_failure(lane via, const response& reply, instant now) {
   const auto& status = reply.status;
   if (!state.open) return;
   if (via == lane::poll && grace_ends_) return state.open.reset();
-  if (status.code == 413 && omit_results(*state.open)) return state.open.reset();
+  if (status.code == 413 && shrink_report(*state.open)) return state.open.reset();
   auto code = fatal_code(status);
   if (status.code == 401 && has_succeeded_ && reply.is_key_replaceable) { // the new key may be late
     if (!unauthorized_since_) unauthorized_since_ = now;
@@ -148,16 +148,17 @@ void worker_loop::on_failure(lane via, const response& reply, instant now) {
   if (via == lane::extend) state.open.reset();
 }
 
-bool worker_loop::omit_results(const request& sent) {
-  bool had_results = false;
+bool worker_loop::shrink_report(const request& sent) {
+  if (std::ranges::all_of(sent.entries, [](const auto& each) { return each.result.value.json.empty(); })) return false;
   for (const auto& entry : sent.entries) {
     const auto job = jobs_.find(entry.job);
-    if (job == jobs_.end() || entry.result.value.json.empty()) continue;
+    if (job == jobs_.end()) continue;
+    job->second.ends_batch = true;
+    if (sent.entries.size() > 1) continue;
     job->second.result.value = {.omitted = omitted_too_large};
     add_note(job->second.result, "its result was left out, because the request was refused as too large");
-    had_results = true;
   }
-  return had_results;
+  return true;
 }
 
 void worker_loop::on_extended(const request& sent, const response& reply, instant now) {
@@ -467,7 +468,7 @@ void worker_loop::plan_settlement(instant now) {
     if (!job.progress.empty() && !await_time(job.confirmed + options_.hide, now)) continue;
     next.entries.push_back({number, job.message->id, job.message->receipt, job.result});
     results_bytes += job.result.value.json.size();
-    if (next.entries.size() == entries_max || results_bytes >= settled_results_bytes_max) break;
+    if (job.ends_batch || next.entries.size() == entries_max || results_bytes >= settled_results_bytes_max) break;
   }
   // Outcomes that cannot be reported must not pile up.
   const bool may_claim = !is_polling && jobs_.size() - unfinished() <= entries_max && claimable() > 0;

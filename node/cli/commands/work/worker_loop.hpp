@@ -91,8 +91,8 @@ class worker_loop {
   void warn(const std::string& text);
 
   void on_failure(lane via, const response& reply, instant now);
-  /// For a request that was too large. Returns whether it had results.
-  bool omit_results(const request& sent);
+  /// Splits a request that was too large, or omits the result of its only job. Returns whether it had results.
+  bool shrink_report(const request& sent);
   void on_extended(const request& sent, const response& reply, instant now);
   void on_settled(const request& sent, const response& reply, instant now);
   void on_claimed(const lane_state& sent, response& reply, instant now);

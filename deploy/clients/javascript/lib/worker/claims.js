@@ -29,6 +29,7 @@ class Claim {
   startedAt = Infinity;
   timesOutAt = Infinity;
   reportAt = 0;
+  endsBatch = false; // its outcome was in a request that was too large
   #controller = new AbortController();
 
   /**
@@ -119,17 +120,21 @@ class Claims {
       if (claim.progress !== undefined && now < claim.confirmedAt + this.#options.hide) continue;
       claims.push(claim);
       if (claim.outcome.result !== undefined) size += Buffer.byteLength(JSON.stringify(claim.outcome));
-      if (claims.length === MAX_BATCH_ENTRIES || size >= MAX_RESULTS_BYTES) break;
+      if (claim.endsBatch || claims.length === MAX_BATCH_ENTRIES || size >= MAX_RESULTS_BYTES) break;
     }
     return claims;
   }
 
   /**
-   * For a request that was too large. Returns whether it had results.
+   * Splits a request that was too large, or omits the result of its only job. Returns whether it had results.
    * @param {Claim[]} claims
    */
-  omitResults(claims) {
+  shrinkReport(claims) {
     const affected = claims.filter((claim) => claim.outcome?.result !== undefined);
+    if (affected.length && claims.length > 1) {
+      for (const claim of claims) claim.endsBatch = true;
+      return true;
+    }
     for (const claim of affected) {
       this.#options.log(`the result of ${claim} is left out, because its request was refused as too large`);
       claim.outcome = { ...DONE, result_omitted: 'too_large' };

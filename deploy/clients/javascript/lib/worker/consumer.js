@@ -230,7 +230,7 @@ class Consumer {
       if (!(error instanceof BurrowError)) throw error;
       if (error.status === 401) this.#unauthorizedSince = Math.min(this.#unauthorizedSince, now);
       const isTooLarge = error.status === 413 && exchange === this.#reporting;
-      if (isTooLarge && this.claims.omitResults(exchange.claims)) this.#end(exchange);
+      if (isTooLarge && this.claims.shrinkReport(exchange.claims)) this.#end(exchange);
       else if (exchange === this.#claiming) this.#onClaimFailed(exchange, error, now);
       else this.#retryOrGiveUp(exchange, error, now);
     }

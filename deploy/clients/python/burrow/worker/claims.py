@@ -44,6 +44,7 @@ class Claim:
         self.forced_outcome: Outcome | None = None  # replaces the handler's result once the job is cancelled
         self.outcome: Outcome | None = None
         self.report_at = 0.0
+        self.ends_batch = False  # its outcome was in a request that was too large
         self.progress: object = None  # until a node has confirmed it
 
     def collect_progress(self) -> None:
@@ -92,15 +93,21 @@ class Claims:
             if not claim.outcome or now < claim.report_at or is_saving:
                 continue
             claims.append(claim)
+            if claim.ends_batch:
+                break
             if 'result' in claim.outcome.fields:
                 size += len(compact_json(claim.outcome.fields))
                 if size >= MAX_RESULTS_BYTES:
                     break
         return claims[:MAX_BATCH_ENTRIES]
 
-    def omit_results(self, claims: list[Claim]) -> bool:
-        """For a request that was too large. Returns whether it had results."""
+    def shrink_report(self, claims: list[Claim]) -> bool:
+        """Splits a request that was too large, or omits the result of its only job. Returns whether it had results."""
         affected = [claim for claim in claims if claim.outcome and 'result' in claim.outcome.fields]
+        if affected and len(claims) > 1:
+            for claim in claims:
+                claim.ends_batch = True
+            return True
         for claim in affected:
             log.warning('the result of %r is left out, because its request was refused as too large', claim.job.id)
             claim.outcome = Done(result_omitted='too_large')

@@ -198,7 +198,7 @@ class Consumer:
         except BurrowError as error:
             if error.status == 401:
                 self._unauthorized_since = min(self._unauthorized_since, now)
-            if error.status == 413 and exchange is self._reporting and self.claims.omit_results(exchange.claims):
+            if error.status == 413 and exchange is self._reporting and self.claims.shrink_report(exchange.claims):
                 self._end(exchange)
             elif exchange is self._claiming:
                 self._on_claim_failed(exchange, error, now)
