@@ -109,6 +109,29 @@ def report_files(case):
     case.check('the files are removed, even after kill -9', len(left) == 1 and eventually(lambda: not os.path.exists(left[0])), left)
 
 
+def unread_report_files(case):
+    case.send_all([case.entry(f'job-{index}') for index in range(10)])
+    script = 'R=$BURROW_RESULT_FILE; echo 1 > "$R.new" && mv "$R.new" "$R" && echo "$R"'
+    worker = case.burrow_work('--exit-when-empty', '--', 'sh', '-c', script, variables={'TMPDIR': case.directory})
+    code, used = worker.exit_code(), re.findall(r'burrow-job-\w+', worker.output())
+    case.check('without keep_finished, jobs share a directory, which is removed in the end', code == 0 and not case.messages()
+               and len(set(used)) < len(used) and not glob.glob(case.directory + '/burrow-job-*'), used)
+
+
+def no_temporary_directory(case):
+    read_only = ['unshare', '--map-root-user', '--mount', 'sh', '-ec',
+                 'for path in /tmp /dev/shm; do mount --rbind $path $path; mount -o remount,bind,ro $path; done; exec "$@"', 'sh']
+    if case.launch([*read_only, 'true']).exit_code() != 0:
+        return case.checks.skip(case.name, 'mount namespaces are not available')
+    for seconds, warnings in ((0, 0), (600, 1)):
+        case.configure(keep_finished=seconds)
+        case.send_all([case.entry(f'job-{index}') for index in range(3)])
+        worker = case.launch([*read_only, BINARY, 'work', case.queue, '--endpoint', case.service.urls[0], '--exit-when-empty', '--', 'true'],
+                             variables={'TMPDIR': None})
+        case.check(f'without a temporary directory, jobs run, and keep_finished={seconds} gives {warnings} warnings',
+                   worker.exit_code() == 0 and not case.messages() and worker.output().count('TMPDIR') == warnings, worker.output())
+
+
 class Echo(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers['Content-Length']))
@@ -215,5 +238,5 @@ def result_programs(case):
 
 
 SHARED = (results, results_not_kept, results_behind_proxy, progress_and_cancel, checkpoint)
-COMMAND = (report_files, url_results)
+COMMAND = (report_files, unread_report_files, no_temporary_directory, url_results)
 CLIENTS = (job_lookups, own_members, many_waiters, failed_lookups)

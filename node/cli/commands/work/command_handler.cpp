@@ -329,6 +329,10 @@ class command_handler final : public job_handler {
     descriptor error_writer(ends[1]);
     ::fcntl(ends[0], F_SETFL, O_NONBLOCK);
     report_files reports(guard_.job(slot), message.keeps_reports, on_progress);
+    if (message.keeps_reports && reports.result_path().empty() && !has_warned_of_directory_.exchange(true))
+      (void)std::fputs("warning: commands cannot report results or progress, because no temporary directory is "
+                       "writable; set TMPDIR to the absolute path of one\n",
+                       stderr);
     auto variables = variables_of(message, reports);
     auto environment = pointers_to(variables);
     environment.insert(environment.end(), inherited_.begin(), inherited_.end());
@@ -381,6 +385,7 @@ class command_handler final : public job_handler {
   std::vector<std::string> command_;
   std::vector<char*> arguments_, inherited_; ///< both end with null
   group_guard guard_;
+  std::atomic<bool> has_warned_of_directory_{false};
 };
 
 } // namespace

@@ -43,14 +43,13 @@ error guard_error() {
 
 } // namespace
 
-std::optional<std::string> guarded_job::create_directory(const std::string& parent) {
-  auto path = fmt::format("{}/burrow-job-{:016x}", parent, random_number());
-  if (path.size() >= directory_.size()) return std::nullopt;
+bool guarded_job::create_directory(const std::string& parent) {
+  const auto path = fmt::format("{}/burrow-job-{:016x}", parent, random_number());
+  if (path.size() >= directory_.size()) return false;
   std::memcpy(directory_.data(), path.c_str(), path.size() + 1);
   has_directory_ = true; // before it exists, because the worker can be killed at any time
-  if (::mkdir(path.c_str(), S_IRWXU) == 0) return path;
-  has_directory_ = false;
-  return std::nullopt;
+  if (::mkdir(path.c_str(), S_IRWXU) != 0) has_directory_ = false;
+  return has_directory_;
 }
 
 void guarded_job::remove_directory() {

@@ -9,8 +9,8 @@
 #include <sys/types.h>
 
 #include <atomic>
+#include <chrono>
 #include <climits>
-#include <optional>
 #include <span>
 #include <string>
 
@@ -21,9 +21,13 @@ class guarded_job {
  public:
   /// The process group, or 0. A child sets it before exec(), while it still keeps the pipe open.
   std::atomic<pid_t> group{0};
+  /// Until then, jobs whose files nobody reads use the directory as it is.
+  std::chrono::steady_clock::time_point reusable_until;
 
-  /// Returns the path of a new private directory, or nothing if it cannot be created.
-  [[nodiscard]] std::optional<std::string> create_directory(const std::string& parent);
+  /// Returns whether a new private directory could be created.
+  [[nodiscard]] bool create_directory(const std::string& parent);
+  /// Empty if there is none.
+  [[nodiscard]] std::string directory() const { return has_directory_ ? directory_.data() : ""; }
   void remove_directory();
 
  private:

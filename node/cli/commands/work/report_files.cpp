@@ -12,6 +12,8 @@ namespace burrow::work {
 namespace {
 
 constexpr std::chrono::milliseconds progress_check_interval{200};
+/// It is limited, because files could pile up in a directory, and cleaners of /tmp remove old ones.
+constexpr std::chrono::seconds directory_reuse_time{10};
 /// A file may be this many times as large as its value, because of indentation.
 constexpr std::size_t indentation_factor = 16;
 
@@ -30,23 +32,32 @@ reported_value read_report(const std::string& path, std::size_t bytes_max) {
   return parse_report(text, bytes_max);
 }
 
+void replace_job_directory(guarded_job& guarded) {
+  guarded.remove_directory();
+  // /dev/shm comes last, because systemd removes a user's files from it at logout.
+  const std::array<const char*, 3> parents{std::getenv("TMPDIR"), "/tmp", "/dev/shm"};
+  for (const char* const parent : parents)
+    if (parent != nullptr && *parent == '/' && guarded.create_directory(parent)) return;
+}
+
 } // namespace
 
 report_files::report_files(guarded_job& guarded, bool is_kept, const progress_sink& on_progress)
     : guarded_(guarded)
     , is_kept_(is_kept)
     , on_progress_(on_progress) {
-  // /dev/shm is ten times as fast as a disk, but systemd removes a user's files from it at logout.
-  std::array<const char*, 3> parents{std::getenv("TMPDIR"), "/tmp", "/dev/shm"};
-  if (!is_kept) std::swap(parents[1], parents[2]);
-  for (const char* const parent : parents) {
-    if (parent == nullptr || *parent != '/') continue;
-    if (const auto directory = guarded_.create_directory(parent)) {
-      result_path_ = *directory + "/result.json";
-      progress_path_ = *directory + "/progress.json";
-      return;
-    }
+  if (const auto now = std::chrono::steady_clock::now(); is_kept || now >= guarded_.reusable_until) {
+    replace_job_directory(guarded_);
+    guarded_.reusable_until = is_kept ? now : now + directory_reuse_time;
   }
+  if (const auto directory = guarded_.directory(); !directory.empty()) {
+    result_path_ = directory + "/result.json";
+    progress_path_ = directory + "/progress.json";
+  }
+}
+
+report_files::~report_files() {
+  if (is_kept_) guarded_.remove_directory();
 }
 
 int report_files::timeout_ms() const { return is_kept_ ? static_cast<int>(progress_check_interval.count()) : -1; }

@@ -1,5 +1,6 @@
 // The files to which a command writes its result and its progress. Each attempt has a private directory, so a command
-// can replace them by renaming. It has one even if the queue keeps nothing, so that the same command works there.
+// can replace them by renaming. The same command must work if the queue keeps nothing, which rules out /dev/null.
+// There, consecutive jobs of a slot share a directory, which saves all file operations.
 #pragma once
 
 #include "node/cli/commands/work/group_guard.hpp"
@@ -14,7 +15,7 @@ class report_files {
   report_files(guarded_job& guarded, bool is_kept, const progress_sink& on_progress);
   report_files(const report_files&) = delete;
   report_files& operator=(const report_files&) = delete;
-  ~report_files() { guarded_.remove_directory(); }
+  ~report_files();
 
   /// Both are empty if no temporary directory is writable. Commands that do not use them still run.
   [[nodiscard]] const std::string& result_path() const { return result_path_; }
