@@ -101,7 +101,9 @@ bool note_unknown_queue(const cli_context& context, optional_reads& reads) {
 void warn_of_twin_queue(const cli_context& context, cli_client& client) {
   if (is_sns_topic(context.target.name) || !client.has_spare_requests()) return;
   // The topic would be on another shard, whose outage must neither hold up the command nor make it warn.
-  const std::chrono::duration<double> timeout(context.timeout_s / 100);
+  constexpr double lookup_min_s = 0.3; // for a distant or busy node
+  const std::chrono::duration<double> timeout(
+      std::min(context.timeout_s, std::max(context.timeout_s / 100, lookup_min_s)));
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   client.retry(cli_client::retries::none);
   client.set_timeout(timeout.count());
