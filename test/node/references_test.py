@@ -15,6 +15,7 @@ import socket
 import sys
 import tempfile
 import threading
+import time
 import urllib.parse
 from typing import Any
 
@@ -313,7 +314,9 @@ def silent_topic(node: Node) -> None:
             else:
                 super().answer(request)
     with contextlib.closing(SilentShard(node.http, prefix='')) as proxy:
-        sent = cli(node, 'queue', 'put', 'twin/jobs', 'x', endpoint=proxy.url)
+        started = time.monotonic()
+        sent = cli(node, 'queue', 'put', 'twin/jobs', 'x', '--timeout=10', endpoint=proxy.url)
+        check('a short timeout leaves the lookup at least 0.3 s', time.monotonic() >= started + 0.3)
         has_exited.set()
     equal("the outage of a topic's shard does not concern put", (sent.returncode, sent.stderr), (0, ''))
 
