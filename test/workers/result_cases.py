@@ -77,10 +77,11 @@ def progress_and_cancel(case):
     """The regular heartbeat would come too late for either."""
     case.configure(keep_finished=600)
     case.send('job', 'progress', b'{"percent": 40}')
-    case.start(hide=3600)
+    worker = case.start(hide=3600)
     case.check('a running job shows its progress', eventually(lambda: status(case, 'job')['progress'] == {'percent': 40}))
     case.call('DELETE', '/job')
     case.check('and learns of a cancel', eventually(lambda: case.events('cancelled')) and status(case, 'job')['state'] == 'deleted')
+    worker.wait_for_output('lost' if case.front_end == 'command' else 'unless it was deleted')
 
 
 def checkpoint(case):
@@ -169,6 +170,15 @@ def own_members(case):
     case.check('an application can have its own status, result and progress', passes(case, 'own_members'))
 
 
+def long_integer(case):
+    if case.front_end != 'python':
+        return
+    case.configure(keep_finished=600)
+    case.send('job', 'result', b'1' + b'0' * 5000)
+    case.start(exit_when_empty=True, variables={'PYTHONINTMAXSTRDIGITS': '0'}).exit_code()
+    case.check("a result can have more digits than Python's int() reads", passes(case, 'long_integer'))
+
+
 def many_waiters(case, count=300):
     case.check(f'{count} calls of result block neither each other, nor sends, nor a worker', passes(case, 'waiters', str(count)))
 
@@ -239,4 +249,4 @@ def result_programs(case):
 
 SHARED = (results, results_not_kept, results_behind_proxy, progress_and_cancel, checkpoint)
 COMMAND = (report_files, unread_report_files, no_temporary_directory, url_results)
-CLIENTS = (job_lookups, own_members, many_waiters, failed_lookups)
+CLIENTS = (job_lookups, own_members, long_integer, many_waiters, failed_lookups)

@@ -24,7 +24,7 @@ const scenarios = {
       return job.id === 'omitted' ? new Set() : [job.id];
     }, { exitWhenEmpty: true });
     assert.deepEqual([await queue.result(odd), (await queue.status(odd)).result, await queue.status('other')], [[odd], [odd], null]);
-    await assert.rejects(queue.result('dead'), ({ message, job }) => /no cocoa/.test(message) && job.deadLetter.queue === 'lookups-dead');
+    await assert.rejects(queue.result('dead'), ({ message, job }) => /\(rejected\): no cocoa/.test(message) && job.deadLetter.queue === 'lookups-dead');
     await fails(burrow.JobFailedError, /deleted/, queue.result('cancelled'));
     await fails(burrow.ResultOmittedError, /invalid/, queue.result('omitted'));
     await fails(burrow.UnknownJobError, /./, queue.result('other'));

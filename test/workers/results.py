@@ -35,7 +35,7 @@ def lookups():
     queue.cancel('cancelled')
     queue.work(handle, exit_when_empty=True)
     assert queue.result(odd) == queue.status(odd).result == [odd] and queue.status('other') is None
-    assert fails(burrow.JobFailedError, 'no cocoa', queue.result, 'dead').job.dead_letter['queue'] == 'lookups-dead'
+    assert fails(burrow.JobFailedError, r'\(rejected\): no cocoa', queue.result, 'dead').job.dead_letter['queue'] == 'lookups-dead'
     fails(burrow.JobFailedError, 'deleted', queue.result, 'cancelled')
     fails(burrow.ResultOmittedError, 'invalid', queue.result, 'omitted')
     fails(burrow.UnknownJobError, '.', queue.result, 'other')
@@ -79,6 +79,10 @@ def own_members():
     name = queue.send('')
     queue.work(handle, exit_when_empty=True)
     assert burrow.Queue.result(queue, name, 30) == 50
+
+
+def long_integer():
+    assert connect().result('job') == 10 ** 5000
 
 
 def old_node():

@@ -61,9 +61,10 @@ class Waiter {
       const reason = this.lastFailure?.message ?? (status ? `it is ${status.state}` : 'no node has responded');
       throw new ResultTimeoutError(`${this.#name} has no result after ${this.#timeout} s: ${reason}`, status);
     }
-    const { state, lastError, resultOmitted } = status;
+    const { state, lastError, resultOmitted, deadLetter } = status;
     if (state !== 'done') {
-      throw new JobFailedError(`${this.#name} is ${state}${lastError ? `: ${lastError}` : ''}`, status);
+      const rule = deadLetter ? ` (${deadLetter.reason})` : '';
+      throw new JobFailedError(`${this.#name} is ${state}${rule}${lastError ? `: ${lastError}` : ''}`, status);
     }
     if (resultOmitted) {
       throw new ResultOmittedError(`${this.#name} is done, but its result was left out: ${resultOmitted}`, status);

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import decimal
 import http.client
 import json
 import math
@@ -164,9 +165,16 @@ class Endpoint:
         return Response(response.status, response.headers, _parse_object(response.read()))
 
 
+def _parse_json(body: bytes) -> Any:
+    try:
+        return json.loads(body)
+    except ValueError:  # int() refuses text with more than 4300 digits, which a job's result can have
+        return json.loads(body, parse_int=lambda digits: int(decimal.Decimal(digits)))
+
+
 def _parse_object(body: bytes) -> dict[str, Any]:
     try:
-        document = json.loads(body)
+        document = _parse_json(body)
     except ValueError:
         return {}
     return document if isinstance(document, dict) else {}

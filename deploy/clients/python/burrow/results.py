@@ -64,7 +64,8 @@ class Waiter:
             raise ResultTimeoutError(f'job {self.id!r} has no result after {self._timeout:g} s: {reason}', status)
         if status.state != 'done':
             cause = f': {status.last_error}' if status.last_error else ''
-            raise JobFailedError(f'job {self.id!r} is {status.state}{cause}', status)
+            rule = f' ({status.dead_letter["reason"]})' if status.dead_letter else ''
+            raise JobFailedError(f'job {self.id!r} is {status.state}{rule}{cause}', status)
         if status.result_omitted:
             raise ResultOmittedError(f'job {self.id!r} is done, but its result was left out: {status.result_omitted}',
                                      status)

@@ -251,7 +251,7 @@ class Claims {
 
   /** @param {Claim} claim */
   #lose(claim) {
-    this.#options.log(`lost the claim on ${claim}, which may run again`);
+    this.#options.log(`lost the claim on ${claim}, which may run again unless it was deleted`);
     claim.cancel(RELEASE);
     claim.outcome = RELEASE;
     this.#releaseRestOfGroup(claim);

@@ -187,7 +187,7 @@ class Claims:
             self._lose(claim)
 
     def _lose(self, claim: Claim) -> None:
-        log.warning('lost the claim on %r, which may run again', claim.job.id)
+        log.warning('lost the claim on %r, which may run again unless it was deleted', claim.job.id)
         claim.cancel(RELEASE)
         claim.outcome = RELEASE
         self._release_rest_of_group(claim)
