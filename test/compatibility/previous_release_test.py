@@ -37,7 +37,8 @@ def run_released(command: list[str]) -> subprocess.CompletedProcess[str]:
 
 def judge(done: subprocess.CompletedProcess[str], command: list[str]) -> int:
     checks, failures = Checks(), []
-    for result in re.split(r'^(?=ok   |FAIL |skipped: )', TOTALS.sub('', done.stdout), flags=re.M):
+    # If threads report at the same time, a failure can start within another's line.
+    for result in re.split(r'^(?=ok   |skipped: )|(?=FAIL )', TOTALS.sub('', done.stdout), flags=re.M):
         if result.startswith('FAIL '):
             failures.append(result.removeprefix('FAIL ').rstrip())
         elif result.startswith('ok   '):

@@ -194,7 +194,8 @@ const scenarios = {
   async pooled_connections(target, secondsLater) {
     const queue = new Queue(target, { keyFile, deadline: 3 }), clock = performance.now.bind(performance);
     await fetch('data:,'); // installs the default dispatcher, which must change nothing
-    await Promise.all(range(4).map((body) => queue.send(body)));
+    // Sends with their own keys share no request, so each opens a connection.
+    await Promise.all(range(4).map((body) => queue.send(body, { idempotencyKey: `${secondsLater}-${body}` })));
     Object.defineProperty(performance, 'now', { value: () => clock() + secondsLater * 1000 });
     await queue.send('may time out').catch(() => {});
     await queue.send('last');
