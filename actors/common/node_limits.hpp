@@ -6,7 +6,7 @@
 namespace burrow::limits {
 
 // Tenants.
-inline constexpr std::size_t waiters_per_tenant_max = 2000; ///< tenants share forward_flight_max
+inline constexpr std::size_t waiters_per_tenant_max = 2000;     ///< tenants share forward_flight_max
 inline constexpr std::size_t job_waiters_per_tenant_max = 5000; ///< tenants share forward_lookups_max
 inline constexpr std::size_t queues_per_tenant_max = 10'000;
 inline constexpr std::uint64_t stored_bytes_per_tenant_max = 10 * gib;

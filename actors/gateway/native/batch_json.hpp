@@ -45,8 +45,8 @@ read_message_batch(std::string_view text, unknown_members others = unknown_membe
 struct receipt_entry {
   std::string id;
   std::optional<std::string> receipt;
-  std::string unknown;     ///< what is said of a member that is neither; the entry is refused
-  outcome_fields report{}; ///< views of the request
+  std::string unknown;         ///< what is said of a member that is neither; the entry is refused
+  outcome_fields report{};     ///< views of the request
   std::string_view progress{}; ///< likewise; empty if it is absent or null
 };
 struct receipt_batch {

@@ -26,12 +26,12 @@ namespace burrow {
 
 /// Hears RocksDB slow writes down. Called from its threads.
 class stall_listener final : public rocksdb::EventListener {
-public:
+ public:
   void OnStallConditionsChanged(const rocksdb::WriteStallInfo& info) override;
   [[nodiscard]] bool stalled() const { return families_stalled_.load(std::memory_order_relaxed) > 0; }
   [[nodiscard]] std::uint64_t stalls() const { return stalls_.load(std::memory_order_relaxed); }
 
-private:
+ private:
   std::atomic<int> families_stalled_{0};
   std::atomic<std::uint64_t> stalls_{0};
 };
@@ -39,7 +39,7 @@ private:
 /// Hears of blocks that a compaction cannot read. No write depends on them, so it keeps RocksDB from stopping. Any
 /// other error in the background makes the next write fail, and that ends the process.
 class damage_listener final : public rocksdb::EventListener {
-public:
+ public:
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override;
   void tell(std::function<void()> told);
   /// The tables with such a block that were met since the last call: their numbers, and what was wrong.
@@ -67,9 +67,8 @@ enum class recovery : std::uint8_t { to_a_point, past_gaps };
 
 [[nodiscard]] rocksdb::DBOptions rocks_db_options(const rocks_options& options, recovery mode);
 /// RocksDB's own `default` family, which holds nothing, then ours in the order of `family`.
-[[nodiscard]] std::vector<rocksdb::ColumnFamilyDescriptor> rocks_families(const rocks_options& options,
-                                                                        const std::shared_ptr<rocksdb::Cache>& cache,
-                                                                        recovery mode);
+[[nodiscard]] std::vector<rocksdb::ColumnFamilyDescriptor>
+rocks_families(const rocks_options& options, const std::shared_ptr<rocksdb::Cache>& cache, recovery mode);
 [[nodiscard]] std::string rocks_directory(const rocks_options& options);
 [[nodiscard]] error rocks_error(errc code, const char* what, const rocksdb::Status& status);
 /// The disk gave back something else than it was given, or nothing.
@@ -103,8 +102,8 @@ struct rocks_store::implementation {
   std::vector<std::string> mended;
 
   // Of whoever calls contain_damage().
-  std::set<family> uncompacted;          ///< have a table in broken_tables
-  std::set<std::uint64_t> broken_tables; ///< by number
+  std::set<family> uncompacted;                ///< have a table in broken_tables
+  std::set<std::uint64_t> broken_tables;       ///< by number
   std::atomic<bool> bodies_uncompacted{false}; ///< tells the reclaimer that `uncompacted` has family body
   std::atomic<bool> state_uncompacted{false};  ///< likewise for family queue
 

@@ -58,7 +58,7 @@ inline constexpr std::size_t lane_count = 3;
 struct request_entry {
   std::uint64_t job = 0;
   std::string id, receipt;
-  job_result result; ///< not used by lane::extend
+  job_result result;      ///< not used by lane::extend
   std::string progress{}; ///< only for lane::extend
 };
 
