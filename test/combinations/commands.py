@@ -6,6 +6,7 @@ COVERED_BY: dict[str, tuple[str, ...]] = {
     'queue put': ('batches', 'named_ids', 'delays', 'ttl'),
     'queue take': ('max_claimed', 'take_rate'),
     'queue settle': ('outcomes',),
+    'queue run': ('endings',),
     'queue purge': ('purge', 'purge_by_age'),
     'queue create': ('recreate',),
     'queue delete': ('recreate',),
@@ -42,4 +43,4 @@ CHANGES_NO_QUEUE: tuple[str, ...] = (
     'subscription test', 'schedule list', 'schedule show', 'tenant usage', 'tenant create', 'tenant list',
     'tenant revoke-urls', 'backup list', 'backup delete', 'backup status', 'backup cancel', 'backup verify',
     'upgrade status', 'export', 'config', 'key', 'cert', 'auth', 'status', 'top', 'doctor', 'members', 'shards', 'events',
-    'queue errors', 'audit', 'context', 'simulate', 'completion', 'version')
+    'queue errors', 'queue job', 'queue result', 'audit', 'context', 'simulate', 'completion', 'version')
