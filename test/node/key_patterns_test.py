@@ -135,6 +135,7 @@ def responses(w, who):
                             ('ReceiveMessage', {'QueueUrl': 'orders-dead', 'AttributeNames': ['All'],
                                                 'MaxNumberOfMessages': 10, 'VisibilityTimeout': 0})):
         out[f'{action} {members["QueueUrl"]}'] = repr(w.ask(key, action, **members)).encode()
+    wait(lambda: client.call('GET', DEAD).status == 200, 'the claim of 1 ms to end')
     return out
 
 
