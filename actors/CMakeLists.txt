@@ -10,8 +10,8 @@ burrow_library(burrow_actors SOURCES ${actor_sources} LINK burrow_cluster burrow
 # Beast costs 25 to 95 s without them (the HTTP parser alone; no WebSocket).
 burrow_precompile(burrow_actors <utility> <boost/asio.hpp> <boost/asio/ssl.hpp> <boost/beast/http/basic_parser.hpp>
   <boost/beast/http/error.hpp> <boost/beast/http/verb.hpp> <boost/beast/core/flat_buffer.hpp> <caf/all.hpp>
-  <caf/io/all.hpp> <fmt/format.h> <algorithm> <chrono> <cstdint> <deque> <functional> <map> <memory> <optional> <span>
-  <string> <string_view> <unordered_map> <variant> <vector>)
+  <caf/io/all.hpp> <actors/common/fmt_instances.hpp> <spdlog/spdlog.h> <algorithm> <chrono> <cstdint> <deque>
+  <functional> <map> <memory> <optional> <span> <string> <string_view> <unordered_map> <variant> <vector>)
 
 burrow_library(burrow_gateway SOURCES ${gateway_sources} LINK burrow_transport burrow_actors burrow_asio
   simdjson::simdjson nlohmann_json::nlohmann_json prometheus-cpp::core spdlog::spdlog fmt::fmt)

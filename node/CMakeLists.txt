@@ -38,8 +38,8 @@ list(FILTER sources EXCLUDE REGEX "/(main|node/packaged/[^/]*)\\.cpp$")
 list(APPEND sources ${generated}/node/version.cpp)
 burrow_library(burrow_node SOURCES ${sources} LINK burrow_gateway burrow_transport burrow_actors burrow_rocks burrow_backup
   burrow_sim_world Boost::program_options nlohmann_json::nlohmann_json prometheus-cpp::core spdlog::spdlog fmt::fmt)
-burrow_precompile(burrow_node <utility> <fmt/format.h> <nlohmann/json.hpp> <algorithm> <chrono> <cstdint> <functional>
-  <map> <memory> <optional> <string> <string_view> <variant> <vector>)
+burrow_precompile(burrow_node <utility> <actors/common/fmt_instances.hpp> <nlohmann/json.hpp> <algorithm> <chrono>
+  <cstdint> <functional> <map> <memory> <optional> <string> <string_view> <variant> <vector>)
 # No message waits for this code, which is a quarter of the build.
 set(BURROW_NODE_OPTIMIZE "-O1" CACHE STRING "Optimisation of what no message waits for")
 get_target_property(type burrow_node TYPE)
