@@ -3,7 +3,7 @@ import re
 import time
 
 from support.assertions import eq, that
-from conformance.native.harness import check, flipped, near, want
+from conformance.native.harness import check, flipped, is_sanitized, near, want
 
 
 @check('claim, extend, finish')
@@ -140,7 +140,10 @@ def large(t):
 @check('at most 120000 messages are claimed; a finished one makes room', heavy=True)
 def most_claimed(t):
     t.pour(120100)
-    eq(want(t.post(t.q + '?hide=600'), 204).headers['burrow-count'], '120000')
+    if is_sanitized():
+        eq(t.claim_many(requests=5), 120000)
+    else:
+        eq(want(t.post(t.q + '?hide=600'), 204).headers['burrow-count'], '120000')
     want(t.post(t.q + '?hide=600&limit=1'), 404)
     waiting = t.later('POST', t.q + '?hide=600&limit=10&wait=10&detail=id')
     time.sleep(0.3)

@@ -65,9 +65,13 @@ def near(got, expected, slack=2):
     that(expected - slack <= got <= expected, f'expected {expected} or a little less, got {got}')
 
 
+def is_sanitized():
+    return 'ASAN_OPTIONS' in os.environ
+
+
 def resident(node):
     """Bytes of resident memory. Always 0 under ASan, which keeps freed memory in quarantine."""
-    if 'ASAN_OPTIONS' in os.environ:
+    if is_sanitized():
         return 0
     with open(f'/proc/{node.process.pid}/status') as f:
         return int(re.search(r'VmRSS:\s+(\d+)', f.read())[1]) * 1024
