@@ -3,7 +3,7 @@ import re
 import time
 
 from support.assertions import eq, that
-from conformance.native.harness import check, flipped, is_sanitized, near, want
+from conformance.native.harness import EXCLUSIVE, check, flipped, near, want
 
 
 @check('claim, extend, finish')
@@ -137,13 +137,10 @@ def large(t):
     eq(t.get(t.q + '/~stats').json()['claimed'], 2100)
 
 
-@check('at most 120000 messages are claimed; a finished one makes room', heavy=True)
+@check('at most 120000 messages are claimed; a finished one makes room', heavy=EXCLUSIVE)
 def most_claimed(t):
     t.pour(120100)
-    if is_sanitized():
-        eq(t.claim_many(requests=5), 120000)
-    else:
-        eq(want(t.post(t.q + '?hide=600'), 204).headers['burrow-count'], '120000')
+    eq(want(t.post(t.q + '?hide=600'), 204).headers['burrow-count'], '120000')
     want(t.post(t.q + '?hide=600&limit=1'), 404)
     waiting = t.later('POST', t.q + '?hide=600&limit=10&wait=10&detail=id')
     time.sleep(0.3)

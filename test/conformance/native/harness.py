@@ -42,6 +42,8 @@ RESERVED = {'operation-disabled'}  # no request causes it
 SEEN = set()  # the problems that answers have had
 PROBLEM_MEMBERS = {'type', 'title', 'status', 'detail', 'instance', 'request_id', 'retryable'}
 
+# A value of `heavy`: the check runs last and by itself, because beside others a request could time out under a sanitizer.
+EXCLUSIVE = 'exclusive'
 REGISTRY = []
 current = threading.local()  # of this thread's check: its `name`, when it `began`, and a counter of its `cases`
 
@@ -65,13 +67,9 @@ def near(got, expected, slack=2):
     that(expected - slack <= got <= expected, f'expected {expected} or a little less, got {got}')
 
 
-def is_sanitized():
-    return 'ASAN_OPTIONS' in os.environ
-
-
 def resident(node):
     """Bytes of resident memory. Always 0 under ASan, which keeps freed memory in quarantine."""
-    if is_sanitized():
+    if 'ASAN_OPTIONS' in os.environ:
         return 0
     with open(f'/proc/{node.process.pid}/status') as f:
         return int(re.search(r'VmRSS:\s+(\d+)', f.read())[1]) * 1024
