@@ -9,7 +9,7 @@ import subprocess
 import sys
 import tempfile
 
-from support.burrow_node import ROOT, Checks
+from support.burrow_node import ROOT, TREE, Checks
 
 GIB = 2 ** 30
 checks = Checks()
@@ -53,6 +53,12 @@ def progress_follows_cost(scratch):
     checks.equal('progress is by cost, and errors pass through',
                  output_of(script, scratch / 'plan', '2', '0', stdin=steps + 'a.cpp: error\n'),
                  'build: 10 %, about 1 min left\na.cpp: error\n')
+
+
+def plan_omits_current_batches(_):
+    """A dry run assumes that a step which always runs changes its files, and lists every batch that includes one."""
+    files = re.findall(r'generated/\S+', output_of('ninja', '-C', TREE, '-t', 'query', 'node/burrow_version'))
+    checks.equal('the step that records the commit writes no header', files, ['generated/node/version.cpp'])
 
 
 def parts_select_packages(scratch):
@@ -125,8 +131,8 @@ def full_check_continues(scratch):
 
 
 if __name__ == '__main__':
-    for case in (jobs_follow_memory, progress_follows_cost, parts_select_packages, services_stay_disabled,
-                 full_check_continues):
+    for case in (jobs_follow_memory, progress_follows_cost, plan_omits_current_batches, parts_select_packages,
+                 services_stay_disabled, full_check_continues):
         with tempfile.TemporaryDirectory() as directory:
             case(pathlib.Path(directory))
     sys.exit(checks.finish())
