@@ -5,7 +5,8 @@ usage: debian13_test.py [--root DIR] [STEP...]     prints `N passed, N failed`
   run       deploy/run installs, builds and serves
   check     test/check.sh passes
   package   deploy/package builds a package, which passes package_test.py on a bare Debian 13
-  image     the Dockerfile's commands lay out an image from its build context, and the program in it runs
+  image     the Dockerfile's commands lay out an image from its build context, and the program in it runs; likewise with
+            BUILD=quick, which uses the build of `run`
   data      a data directory moves between that program and this machine's, in both directions
 The default is all steps. The root is kept with its packages, build trees and compiler cache, so a later run compiles
 only what changed. It is BURROW_DEBIAN13_ROOT, or else build/debian13. Delete it to start from a bare system again.
@@ -97,16 +98,22 @@ def copy_build_context(source, target):
                     ignore=lambda at, names: set(names) - admitted if at == source else excluded(at, names))
 
 
+def check_image_runs(what, image):
+    done = run('chroot', '--userspec=10001:10001', image + '/root', '/usr/bin/burrow', '--version')
+    checks.check(f"{what} runs on the image's files alone", done.returncode == 0, done.stderr)
+
+
 def step_image(root):
-    for old in ('/context', '/image'):
+    for old in ('/context', '/image', '/quick-image'):
         shutil.rmtree(root + old, ignore_errors=True)
     copy_build_context(root + '/src', root + '/context')
     dockerfile = read(root + '/src/deploy/container/Dockerfile')
     checks.check('the image is based on Debian 13', 'FROM debian:13 ' in dockerfile)
     commands = ' && '.join(re.findall(r'^(?:RUN|ARG) (.*)', dockerfile, re.M))
     if logged('image', "the Dockerfile's commands succeed", inside(root, commands, '/context')):
-        done = run('chroot', '--userspec=10001:10001', root + '/image/root', '/usr/bin/burrow', '--version')
-        checks.check("the program runs on the image's files alone", done.returncode == 0, done.stderr)
+        check_image_runs('the program', root + '/image')
+    if logged('quick-image', 'BUILD=quick succeeds', inside(root, 'deploy/container/compile quick /quick-image')):
+        check_image_runs('the quick program', root + '/quick-image')
 
 
 def body_of(number):
