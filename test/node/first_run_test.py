@@ -150,10 +150,18 @@ def check_paths(of_root, of_user):
     checks.check('the ports are written beside the caller', 'ports.json' in files, files)
 
 
+def check_test_node(clone):
+    with contextlib.closing(Run(clone, AS_USER, '--dev', '--sqs=127.0.0.1:0', '--zaqar=127.0.0.1:0')) as run:
+        checks.check('a first run with --dev leaves the ordinary data directory to an ordinary node',
+                     os.path.exists(clone + '/burrow-data-dev/DEV') and not os.path.exists(clone + '/burrow-data'), run.output())
+        checks.check('it names the user of the node', f'as the user {USER}' in run.output(), run.output())
+
+
 def main(scratch):
     isolate(scratch)
     of_root, of_user = private_clone(scratch, 'root'), private_clone(scratch, USER)
     check_other_systems(scratch, of_root)
+    check_test_node(of_user)
     serves_twice('root', of_root, AS_ROOT, 0o077, 'burrow')
     serves_twice('root after sudo -i', of_root, ['env', 'SUDO_USER=' + USER], 0o022, 'burrow')
     serves_twice('a user', of_user, AS_USER, 0o277, USER)
