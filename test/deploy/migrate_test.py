@@ -25,7 +25,7 @@ def handler(event, context):
     if 'unknown' in bodies:
         return {'batchItemFailures': [{'itemIdentifier': 'other'}]}
     if 'fails' in bodies:
-        return {'batchItemFailures': [{'itemIdentifier': bodies['fails']['messageId']}]}
+        return {'batchItemFailures': [{'itemIdentifier': bodies['fails']['messageId']}] * 2}
     return 'ok'
 """
 checks = Checks()
