@@ -2,6 +2,7 @@
 
 #include "actors/webhooks/message_headers.hpp"
 #include "actors/text/json_write.hpp"
+#include "actors/text/trace_context.hpp"
 #include "actors/webhooks/rules/retry.hpp"
 #include "actors/webhooks/rules/signature.hpp"
 
@@ -177,8 +178,9 @@ result<outbound_request> request_of(const destination& to, const queue::message&
         encoding != meta.end() && are_content_codings(encoding->second))
       add_default_header(out, "content-encoding", encoding->second);
   }
-  add_default_header(out, "traceparent", message.attributes.traceparent);
-  add_default_header(out, "tracestate", message.attributes.tracestate);
+  const auto trace = message_trace(message.attributes);
+  add_default_header(out, "traceparent", trace.parent);
+  add_default_header(out, "tracestate", trace.state);
   out.headers.emplace_back("webhook-id", id);
   add_message_headers(out.headers, to, message, stored_body);
   add_signature(out, to, id, now);

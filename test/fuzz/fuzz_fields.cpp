@@ -2,7 +2,8 @@
 // rules when it is read again; what is refused leaves nothing.
 #include "actors/gateway/native/etags.hpp"
 #include "actors/gateway/native/problem_pages.hpp"
-#include "actors/gateway/api/trace_context.hpp"
+#include "actors/gateway/api/trace_headers.hpp"
+#include "actors/text/trace_context.hpp"
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 

@@ -6,7 +6,7 @@
 #include "actors/gateway/native/idempotency.hpp"
 #include "actors/gateway/native/parameters.hpp"
 #include "actors/gateway/api/names.hpp"
-#include "actors/gateway/api/trace_context.hpp"
+#include "actors/text/trace_context.hpp"
 #include "cluster/base/nearest.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 

@@ -3,6 +3,7 @@
 #include "actors/gateway/native/export/topic_json.hpp"
 #include "actors/gateway/api/job_json.hpp"
 #include "actors/text/json_scan.hpp"
+#include "actors/text/trace_context.hpp"
 #include "cluster/queue/types/retention.hpp"
 
 #include <algorithm>
@@ -18,13 +19,14 @@ void write_body_members(json_writer& json, std::string_view body) {
 }
 
 void write_trace(json_writer& json, const queue::message_attributes& attributes) {
-  if (attributes.traceparent.empty()) {
+  const auto trace = message_trace(attributes);
+  if (trace.parent.empty()) {
     json.null();
     return;
   }
   json.begin_object();
-  json.member("traceparent", attributes.traceparent);
-  if (!attributes.tracestate.empty()) json.member("tracestate", attributes.tracestate);
+  json.member("traceparent", trace.parent);
+  if (!trace.state.empty()) json.member("tracestate", trace.state);
   json.end_object();
 }
 

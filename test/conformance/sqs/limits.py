@@ -59,6 +59,19 @@ def over_the_quota(checks):
         checks.check('over the quota: refused, and not stored', got == ((403, 'OverLimit'), (3, 0, 0)), got)
 
 
+def trace_counts_once(checks):
+    """0.5.0 counts a trace like any other attribute."""
+    def capacity(name):
+        attributes = {name: {'DataType': 'String', 'StringValue': '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'}}
+        with Node(['--limits-stored-bytes', '4KiB'], sqs=True) as node:
+            node.start()
+            sqs = Sqs(node.sqs)
+            return first_refusal(lambda: sqs.send('x', MessageAttributes=attributes)), sqs.counts()
+    other = capacity('other-name-')
+    checks.check('small messages fill the quota', other[0] == (403, 'OverLimit'), other)
+    checks.equal('a trace uses no more of it than another attribute', capacity('traceparent'), other)
+
+
 def large_values_at_the_quota(checks):
     with Node(['--limits-stored-bytes', '1MiB'], sqs=True) as node:
         node.start()
@@ -133,4 +146,5 @@ def run(checks):
     over_the_rate(checks)
     over_the_rate_of_a_key(checks)
     over_the_quota(checks)
+    trace_counts_once(checks)
     large_values_at_the_quota(checks)

@@ -1,7 +1,6 @@
 // Publish and PublishBatch (proto/api/sns.md sections 4 and 6). Both are one insert into the topic; the dispatcher
 // chooses its recipients (cluster/routing/topics).
 #include "actors/gateway/api/guarded_request.hpp"
-#include "actors/gateway/aws/common/trace_attributes.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
 #include "actors/gateway/aws/sns/handlers.hpp"
 #include "actors/gateway/aws/sns/message.hpp"
@@ -97,7 +96,6 @@ class publication final : public guarded_request {
       const bool is_by_group = topic.value_of("FifoThroughputScope") == "MessageGroup";
       item.once = is_by_group ? queue::once_in::group : queue::once_in::queue;
     }
-    aws::read_trace_attributes(message.attributes, item.attributes);
     const auto trace = sqs::trace_header_of(r_.http);
     std::string stored{message.text};
     stored += aws::store_attributes(message.attributes, trace ? &*trace : nullptr, item.attributes);

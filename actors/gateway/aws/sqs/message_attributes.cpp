@@ -1,6 +1,5 @@
 #include "actors/gateway/aws/sqs/message_attributes.hpp"
 
-#include "actors/gateway/aws/common/trace_attributes.hpp"
 #include "actors/text/hex.hpp"
 #include "cluster/base/assert.hpp"
 
@@ -79,7 +78,6 @@ std::string check_system(const std::vector<typed_value>& attributes) {
 
 std::string keep(const entry& from, queue::message_attributes& to, const typed_value* trace) {
   const bool has_trace = !from.system.empty() && from.system.front().name == "AWSTraceHeader";
-  aws::read_trace_attributes(from.attributes, to);
   return aws::store_attributes(from.attributes, has_trace ? &from.system.front() : trace, to);
 }
 

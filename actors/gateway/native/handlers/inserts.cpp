@@ -1,6 +1,6 @@
 // PUT of a message, ~raw and ~messages. Pipelined inserts may be merged, so no response reads its operation.
 #include "actors/gateway/api/names.hpp"
-#include "actors/gateway/api/trace_context.hpp"
+#include "actors/gateway/api/trace_headers.hpp"
 #include "actors/gateway/native/etags.hpp"
 #include "actors/gateway/native/export/import_options.hpp"
 #include "actors/gateway/native/export/topic_json.hpp"

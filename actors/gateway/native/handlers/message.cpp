@@ -2,6 +2,7 @@
 #include "actors/gateway/native/etags.hpp"
 #include "actors/gateway/native/handlers/handlers.hpp"
 #include "actors/gateway/native/message_json.hpp"
+#include "actors/text/trace_context.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 
 namespace burrow::native {
@@ -27,7 +28,7 @@ http_response message_response(const request& r, const queue::message& message, 
     response.body = message.shown_id();
   } else if (r.detail() == detail_level::body) {
     response.fields.emplace_back("Content-Type", content_type_of(message));
-    if (const auto& trace = message.attributes.traceparent; !trace.empty())
+    if (const auto trace = message_trace(message.attributes).parent; !trace.empty())
       response.fields.emplace_back("Burrow-Message-Traceparent", trace);
     response.body = message.client_body(body_at(outcome, 0));
   } else {

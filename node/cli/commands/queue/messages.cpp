@@ -3,7 +3,7 @@
 #include "actors/common/text_file.hpp"
 #include "actors/common/whole_file.hpp"
 #include "actors/gateway/api/http.hpp"
-#include "actors/gateway/api/trace_context.hpp"
+#include "actors/text/trace_context.hpp"
 #include "actors/text/base64.hpp"
 #include "actors/text/uuid.hpp"
 #include "cluster/queue/types/queue_limits.hpp"

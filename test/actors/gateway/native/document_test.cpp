@@ -4,7 +4,7 @@
 #include "actors/gateway/native/native_routes.hpp"
 #include "actors/gateway/native/openapi/openapi.hpp"
 #include "actors/gateway/native/problem_pages.hpp"
-#include "actors/gateway/api/trace_context.hpp"
+#include "actors/text/trace_context.hpp"
 
 #include <nlohmann/json.hpp>
 

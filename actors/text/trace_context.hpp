@@ -2,7 +2,6 @@
 // refused: a message is worth more than its trace.
 #pragma once
 
-#include "actors/gateway/api/http.hpp"
 #include "cluster/queue/types/message.hpp"
 
 #include <string_view>
@@ -15,7 +14,14 @@ namespace burrow {
 [[nodiscard]] bool is_tracestate(std::string_view text);
 /// Keeps them as far as they are valid; without a valid traceparent nothing.
 void keep_trace(queue::message_attributes& to, std::string_view traceparent, std::string_view tracestate);
-/// Those of a request. Two traceparents are none; several tracestates are one list.
-void keep_trace(queue::message_attributes& to, const http_request& from);
+
+/// Refers to a message's attributes. Both parts are empty if it has no trace.
+struct trace_context {
+  std::string_view parent, state;
+};
+
+/// The stored trace, or else a valid one in `meta`, where the attributes of SQS and SNS are. Storing that one twice
+/// would fill the quota of an account with small messages much sooner.
+[[nodiscard]] trace_context message_trace(const queue::message_attributes& from);
 
 } // namespace burrow

@@ -1,4 +1,4 @@
-#include "actors/gateway/api/trace_context.hpp"
+#include "actors/text/trace_context.hpp"
 
 #include "cluster/queue/types/queue_limits.hpp"
 
@@ -81,19 +81,13 @@ void keep_trace(queue::message_attributes& to, std::string_view traceparent, std
   if (is_tracestate(tracestate)) to.tracestate = tracestate;
 }
 
-void keep_trace(queue::message_attributes& to, const http_request& from) {
-  std::string_view parent;
-  std::string state;
-  for (const auto& [name, value] : from.fields) {
-    if (equal_ignoring_case(name, "traceparent")) {
-      if (!parent.empty()) return;
-      parent = value;
-    } else if (equal_ignoring_case(name, "tracestate") && state.size() <= limits::tracestate_bytes_max) {
-      if (!state.empty()) state += ',';
-      state += value;
-    }
-  }
-  keep_trace(to, parent, state);
+trace_context message_trace(const queue::message_attributes& from) {
+  if (!from.traceparent.empty()) return {from.traceparent, from.tracestate};
+  const auto parent = from.meta.find("traceparent");
+  if (parent == from.meta.end() || !is_traceparent(parent->second)) return {};
+  const auto state = from.meta.find("tracestate");
+  if (state == from.meta.end() || !is_tracestate(state->second)) return {parent->second, {}};
+  return {parent->second, state->second};
 }
 
 } // namespace burrow
