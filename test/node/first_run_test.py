@@ -102,7 +102,7 @@ def check_refusals(scratch, clone):
         refuses('a port in use', address, clone, AS_ROOT, '--sqs', address)
         refuses('a port in use from a variable', address, clone, AS_ROOT, BURROW_ZAQAR=address)
         with open(scratch + '/burrow.conf', 'w') as config:
-            config.write(f'sqs = {address}  # comment\r\n[limits]\r\nmax_body = 2MiB\r\nhttp.idle = 9\r\n')
+            config.write(f'[limits]\r\nmax_body = 2MiB\r\nhttp.idle = 9\r\n[]\r\nSQS = {address}  # comment\r\n')
         refuses('a port in use from a file', address, clone, AS_ROOT, '--config', config.name)
     for option, text in ('--htpp=127.0.0.1:0', 'did you mean --http'), ('--sqs=9324', 'HOST:PORT'), ('--sqs=0.0.0.0:0', '--insecure-http'):
         with contextlib.closing(Run(clone, AS_ROOT, option)) as run:
@@ -137,12 +137,15 @@ def check_other_systems(scratch, clone):
 
 def check_paths(of_root, of_user):
     def applies(name, clone, prefix, folder, *options):
-        pathlib.Path(clone, folder, name).write_text(f'burrow_definitions: 1\ntenants: [{{tenant: {name}}}]')
+        pathlib.Path(clone, folder, name).write_text(f'burrow_definitions: 1\ntenants: [{{tenant: {os.path.basename(name)}}}]')
         with contextlib.closing(Run(clone, prefix, '--definitions', name, *options)) as run:
             checks.check(f'definitions {name} are applied', eventually(lambda: 'applied 1 change' in run.output(), 5), run.output())
             return os.listdir(clone)
     applies('in-a-private-home', of_root, AS_ROOT, '.')
     applies('in-the-data-directory', of_root, AS_ROOT, 'burrow-data')
+    pathlib.Path(of_root, 'in-both').write_text('not definitions')
+    applies('in-both', of_root, AS_ROOT, 'burrow-data')
+    applies('../beside-new-data', of_root, AS_ROOT, 'deploy', '--data', 'new-data', '--disk-failure-marker', 'failed')
     applies('for-tests', of_user, AS_USER, '.', '--dev', '--sqs=127.0.0.1:0', '--zaqar=127.0.0.1:0')
     subprocess.run([*AS_USER, 'sh', '-ec', './burrow cert secrets --out .; echo [] >issuers'], cwd=of_user, check=True, capture_output=True)
     files = applies('beside-the-caller', of_user, AS_USER, '.', '--auth', 'keys,oidc', '--oidc-issuers=issuers',
@@ -155,6 +158,9 @@ def check_test_node(clone):
         checks.check('a first run with --dev leaves the ordinary data directory to an ordinary node',
                      os.path.exists(clone + '/burrow-data-dev/DEV') and not os.path.exists(clone + '/burrow-data'), run.output())
         checks.check('it names the user of the node', f'as the user {USER}' in run.output(), run.output())
+    with contextlib.closing(Run(clone, AS_USER, '--dev', 'false')) as run:
+        checks.check('--dev false is an ordinary node', os.path.exists(clone + '/burrow-data/rocks'), run.output())
+    shutil.rmtree(clone + '/burrow-data', ignore_errors=True)
 
 
 def main(scratch):
