@@ -146,6 +146,9 @@ def check_paths(of_root, of_user):
     pathlib.Path(of_root, 'in-both').write_text('not definitions')
     applies('in-both', of_root, AS_ROOT, 'burrow-data')
     applies('../beside-new-data', of_root, AS_ROOT, 'deploy', '--data', 'new-data', '--disk-failure-marker', 'failed')
+    with contextlib.closing(Run(of_root, AS_ROOT, '--data', 'for-keys', '--definitions', 'in-a-private-home', '--keys-to', '.')) as run:
+        checks.check('--keys-to . is the data directory, also on a first run',
+                     eventually(lambda: 'applied 1 change' in run.output(), 5), run.output())
     applies('for-tests', of_user, AS_USER, '.', '--dev', '--sqs=127.0.0.1:0', '--zaqar=127.0.0.1:0')
     subprocess.run([*AS_USER, 'sh', '-ec', './burrow cert secrets --out .; echo [] >issuers'], cwd=of_user, check=True, capture_output=True)
     files = applies('beside-the-caller', of_user, AS_USER, '.', '--auth', 'keys,oidc', '--oidc-issuers=issuers',
