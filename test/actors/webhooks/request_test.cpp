@@ -90,6 +90,24 @@ TEST_CASE("webhook request: the raw format sends the client's body, and no heade
   CHECK(header_in(request, "webhook-timestamp") == "1800000000");
 }
 
+TEST_CASE("webhook request: a valid trace in meta is sent, unless the message has its own") {
+  const policy rules{{}};
+  const auto to = destination_of(view_with_secret(rules.create_secret().sealed), {1}, rules);
+  const std::string in_meta = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
+  const std::string own = "00-4bf92f3577b34da6a3ce929d0e0e4736-1111111111111111-01";
+  queue::message message;
+  const auto sent_trace = [&] {
+    const auto request = request_of(*to, message, "", sent_time).value();
+    return header_in(request, "traceparent") + " " + header_in(request, "tracestate");
+  };
+  message.attributes.meta = {{"traceparent", "invalid"}, {"tracestate", "a=1"}};
+  CHECK(sent_trace() == "(none) (none)");
+  message.attributes.meta["traceparent"] = in_meta;
+  CHECK(sent_trace() == in_meta + " a=1");
+  message.attributes.traceparent = own;
+  CHECK(sent_trace() == own + " (none)");
+}
+
 TEST_CASE("webhook request: Zaqar's format is JSON for any body, and a body is no template") {
   const policy rules{{}};
   auto view = view_with_secret(rules.create_secret().sealed);
