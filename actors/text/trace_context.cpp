@@ -41,6 +41,14 @@ std::string_view without_space(std::string_view text) {
   return text.substr(from, text.find_last_not_of(space) - from + 1);
 }
 
+trace_context trace_in_meta(const queue::message_attributes& from) {
+  const auto parent = from.meta.find("traceparent");
+  if (parent == from.meta.end() || !is_traceparent(parent->second)) return {};
+  const auto state = from.meta.find("tracestate");
+  if (state == from.meta.end() || !is_tracestate(state->second)) return {parent->second, {}};
+  return {parent->second, state->second};
+}
+
 } // namespace
 
 bool is_traceparent(std::string_view text) {
@@ -83,11 +91,15 @@ void keep_trace(queue::message_attributes& to, std::string_view traceparent, std
 
 trace_context message_trace(const queue::message_attributes& from) {
   if (!from.traceparent.empty()) return {from.traceparent, from.tracestate};
-  const auto parent = from.meta.find("traceparent");
-  if (parent == from.meta.end() || !is_traceparent(parent->second)) return {};
-  const auto state = from.meta.find("tracestate");
-  if (state == from.meta.end() || !is_tracestate(state->second)) return {parent->second, {}};
-  return {parent->second, state->second};
+  return trace_in_meta(from);
+}
+
+void remove_duplicate_trace(queue::message_attributes& attributes) {
+  if (attributes.traceparent.empty()) return;
+  const auto in_meta = trace_in_meta(attributes);
+  if (in_meta.parent != attributes.traceparent || in_meta.state != attributes.tracestate) return;
+  attributes.traceparent.clear();
+  attributes.tracestate.clear();
 }
 
 } // namespace burrow

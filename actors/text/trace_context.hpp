@@ -23,5 +23,8 @@ struct trace_context {
 /// The stored trace, or else a valid one in `meta`, where the attributes of SQS and SNS are. Storing that one twice
 /// would fill the quota of an account with small messages much sooner.
 [[nodiscard]] trace_context message_trace(const queue::message_attributes& from);
+/// Clears the stored trace if `meta` has the same one, as in a message of SQS that was read and is inserted again.
+/// The result of message_trace() does not change.
+void remove_duplicate_trace(queue::message_attributes& attributes);
 
 } // namespace burrow

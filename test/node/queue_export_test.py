@@ -82,6 +82,25 @@ def sqs_attributes(node):
                  [(m['Body'], m['MessageAttributes']) for m in got] == [('x', large_values.LARGE)], done)
 
 
+def traces_in_meta(node):
+    sqs = Sqs(node.http)
+
+    def imported_bytes(name):
+        sqs.json('CreateQueue', QueueName=name)
+        sqs.json('SendMessage', QueueUrl=name, MessageBody='x', MessageAttributes={name: {'DataType': 'String', 'StringValue': TRACE}})
+        cli(node, 'queue', 'import', f'{name}/copy', '-', stdin=cli(node, 'queue', 'export', f'default/{name}').stdout)
+        return wait(lambda: node.client().call('GET', f'/v1.0/{name}/~limits').json()['stored_bytes']['used'], 'the usage of the account')
+    checks.equal('an imported trace of SQS uses as much quota as another attribute',
+                 imported_bytes('traceparent'), imported_bytes('other-name-'))
+    checks.equal('and is kept', [m['trace'] for m in stored(node.http, 'traceparent', 'copy', 'full')], [{'traceparent': TRACE}])
+
+    meta = {'traceparent': TRACE, 'tracestate': 'a=1'}
+    traces = [meta, {'traceparent': TRACE}, {**meta, 'tracestate': 'a=2'}, {**meta, 'traceparent': TRACE[:-1] + '0'}]
+    lines = [json.dumps({'body': '', 'meta': meta, **trace}) for trace in traces]
+    cli(node, 'queue', 'import', 'shop/traces', '-', stdin='\n'.join(lines))
+    checks.equal('so is one that differs from meta', [m['trace'] for m in messages(node, 'traces')], traces)
+
+
 def resumed_import(node):
     client, path = node.client(), node.scratch + '/numbers.jsonl'
     write(path, b'\xef\xbb\xbf' + numbered(0, LINES).replace('\n', '\r\n').encode() + b'\n')
@@ -173,7 +192,7 @@ def rate_limited():
 if __name__ == '__main__':
     with Node(arguments=['--sqs', '127.0.0.1:0']) as single:
         single.start()
-        for case in attributes, sqs_attributes, resumed_import, killed_import, resumed_export, bad_files:
+        for case in attributes, sqs_attributes, traces_in_meta, resumed_import, killed_import, resumed_export, bad_files:
             case(single)
     restarted_node()
     rate_limited()

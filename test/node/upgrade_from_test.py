@@ -17,6 +17,7 @@ from upgrade_test import (NEW_VERSION, SpreadWriters, check_undamaged, checks, c
                           succeeds, use_features, whole)
 
 DAY = 86400
+TRACE = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'
 
 
 def use_version_5(c, name):
@@ -99,8 +100,16 @@ def limit_groups(c: Cluster, name: str) -> set[tuple[int, bool]]:
     return {(response.status, 'upgrade_pending' in response.json()) for response in responses}
 
 
+def keeps_trace(c: Cluster, name: str) -> None:
+    path = f'/v1.0/{name}/traced/a'
+    c[0].client().call('PUT', path, b'x', {'traceparent': TRACE, 'Burrow-Meta-traceparent': TRACE})
+    traces = [member.client().call('GET', path + '?detail=full').json()['trace'] for member in c.members]
+    checks.equal(f'{name}: every node shows a trace that is also in meta', traces, [{'traceparent': TRACE}] * 3)
+
+
 def use_version(c: Cluster, version: int, name: str) -> None:
     use_version_5(c, name)
+    keeps_trace(c, name)
     if version >= 6:
         use_version_6(c, name)
     if version >= 7:
