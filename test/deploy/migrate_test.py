@@ -20,6 +20,8 @@ def handler(event, context):
     bodies = {record['body']: record for record in event['Records']}
     print(*bodies, flush=True)
     assert all(record['messageAttributes']['kind']['stringValue'] == 'test' for record in event['Records'])
+    if 'traced' in bodies:
+        print(bodies['traced']['messageAttributes']['traceparent']['stringValue'], flush=True)
     if 'raises' in bodies:
         raise RuntimeError
     if 'unknown' in bodies:
@@ -63,6 +65,9 @@ def from_lambda(node: Node, scratch: str) -> None:
                 sqs.json('SendMessageBatch', QueueUrl='events', Entries=[
                     {'Id': body, 'MessageBody': body, 'MessageAttributes': {'kind': {'DataType': 'String', 'StringValue': 'test'}}} for body in batch])
                 checks.check(f'a Lambda handler gets {batch}', eventually(lambda: batch[-1] + '\n' in log.read_text(), 60), log.read_text())
+            trace = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'
+            node.client().call('PUT', '/v1.0/default/events/a', b'traced', {'traceparent': trace, 'Burrow-Meta-kind': 'test'})
+            checks.check('it gets a native trace', eventually(lambda: trace in log.read_text(), 60), log.read_text())
             checks.check('only its failures stay', eventually(lambda: bodies(node, 'default/events') == ['fails', 'raises', 'unknown']))
         finally:
             worker.kill()
