@@ -107,9 +107,16 @@ def keeps_trace(c: Cluster, name: str) -> None:
     checks.equal(f'{name}: every node shows a trace that is also in meta', traces, [{'traceparent': TRACE}] * 3)
 
 
+def exports_trace_from_meta(c: Cluster, name: str) -> bool:
+    """Releases before 0.6.0 would import it twice."""
+    c[0].client().call('PUT', f'/v1.0/{name}/meta/a', b'x', {'Burrow-Meta-traceparent': TRACE})
+    return 'traceparent' in json.loads(cli(c[0], 'queue', 'export', f'{name}/meta').stdout)
+
+
 def use_version(c: Cluster, version: int, name: str) -> None:
     use_version_5(c, name)
     keeps_trace(c, name)
+    checks.equal(f'{name}: a trace from meta is exported only after the finalization', exports_trace_from_meta(c, name), version >= 9)
     if version >= 6:
         use_version_6(c, name)
     if version >= 7:

@@ -11,7 +11,6 @@
 #include "actors/text/json_scan.hpp"
 #include "actors/text/trace_context.hpp"
 #include "cluster/queue/types/retention.hpp"
-#include "cluster/queue/types/version.hpp"
 
 #include <algorithm>
 
@@ -38,8 +37,7 @@ step submit_insert(const request& r, std::shared_ptr<operation> command, Then th
   const auto has_sequence = [](const queue::insert_item& item) { return item.sequence > 0; };
   if (!insert.idempotency_key.empty() || std::ranges::any_of(insert.items, has_sequence))
     insert.bounds = r.with.options.dedupe;
-  // Nodes of 0.5.0 do not look for a trace in `meta`.
-  if (r.with.runs_version(queue::version_0_6))
+  if (r.with.uses_trace_in_meta())
     for (auto& item : insert.items) remove_duplicate_trace(item.attributes);
   if (r.query.publish) mark_as_publish(*command);
   step next = perform<queue::insert_reply>(std::move(command), std::move(then));

@@ -50,6 +50,7 @@ struct message_page {
 std::string page_json(const request& r, message_page& page, const operation_result& outcome) {
   message_view view{&r.queue,         &r.with.seals,        page.now, page.has_receipts, page.lifo,
                     page.by_priority, outcome.cursor_before};
+  view.uses_trace_in_meta = r.with.uses_trace_in_meta();
   std::size_t expected_size = page.items.size() * 640;
   for (const auto& body : outcome.bodies) expected_size += body.size() + body.size() / 8;
   json_writer json;

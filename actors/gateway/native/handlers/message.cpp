@@ -33,6 +33,7 @@ http_response message_response(const request& r, const queue::message& message, 
     response.body = message.client_body(body_at(outcome, 0));
   } else {
     message_view view{&r.queue, &r.with.seals, now};
+    view.uses_trace_in_meta = r.with.uses_trace_in_meta();
     view.advance(outcome.shard_of(0), message.place);
     json_writer json;
     write_message(json, view, r.detail(), message, body_at(outcome, 0));
