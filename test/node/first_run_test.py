@@ -7,6 +7,7 @@ import contextlib
 import os
 import pathlib
 import pwd
+import re
 import shutil
 import socket
 import subprocess
@@ -108,6 +109,7 @@ def check_refusals(scratch, clone):
         with contextlib.closing(Run(clone, AS_ROOT, option)) as run:
             checks.check(f'the node itself refuses {option}', run.process.poll() == 2 and text in run.output(), run.output())
     refuses('a private file', 'cannot read', clone, AS_ROOT, '--config', 'deploy/burrow.conf.example')
+    refuses('a ports file in a private directory', 'cannot create', clone, AS_ROOT, '--ports-file', 'ports.json')
     refuses('a directory with other files', 'cannot write', clone, AS_ROOT, '--data', 'deploy')
     checks.check('that directory keeps its owner', os.stat(clone + '/deploy').st_uid == 0)
     with contextlib.closing(Run(clone, AS_ROOT)) as run:
@@ -146,24 +148,37 @@ def check_paths(of_root, of_user):
     pathlib.Path(of_root, 'in-both').write_text('not definitions')
     applies('in-both', of_root, AS_ROOT, 'burrow-data')
     applies('../beside-new-data', of_root, AS_ROOT, 'deploy', '--data', 'new-data', '--disk-failure-marker', 'failed')
-    with contextlib.closing(Run(of_root, AS_ROOT, '--data', 'for-keys', '--definitions', 'in-a-private-home', '--keys-to', '.')) as run:
-        checks.check('--keys-to . is the data directory, also on a first run',
-                     eventually(lambda: 'applied 1 change' in run.output(), 5), run.output())
+    os.symlink('deploy/manual', of_user + '/link')
+    applies(of_user + '/link/../behind-a-link', of_user, AS_USER, '.')
+    subprocess.run([*AS_USER, 'sh', '-ec', 'mkdir deploy/data; ln -s deploy/data linked-data'], cwd=of_user, check=True)
+    applies('../beside-linked-data', of_user, AS_USER, 'linked-data', '--data', 'linked-data')
     applies('for-tests', of_user, AS_USER, '.', '--dev', '--sqs=127.0.0.1:0', '--zaqar=127.0.0.1:0')
     subprocess.run([*AS_USER, 'sh', '-ec', './burrow cert secrets --out .; echo [] >issuers'], cwd=of_user, check=True, capture_output=True)
     files = applies('beside-the-caller', of_user, AS_USER, '.', '--auth', 'keys,oidc', '--oidc-issuers=issuers',
                     '--secret-key-file', 'secret-keys', '--keys-to', 'deploy', '--ports-file', 'ports.json')
     checks.check('the ports are written beside the caller', 'ports.json' in files, files)
+    echo = subprocess.run([*AS_USER, 'env', 'BURROW_BINARY=/bin/echo', 'deploy/run', '--http=127.0.0.1:0', '--admin=127.0.0.1:0',
+                           '--keys-to', '.'], cwd=of_user, capture_output=True, text=True)
+    checks.check("--keys-to . is the caller's directory", echo.stdout.endswith(f'--keys-to {of_user}\n'), echo)
 
 
 def check_test_node(clone):
-    with contextlib.closing(Run(clone, AS_USER, '--dev', '--sqs=127.0.0.1:0', '--zaqar=127.0.0.1:0')) as run:
-        checks.check('a first run with --dev leaves the ordinary data directory to an ordinary node',
-                     os.path.exists(clone + '/burrow-data-dev/DEV') and not os.path.exists(clone + '/burrow-data'), run.output())
-        checks.check('it names the user of the node', f'as the user {USER}' in run.output(), run.output())
-    with contextlib.closing(Run(clone, AS_USER, '--dev', 'false')) as run:
-        checks.check('--dev false is an ordinary node', os.path.exists(clone + '/burrow-data/rocks'), run.output())
-    shutil.rmtree(clone + '/burrow-data', ignore_errors=True)
+    def data_of(*options, **variables):
+        """The directory from which the node serves, or its error."""
+        with contextlib.closing(Run(clone, AS_USER, '--sqs=127.0.0.1:0', '--zaqar=127.0.0.1:0', *options, **variables)) as run:
+            named = re.search(f'as the user {USER}, with the data in {re.escape(clone)}/([a-z-]+)', run.output())
+            return named[1] if named and run.process.poll() is None else run.output()
+
+    def data_of_test_nodes():
+        return {data_of('--dev'), data_of('--dev=true'), data_of('--dev', 'TRUE'), data_of(BURROW_DEV='1')}
+    checks.equal('a first node for tests uses the directory of 0.5.0', data_of_test_nodes(), {'burrow-data'})
+    checks.equal('an ordinary node takes it over', data_of(), 'burrow-data')
+    checks.equal('a node for tests then has its own', data_of_test_nodes(), {'burrow-data-dev'})
+    checks.equal('--dev false is an ordinary node', data_of('--dev', 'false', BURROW_DEV='true'), 'burrow-data')
+    for output in data_of('--dev', '--data', clone + '/burrow-data'), data_of('--dev', BURROW_DATA=clone + '/burrow-data'):
+        checks.check('a directory that the user names is not replaced', 'real node' in output or 'did not create' in output, output)
+    for name in 'burrow-data', 'burrow-data-dev':
+        shutil.rmtree(f'{clone}/{name}', ignore_errors=True)
 
 
 def main(scratch):
