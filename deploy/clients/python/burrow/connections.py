@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 import dataclasses
 import decimal
 import http.client
@@ -19,6 +20,7 @@ from typing import Any
 from .errors import BurrowError
 from .forks import PerProcess
 from .proxy import Proxy, proxy_note
+from .values import path_segment
 
 QUEUE_URL = re.compile(r'https?://[^/?#@]+(/[^?#]*)?/v1\.0/[^/?#]+/(?!~)[^/?#]+')
 MAX_CONNECTION_AGE = 60  # so that requests follow a host name to its new address
@@ -30,6 +32,7 @@ class Request:
     path: str  # relative to the queue's URL
     body: bytes | None = None
     headers: dict[str, str] = dataclasses.field(default_factory=dict)
+    expected_warning: str | None = None  # a code that is not logged
 
 
 @dataclasses.dataclass
@@ -37,6 +40,7 @@ class Response:
     status: int
     headers: http.client.HTTPMessage
     document: dict[str, Any]  # empty unless the body is a JSON object
+    items: list[Any] | None = None  # the body, if it is a JSON array
 
     def error_of(self, result: Mapping[str, Any]) -> BurrowError:
         """The error of one entry of a batch."""
@@ -110,6 +114,14 @@ class Endpoint:
             self._headers.update(proxy.headers)
         self._idle = PerProcess(IdleConnections)
 
+    def sibling(self, queue: str | None) -> Endpoint:
+        """Another queue of the account, or with None the account itself. It shares the connections."""
+        suffix = '' if queue is None else '/' + path_segment(queue, 'queue')
+        sibling = copy.copy(self)
+        sibling.queue_name = self.queue_name.rpartition('/')[0] + urllib.parse.unquote(suffix)
+        sibling._path = self._path.rpartition('/')[0] + suffix
+        return sibling
+
     def send(self, request: Request, token: str | None, timeout: float, interrupter: Interrupter) -> Response:
         """Returns a response of any status, or raises a `BurrowError` with status 0."""
         idle = self._idle.get()
@@ -162,7 +174,7 @@ class Endpoint:
         with contextlib.suppress(BrokenPipeError, ConnectionResetError, ssl.SSLEOFError):
             connection.request(request.method, self._path + request.path, request.body, headers)
         response = connection.getresponse()
-        return Response(response.status, response.headers, _parse_object(response.read()))
+        return Response(response.status, response.headers, *_parse_body(response.read()))
 
 
 def _parse_json(body: bytes) -> Any:
@@ -172,9 +184,9 @@ def _parse_json(body: bytes) -> Any:
         return json.loads(body, parse_int=lambda digits: int(decimal.Decimal(digits)))
 
 
-def _parse_object(body: bytes) -> dict[str, Any]:
+def _parse_body(body: bytes) -> tuple[dict[str, Any], list[Any] | None]:
     try:
-        document = _parse_json(body)
+        document = _parse_json(body) if body else None
     except ValueError:
-        return {}
-    return document if isinstance(document, dict) else {}
+        return {}, None
+    return document if isinstance(document, dict) else {}, document if isinstance(document, list) else None

@@ -3,12 +3,10 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from .status import JobStatus
 from .values import MAX_HIDE, Duration, seconds
-
-if TYPE_CHECKING:
-    from .status import JobStatus
 
 MAX_ERROR_LENGTH = 1024
 

@@ -19,11 +19,12 @@ from .credentials import Credentials
 from .encoding import single_entry
 from .errors import BurrowError
 from .forks import PerProcess
+from .lookups import read_status, read_statuses
 from .messages import StoredMessage, with_defaults
 from .proxy import Proxy
 from .results import Results, Waiter
 from .sending import IfClaimed, Sender
-from .status import JobStatus, read_status, read_statuses
+from .status import JobStatus
 from .transport import Transport
 from .values import Duration, Meta, Name, Time
 from .worker import Handler, Options, SignalWatch, Worker, blocking_handler

@@ -17,7 +17,8 @@ from . import values
 from .connections import Interrupter, Request, Response
 from .errors import BurrowError, JobFailedError, ResultOmittedError, ResultTimeoutError, UnknownJobError
 from .executor import DaemonExecutor
-from .status import JOB_NOT_FOUND, JobStatus, read_statuses, request_jobs
+from .lookups import JOB_NOT_FOUND, read_statuses, request_jobs
+from .status import JobStatus
 from .transport import MIN_ATTEMPT_TIME, Transport, back_off
 
 MAX_POLLS = 64

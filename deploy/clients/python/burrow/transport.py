@@ -3,6 +3,8 @@ from __future__ import annotations
 
 import collections
 import contextvars
+import copy
+import dataclasses
 import logging
 import random
 import re
@@ -65,6 +67,11 @@ class ConnectionLimit:
                 admitted.notify()
 
 
+@dataclasses.dataclass
+class CurrentNode:
+    index: int = 0
+
+
 class Transport:
     """Uses one node until it fails, and then the next."""
 
@@ -77,10 +84,18 @@ class Transport:
             context = ssl.create_default_context(cafile=ca_file)
         self.endpoints = [Endpoint(url, context, proxy) for url in urls]
         self.queue_name = self.endpoints[0].queue_name
-        self._current = 0
+        self._current = CurrentNode()
         self.credentials = credentials
         self.deadline = max(deadline, 0)
         self.connection_limit = PerProcess(ConnectionLimit)
+
+    def sibling(self, queue: str | None, deadline: float) -> Transport:
+        """Another queue of the account, or with None the account itself. It shares connections and the current node."""
+        sibling = copy.copy(self)
+        sibling.endpoints = [endpoint.sibling(queue) for endpoint in self.endpoints]
+        sibling.queue_name = sibling.endpoints[0].queue_name
+        sibling.deadline = deadline
+        return sibling
 
     def call(self, request: Request, check: Callable[[Response], None] | None = None,
              never_retry: Sequence[str] = (), on_retry: Callable[[], None] | None = None) -> Response:
@@ -102,27 +117,29 @@ class Transport:
 
     def attempt(self, request: Request, timeout: float, interrupter: Interrupter) -> Response:
         """Sends `request` to the current node, and raises a `BurrowError` unless it succeeds."""
-        index = self._current
+        index = self._current.index
         try:
             token = self.credentials.token()
             response = self.endpoints[index].send(request, token, timeout, interrupter)
             if response.status == 401 and (new_token := self.credentials.token(reread=True)) != token:
                 response = self.endpoints[index].send(request, new_token, timeout, interrupter)
-            self._log_warnings(response)
+            self._log_warnings(request, response)
             _raise_unless_successful(response)
             return response
         except BurrowError as error:
-            if _may_depend_on_node(error) and index == self._current and not interrupter.is_interrupted:
-                self._current = (index + 1) % len(self.endpoints)
+            if _may_depend_on_node(error) and index == self._current.index and not interrupter.is_interrupted:
+                self._current.index = (index + 1) % len(self.endpoints)
             raise
 
     def close(self) -> None:
         for endpoint in self.endpoints:
             endpoint.close()
 
-    def _log_warnings(self, response: Response) -> None:
+    def _log_warnings(self, request: Request, response: Response) -> None:
         for warning in response.headers.get_all('Burrow-Warning', []):
             code, _, sentence = warning.partition(' ')
+            if code == request.expected_warning:
+                continue
             if (self.queue_name, warning) not in _logged_warnings and len(_logged_warnings) < MAX_WARNINGS:
                 _logged_warnings.add((self.queue_name, warning))
                 log.warning('%s: %s (%s)', self.queue_name, sentence, code)
@@ -172,7 +189,8 @@ class Attempts:
 
 
 def _raise_unless_successful(response: Response) -> None:
-    is_from_node = bool(response.document) or 'Burrow-Durability' in response.headers  # not a proxy's login page
+    has_json = bool(response.document) or response.items is not None
+    is_from_node = has_json or 'Burrow-Durability' in response.headers  # not a proxy's login page
     if response.status >= 300 or not is_from_node:
         header = response.headers.get('Retry-After', '')
         retry_after = min(int(header), MAX_RETRY_AFTER) if header.isdecimal() else 0
