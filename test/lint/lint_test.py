@@ -114,7 +114,7 @@ CASES = [  # lint, file, content, what must be printed (None: nothing may be)
     ('manual', 'deploy/manual/a.md', '## Kept\n', None),
     ('manual', 'deploy/manual/a.md', '## Renamed\n', '"Kept", which is no heading of a.md'),
     ('manual', 'deploy/manual/b.md', '## Kept\n', 'a.md, which is missing'),
-    ('manual', 'deploy/manual/a.md', '## Kept\n' + 'word ' * 44_999, '45001 words'),
+    ('manual', 'deploy/manual/a.md', '## Kept\n' + 'word ' * 88_499, '88501 words'),
     ('deploy', 'deploy/container/Dockerfile', 'FROM debian:12 AS build\n' + IMAGE, None),
     ('deploy', 'deploy/container/Dockerfile', 'FROM debian:latest\n' + IMAGE, 'Dockerfile:1: debian:latest names no version'),
     ('deploy', 'deploy/container/Dockerfile', IMAGE + 'USER root\n', 'runs as root'),
