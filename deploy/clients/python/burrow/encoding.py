@@ -73,21 +73,27 @@ def batch_request(batch: list[Entry], key: str, is_atomic: bool = False, query: 
 
 
 def put_if_absent(message: Message) -> Request:
-    """A batch has no conditions, so this is a PUT, which takes its options as parameters and headers."""
+    """A batch has no conditions, so this is a PUT."""
     if message.id is None:
         raise ValueError('`if_absent` needs an `id`')
+    request = raw_request(message)
+    request.headers['If-None-Match'] = '*'
+    return request
+
+
+def raw_request(message: Message) -> Request:
+    """A request that has the message's body as its own, and its options as parameters and headers."""
     body, fields = _encode(message)
     default_type = 'text/plain; charset=utf-8' if isinstance(body, str) else 'application/octet-stream'
     query = urllib.parse.urlencode({name: fields[name] for name in ('hide', 'at', 'ttl', 'priority') if name in fields})
     headers = {
-        'If-None-Match': '*',
         'Content-Type': fields.get('content_type', default_type),
         'Burrow-Group': fields.get('group'),
         'traceparent': fields.get('traceparent'),
         **{f'Burrow-Meta-{name}': value for name, value in checked_metadata(message.meta or {}).items()},
     }
-    return Request('PUT', f'/{values.path_segment(message.id, "id")}?{query}',
-                   body.encode() if isinstance(body, str) else body,
+    method, target = ('POST', '~raw') if message.id is None else ('PUT', values.path_segment(message.id, 'id'))
+    return Request(method, f'/{target}?{query}', body.encode() if isinstance(body, str) else body,
                    {name: _header_value(value) for name, value in headers.items() if value is not None})
 
 
