@@ -1,6 +1,8 @@
 #!/usr/bin/env test/python
 """The scripts around the build and the check, on small trees of their own: jobs, progress, packages, services, and a
 full check that continues."""
+import fcntl
+import hashlib
 import os
 import pathlib
 import re
@@ -76,6 +78,32 @@ def parts_select_packages(scratch):
     checks.equal('--full installs all', selected('--full') & heavy, heavy)
 
 
+def install_waits_for_apt(scratch):
+    """The real apt, with its own directories and repository, and a dpkg that only records its arguments."""
+    if os.geteuid() != 0:
+        return checks.skip("waiting for apt's locks", 'needs root')
+    locks = ('var/lib/apt/lists/lock', 'var/lib/dpkg/lock-frontend', 'var/cache/apt/archives/lock')
+    create_files(scratch, {
+        **dict.fromkeys((*locks, 'var/lib/dpkg/status', 'var/log/apt/history.log'), ''),
+        'apt.conf': f'Dir "{scratch}"; Dir::Bin::dpkg "{scratch}/dpkg"; APT::Sandbox::User root;\n',
+        'dpkg': f'#!/bin/sh\necho "$@" >>{scratch}/calls\n',
+        'etc/apt/sources.list': f'deb [trusted=yes] file:{scratch}/repository ./\n',
+        'repository/Packages': 'Package: burrow-demo\nVersion: 1\nArchitecture: all\nFilename: demo.deb\nSize: 1\n'
+                               f'SHA256: {hashlib.sha256(b"x").hexdigest()}\n',
+        'repository/demo.deb': 'x', 'list': 'burrow-demo\n'})
+    command = ['env', f'APT_CONFIG={scratch}/apt.conf', ROOT + '/deploy/install', scratch / 'list']
+    for name in locks:
+        create_files(scratch, {'calls': ''})
+        with open(scratch / name, 'w') as lock:
+            fcntl.lockf(lock, fcntl.LOCK_EX)
+            printed = output_of(*command, BURROW_APT_WAIT='0')
+            checks.check(f'the wait for {name} is limited', 'still running after 0 seconds' in printed, printed)
+            install = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            checks.check('the script says that it waits', any('waiting for up to 600' in line for line in install.stdout))
+        printed, _ = install.communicate(timeout=60)
+        checks.check('and then installs', install.returncode == 0 and 'demo.deb' in (scratch / 'calls').read_text(), printed)
+
+
 def services_stay_disabled(scratch):
     """Runs the commands that debhelper puts into a postinst, against a directory."""
     postinst = ('if deb-systemd-helper --quiet was-enabled demo.service; then deb-systemd-helper enable demo.service; fi;'
@@ -132,7 +160,7 @@ def full_check_continues(scratch):
 
 if __name__ == '__main__':
     for case in (jobs_follow_memory, progress_follows_cost, plan_omits_current_batches, parts_select_packages,
-                 services_stay_disabled, full_check_continues):
+                 install_waits_for_apt, services_stay_disabled, full_check_continues):
         with tempfile.TemporaryDirectory() as directory:
             case(pathlib.Path(directory))
     sys.exit(checks.finish())
