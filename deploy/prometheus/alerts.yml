@@ -276,8 +276,9 @@ groups:
             burrow_queue_last_minute_messages{event=~"claimed|deleted"} or burrow_queue_messages{state="claimed"}
           )
 
+      # max, because two nodes can report a partition while its leader changes.
       - record: queue:burrow_queue_dead_letters:max
-        expr: max by (cluster, account, queue) (burrow_queue_dead_letters)
+        expr: sum by (cluster, account, queue) (max by (cluster, account, queue, partition) (burrow_queue_dead_letters))
 
       - record: queue:burrow_queue_oldest_visible_age_seconds:max
         expr: max by (cluster, account, queue) (burrow_queue_oldest_visible_age_seconds)

@@ -390,6 +390,18 @@ tests:
       - {expr: *firing, eval_time: 20m, exp_samples: []}
       - {expr: *firing, eval_time: 34m, exp_samples: []}
 
+  - name: dead letters arrive in the smaller of two partitions, and two nodes report the other
+    interval: 1m
+    input_series:
+      - {series: 'burrow_queue_dead_letters{instance="n1", account="shop", queue="dead", partition="0"}', values: '31x40'}
+      - {series: 'burrow_queue_dead_letters{instance="n2", account="shop", queue="dead", partition="0"}', values: '31x40'}
+      - {series: 'burrow_queue_dead_letters{instance="n2", account="shop", queue="dead", partition="1"}', values: '5x30 9x9'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 29m, exp_samples: []}
+      - {expr: *firing, eval_time: 34m, exp_samples: [{labels: '{alertname="BurrowDeadLettersArriving"}', value: 1}]}
+      - {expr: 'sum(queue:burrow_queue_dead_letters:max)', eval_time: 34m, exp_samples: [{labels: '{}', value: 40}]}
+
   - name: a queue discards its first message, and its leader changes
     interval: 1m
     input_series:

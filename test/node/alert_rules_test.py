@@ -24,6 +24,13 @@ def promtool(name, *words):
     checks.check(name, done.returncode == 0, done.stdout + done.stderr)
 
 
+def run_query_tests(name, tests):
+    with tempfile.NamedTemporaryFile('w', suffix='.yml') as f:
+        yaml.safe_dump({'tests': tests}, f)
+        f.flush()
+        promtool(name, 'test', 'rules', f.name)
+
+
 def known_metrics(rules):
     """The labels of each metric, by name."""
     known = {rule['record']: set() for rule in rules if 'record' in rule}
@@ -75,10 +82,40 @@ def keda(known):
         tests.append({'name': name, 'interval': '1m', 'promql_expr_test': [{'expr': query, 'exp_samples': samples}],
                       'input_series': [{'series': one.replace(',partition=""', ''), 'values': str(value)}
                                        for one, value in series.items()]})
-    with tempfile.NamedTemporaryFile('w', suffix='.yml') as f:
-        yaml.safe_dump({'tests': tests}, f)
-        f.flush()
-        promtool('and has a result only if the backlog is known', 'test', 'rules', f.name)
+    run_query_tests('and has a result only if the backlog is known', tests)
+
+
+def cluster_series(cluster, nodes_up, messages=0):
+    """Three nodes with nine shards, of which `nodes_up` remain after the first minute."""
+    has_majority = nodes_up >= 2
+    for node in range(3):
+        values = {'burrow_nodes{state="up",': (3, nodes_up), 'burrow_nodes{state="down",': (0, 3 - nodes_up),
+                  'burrow_shards{': (9, 9), 'burrow_shards_without_leader{': (0, 0 if has_majority else 9),
+                  'burrow_shards_led{': (3, 9 if has_majority and node == 0 else 0)}
+        if messages and node == 0:
+            values['burrow_account_messages{'] = (messages, messages if has_majority else 'stale')
+        for start, (before, after) in values.items():
+            yield {'series': f'{start}cluster="{cluster}",instance="n{node}"}}',
+                   'values': f'{before} {after if node < nodes_up else "stale"}'}
+
+
+def panels():
+    queries, tests = dict(dashboard_queries()), []
+
+    def expect(name, series, wanted):
+        tests.append({'name': name, 'interval': '1m', 'input_series': series, 'promql_expr_test': [
+            {'expr': f'sum({queries[title]})', 'eval_time': '1m', 'exp_samples': [] if value is None else [{'labels': '{}', 'value': value}]}
+            for title, value in wanted.items()]})
+
+    for name, first, second, wanted in (
+            ('two empty clusters', (3,), (3,), (0, 0, 0)), ('one loses a node', (3, 5), (2, 7), (1, 0, 12)),
+            ('one loses its majority', (3,), (1, 7), (2, 9, None)), ('one dies', (3,), (0, 7), (3, 9, None)),
+            ('both die', (0, 5), (0, 7), (6, 18, None))):
+        expect(name, [*cluster_series('a', *first), *cluster_series('b', *second)],
+               dict(zip(('Nodes down', 'Shards without a leader', 'Stored messages'), wanted)))
+    expect('partitions', [{'series': f'burrow_queue_dead_letters{{instance="n{node}",queue="dead",partition="{partition}"}}', 'values': str(count)}
+                          for node, partition, count in ((1, 0, 31), (2, 0, 31), (2, 1, 69))], {'Dead letters': 100})
+    run_query_tests('the panels show an outage of one of two clusters, and add up partitions', tests)
 
 
 def main():
@@ -98,6 +135,7 @@ def main():
     checks.check('a misspelt metric or label would be found',
                  list(unknown_names('burrow_nodez + burrow_nodes{stat="up"}', known)) == ['burrow_nodez', 'stat'])
     keda(known)
+    panels()
     return checks.finish()
 
 
