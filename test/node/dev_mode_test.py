@@ -5,6 +5,7 @@ usage: dev_mode_test.py [--full] [DRILL...]     --full also runs the example for
 import contextlib
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -19,7 +20,7 @@ from support.backup_drills import fails, run_drills
 from support.burrow_node import BINARY, ROOT, Checks, Client, Node, operator_token
 from support.cli_run import burrow, clean_environment
 from support.cluster_load import stored
-from support.manual_pages import blocks
+from support.manual_pages import blocks, section
 from support.ports import free_ports
 from support.waiting import wait
 
@@ -200,7 +201,8 @@ def without_dev() -> None:
 
 def run_example(home: Path, summary: str, *command: str) -> None:
     (home / 'burrow').symlink_to(os.path.abspath(BINARY))
-    env = {'PATH': f'{home}:{os.environ["PATH"]}', 'HOME': str(home), 'TMPDIR': str(home), 'AWS_EC2_METADATA_DISABLED': 'true'}
+    env = {'PATH': f'{home}:{os.environ["PATH"]}', 'HOME': str(home), 'TMPDIR': str(home), 'AWS_EC2_METADATA_DISABLED': 'true',
+           'PYTHONPATH': ROOT + '/deploy/clients/python', 'PYTHONDONTWRITEBYTECODE': '1'}
     done = subprocess.run(command, cwd=home, env=env, capture_output=True, text=True, timeout=120)
     fails(checks, f"the manual's example passes with {' '.join(command)}", done, 0, summary)
     wait(lambda: not list(home.glob('burrow-dev-*')), 'its node to stop')
@@ -208,7 +210,10 @@ def run_example(home: Path, summary: str, *command: str) -> None:
 
 def pytest_example() -> None:
     with project() as home:
-        (home / 'test_events.py').write_text(blocks(PAGE, 'python')[0])
+        (home / 'conftest.py').write_text(re.findall('`(pytest_plugins = .*?)`', section(PAGE))[0])
+        (home / 'pytest.ini').write_text('[pytest]\n' + re.findall('`(burrow_definitions = .*?)`', section(PAGE))[0])
+        for name in 'test_first.py', 'test_after_a_reset.py':
+            (home / name).write_text(blocks(PAGE, 'python')[0])
         run_example(home, '2 passed', '/usr/bin/python3', '-m', 'pytest')
 
 
@@ -218,9 +223,11 @@ def node_example() -> None:
         subprocess.run(['npm', 'install', '--prefix', packages.parent, '--no-audit', '--no-fund', '@aws-sdk/client-sqs@3.1193.0'],
                        check=True, timeout=240)
     with project() as home:
-        (home / 'node_modules').symlink_to(packages)
+        (home / 'node_modules').mkdir()
+        (home / 'node_modules/@aws-sdk').symlink_to(packages / '@aws-sdk')
+        (home / 'node_modules/burrow-queue').symlink_to(ROOT + '/deploy/clients/javascript')
         (home / 'orders.test.mjs').write_text(blocks(PAGE, 'js')[0])
-        run_example(home, 'second order', 'node', '--test')
+        run_example(home, 'an order reaches the queue', 'node', '--test')
 
 
 def many_resets() -> None:

@@ -17,7 +17,7 @@ import yaml
 
 from support.burrow_node import BINARY, ROOT, Checks, Client, Node
 from support.cli_run import burrow, clean_environment
-from support.manual_pages import blocks
+from support.manual_pages import blocks, run
 from support.waiting import eventually, wait
 from support.webhook_receiver import Receiver
 
@@ -111,6 +111,11 @@ def in_the_image(home):
                      aws('sqs', f'{PRIVATE}:9324').receive_message(QueueUrl='orders')['Messages'][0]['Body'], 'paid')
         sns.subscribe(TopicArn=topic, Protocol='http', Endpoint=receiver.url('/sns', PRIVATE))
         checks.equal('which get its requests', json.loads(receiver.wait(1, '/sns')[0].body)['Type'], 'SubscriptionConfirmation')
+        script = "from burrow.testing import DevNode; node = DevNode('queues.yaml'); print(node.url, node.urls['sqs'])"
+        done = run(sys.executable, '-Bc', script, env={'PYTHONPATH': ROOT + '/deploy/clients/python',
+                                                       'BURROW_TEST_ENDPOINT': f'http://{PRIVATE}:8081'})
+        checks.equal("the clients' testing module finds its ports", done.stdout + done.stderr,
+                     f'http://{PRIVATE}:8080/v1.0/default http://{PRIVATE}:9324\n')
     variables = yaml.safe_load(CI_SERVICE)['services']['burrow']['env']
     with Receiver(host=DOCUMENTATION) as receiver, serving(home, *IMAGE_COMMAND, BURROW_WEBHOOKS_ALLOW='0.0.0.0/0', **variables):
         sns.create_topic(Name='events')
