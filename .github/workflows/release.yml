@@ -61,6 +61,7 @@ jobs:
         with:
           path: build/downloads
           merge-multiple: true
+      - run: .github/release/pack
       - run: .github/release/publish
         env:
           GH_TOKEN: ${{ github.token }}

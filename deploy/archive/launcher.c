@@ -1,4 +1,4 @@
-// bin/burrow of the archive, which starts Burrow with the archive's libraries.
+// bin/burrow of the archive and of the wheel, which starts Burrow with their libraries.
 //
 // The commands that `burrow work` starts must get the user's environment unchanged. That rules out LD_LIBRARY_PATH, and
 // also a script, because a shell adds variables and drops those with names such as `spring.profiles.active`.
@@ -18,10 +18,16 @@ static char* path_in(const char* directory, const char* name) {
   return path;
 }
 
+// pip installs this file into a prefix whose lib/ other programs search, so the wheel has a private directory.
+static const char* home_below(const char* prefix) {
+  const char* const private_home = path_in(prefix, "libexec/burrow-queue-server");
+  return access(path_in(private_home, "lib/burrow"), F_OK) == 0 ? private_home : prefix;
+}
+
 int main(int argc, char** argv) {
   char* const self = realpath((const char*)getauxval(AT_EXECFN), NULL);
   if (self == NULL) err(cannot_start, "cannot find its own directory");
-  const char* const home = dirname(dirname(self));
+  const char* const home = home_below(dirname(dirname(self)));
 
   char** const command = calloc((size_t)argc + 5, sizeof *command);
   if (command == NULL) err(cannot_start, "cannot start");

@@ -34,7 +34,10 @@ VERSION = burrow('version').stdout.split()[1]
 PROCESSORS = {'x86_64': 'amd64', 'aarch64': 'arm64'}
 NATIVE = PROCESSORS[platform.machine()]
 FOREIGN, = set(PROCESSORS.values()) - {NATIVE}
-FILES = [f'burrow-{VERSION}-linux-{machine}.tar.gz' for machine in PROCESSORS] + [
+ARCHIVES = {processor: f'burrow-{VERSION}-linux-{machine}.tar.gz' for machine, processor in PROCESSORS.items()}
+PACKED = [f'burrow_queue-{VERSION}-py3-none-any.whl', f'burrow-queue-{VERSION}.tgz', f'burrow-queue-server-{VERSION}.tgz'] + [
+    f'burrow_queue_server-{VERSION}-py3-none-manylinux2014_{machine}.musllinux_1_1_{machine}.whl' for machine in PROCESSORS]
+FILES = [*ARCHIVES.values(), *PACKED] + [
     f'{package}_{VERSION}+deb{debian}_{processor}.deb'
     for package in ('burrow-queue', 'burrow-queue-dbgsym') for debian in (12, 13) for processor in PROCESSORS.values()]
 checks = Checks()
@@ -116,6 +119,13 @@ def build(runner: Runner) -> None:
     checks.check('into files with the names of a release', len(built) == 4 and built - set(FILES) == {f'image-{NATIVE}.tar'}, built)
 
 
+def pack(runner: Runner) -> None:
+    runner.fails('the packages for pip and npm need both archives', 'pack', 'cannot read')
+    shutil.copy(runner.downloads / ARCHIVES[NATIVE], runner.downloads / ARCHIVES[FOREIGN])
+    runner.succeeds('they are packed', 'pack')
+    checks.equal('into files with the names of a release', set(PACKED) - set(os.listdir(runner.downloads)), set())
+
+
 def add_placeholders(runner: Runner) -> None:
     for name in set(FILES) - set(os.listdir(runner.downloads)):
         (runner.downloads / name).write_text(name)
@@ -181,6 +191,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory() as scratch, registry(Path(scratch)) as port:
         runner, github = Runner(Path(scratch), port), GitHub(f'{scratch}/github', REPOSITORY, TOKEN)
         build(runner)
+        pack(runner)
         publish(runner, github)
         check_release(runner, github)
         check_image(runner)
