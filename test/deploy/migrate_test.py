@@ -20,6 +20,10 @@ def handler(event, context):
     bodies = {record['body']: record for record in event['Records']}
     print(*bodies, flush=True)
     assert all(record['messageAttributes']['kind']['stringValue'] == 'test' for record in event['Records'])
+    assert context.invoked_function_arn.endswith(':function:' + context.function_name)
+    assert int(context.memory_limit_in_mb) and context.aws_request_id and 0 < context.get_remaining_time_in_millis() <= 600_000
+    if 'binary' in bodies:
+        print('Base64 ' + bodies['binary']['messageAttributes']['data']['binaryValue'], flush=True)
     if 'traced' in bodies:
         print(bodies['traced']['messageAttributes']['traceparent']['stringValue'], flush=True)
     if 'raises' in bodies:
@@ -58,7 +62,8 @@ def from_lambda(node: Node, scratch: str) -> None:
     sqs.json('CreateQueue', QueueName='events', Attributes={'VisibilityTimeout': '600'})
     Path(scratch, 'app.py').write_text(HANDLER)
     command = [sys.executable, '-c', blocks(PAGE, 'python')[0].replace(':9324', f':{node.http}'), 'events']
-    variables = {'AWS_ACCESS_KEY_ID': 'any', 'AWS_SECRET_ACCESS_KEY': 'thing', 'AWS_DEFAULT_REGION': 'us-east-1'}
+    variables = {'AWS_ACCESS_KEY_ID': 'any', 'AWS_SECRET_ACCESS_KEY': 'thing', 'AWS_DEFAULT_REGION': 'us-east-1',
+                 'AWS_MAX_ATTEMPTS': '1'}
     with log.open('w') as output, subprocess.Popen(command, cwd=scratch, env=variables, stdout=output, stderr=output) as worker:
         try:
             for batch in ['works', 'fails'], ['raises'], ['unknown'], ['plain']:
@@ -69,6 +74,12 @@ def from_lambda(node: Node, scratch: str) -> None:
             node.client().call('PUT', '/v1.0/default/events/a', b'traced', {'traceparent': trace, 'Burrow-Meta-kind': 'test'})
             checks.check('it gets a native trace', eventually(lambda: trace in log.read_text(), 60), log.read_text())
             checks.check('only its failures stay', eventually(lambda: bodies(node, 'default/events') == ['fails', 'raises', 'unknown']))
+            node.kill()
+            checks.check('it reports an outage', eventually(lambda: 'EndpointConnectionError' in log.read_text(), 60), log.read_text())
+            node.start()
+            Sqs(node.http).json('SendMessage', QueueUrl='events', MessageBody='binary', MessageAttributes={
+                'kind': {'DataType': 'String', 'StringValue': 'test'}, 'data': {'DataType': 'Binary', 'BinaryValue': '/wA='}})
+            checks.check('it continues, and gets Base64', eventually(lambda: 'Base64 /wA=' in log.read_text(), 60), log.read_text())
         finally:
             worker.kill()
 
