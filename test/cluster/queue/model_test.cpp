@@ -426,6 +426,22 @@ TEST_CASE("released machine versions reach their recorded states") {
   }
 }
 
+TEST_CASE("released machine versions reach their recorded states with endings and limits of groups") {
+  for (const auto& released : released_versions) {
+    if (released.version < version_0_6) continue;
+    for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+      const bool limits_groups = seed % 3 == 0;
+      const life_features with{.groups = limits_groups,
+                               .sqs = seed % 2 == 0,
+                               .jobs = true,
+                               .group_limits = limits_groups,
+                               .endings = !limits_groups};
+      const auto line = run_life(seed, {released.version, released.version}, with).line("jobs", released.version, seed);
+      CHECK_MESSAGE(test::is_recorded_state(line), "not in state-hashes.txt: " << line);
+    }
+  }
+}
+
 TEST_CASE("the machine does what the reference model does") { run_lives(1, 60, false); }
 
 TEST_CASE("with reads that are not here at random it does what the reference model does") { run_lives(1000, 40, true); }
