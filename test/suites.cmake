@@ -39,7 +39,7 @@ function(burrow_test name)
   add_test(NAME ${arg_PART}/${name} ${configurations} COMMAND ${arg_COMMAND} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   # glibc in the C++ suites and jemalloc in the node overwrite freed memory, so a use after free is likely to show.
   set(environment PYTHONDONTWRITEBYTECODE=1 MALLOC_PERTURB_=165 MALLOC_CONF=junk:free
-    BURROW_TREE=${PROJECT_BINARY_DIR} ${arg_ENVIRONMENT})
+    BURROW_TREE=${PROJECT_BINARY_DIR} TEST_SUITE=${arg_PART}/${name} ${arg_ENVIRONMENT})
   set_tests_properties(${arg_PART}/${name} PROPERTIES LABELS ${arg_PART} COST ${arg_COST} TIMEOUT ${arg_TIMEOUT}
     RUN_SERIAL ${arg_ALONE} PROCESSORS ${processors} ENVIRONMENT "${environment}")
 endfunction()
@@ -164,6 +164,7 @@ burrow_test(partition_world PART suites
   COMMAND burrow_sim --world partitions --from 11000000000 --count 60 --each-case 2)
 burrow_test(bench_report PART suites COST 1 COMMAND test/bench/report_test.py)
 burrow_test(ports PART suites COST 1 COMMAND test/support/ports_test.py)
+burrow_test(cases PART suites COST 1 COMMAND test/support/cases_test.py)
 burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --tree ${PROJECT_BINARY_DIR} --dry-run)
 
 # Every test/node/NAME_test.py is in the part `node` unless it is listed here.
@@ -284,6 +285,7 @@ foreach(suite backup_safety doctor_advice restore sick_nodes tasks webhooks)
 endforeach()
 burrow_test(exact_repairs PART scenarios COST 60 COMMAND test/python test/node/exact_repairs_test.py --full)
 burrow_test(job_commands PART scenarios COST 40 COMMAND test/python test/node/job_commands_test.py --full)
+burrow_test(job_repairs PART scenarios COST 40 COMMAND test/node/job_repairs_test.py --full)
 burrow_test(find_jobs PART scenarios COST 90 COMMAND test/python test/node/find_jobs_test.py --full)
 burrow_test(progress PART scenarios COST 200 ALONE COMMAND test/python test/node/combinations_test.py --progress 2 5)
 burrow_test(job_endings PART scenarios COST 60 COMMAND test/python test/node/job_endings_test.py --full)
@@ -310,7 +312,7 @@ burrow_test(prometheus PART scenarios COST 240 COMMAND test/python test/node/pro
 burrow_test(cluster_backup PART scenarios COST 200 COMMAND test/python test/node/cluster_backup_test.py --full)
 burrow_test(backup_speed PART timing COST 150 ALONE COMMAND test/python test/node/backup_speed.py)
 burrow_test(upgrade PART scenarios COST 200 ALONE COMMAND test/python test/node/upgrade_test.py)
-foreach(release 0.2.0 0.3.0 0.4.0 0.5.0)
+foreach(release 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0)
   burrow_test(upgrade_from:${release} PART scenarios COST 200 ALONE
     COMMAND test/python test/node/upgrade_from_test.py ${release})
 endforeach()

@@ -11,7 +11,7 @@ usage: run.py [--list] [--short] [--only NAME[,NAME...]] [--seed N] [--seconds N
   --matrix C   how the load reaches the nodes: plain, or some of tls,close,nginx,keys (test/support/matrix.py)
   --table      prints the results once more as rows of a table
 As root it moves into namespaces of its own first. Prints `N passed, N failed`; logs and histories of what failed, and a
-line that repeats it, lie in build/chaos/failed.
+line that repeats it, lie in build/check/chaos.
 """
 import argparse
 import os
@@ -33,7 +33,7 @@ from chaos.scenario_run import Run
 from chaos.world import World
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-FAILED = os.path.join(os.path.dirname(os.path.dirname(HERE)), 'build/chaos/failed')
+FAILED = os.path.join(os.path.dirname(os.path.dirname(HERE)), 'build/check/chaos')
 
 
 def arguments():

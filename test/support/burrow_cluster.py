@@ -12,6 +12,7 @@ import subprocess
 import tempfile
 
 from support.burrow_node import BINARY, FIXED_RESOURCES, Client, operator_token
+from support.node_logs import keep_log
 from support.ports import free_ports
 from support.waiting import eventually
 
@@ -163,4 +164,5 @@ class Cluster:
             if m.alive():
                 m.send(signal.SIGCONT)
                 m.kill()
+            keep_log(m.log_path)
         shutil.rmtree(self.directory, ignore_errors=True)

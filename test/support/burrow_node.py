@@ -17,6 +17,7 @@ import tempfile
 import time
 
 from support.call_site import call_site
+from support.node_logs import keep_log
 from support.ports import free_ports
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -154,6 +155,7 @@ class Node:
         why = f'{error}; the node ended with {self.process.returncode}\n{self.log_tail()}' if alone else None
         if self.process and self.process.poll() is None:
             self.kill()
+        keep_log(self.log_path)
         if self.scratch:
             shutil.rmtree(self.scratch, ignore_errors=True)
         if why:

@@ -3,13 +3,17 @@
 
 usage: summary.py [--failed STEP]... [REPORT...]
 A suite counts with the cases that it reports (doctest's totals, or a line `N passed, N failed`), or else as one case.
-With CI=true, a line `skipped: ...` in a suite's output is a failure.
+With CI=true, a line `skipped: ...` in a suite's output is a failure. The node logs of suites that passed are removed.
 """
 import argparse
 import os
 import re
+import shutil
 import sys
 import xml.etree.ElementTree as ElementTree
+
+sys.dont_write_bytecode = True
+from node_logs import LOGS  # noqa: E402
 
 TOTALS = re.compile(r'^(?:\[doctest\] test cases:.*?(\d+) passed \|\s*(\d+) failed|(\d+) passed, (\d+) failed)', re.M)
 FAILURE = re.compile(r'^(?:FAIL |TEST CASE: |SUMMARY: |\S+: (?:error|ERROR|FATAL ERROR): |[\w./-]+:\d+:).*', re.M)
@@ -56,6 +60,10 @@ def main():
         passed, failed = passed + good, failed + bad
         if bad:
             failures.append('\n  '.join([case.get('name'), *failed_cases(case), how_to_repeat(case.get('name'))]))
+            if (LOGS / case.get('name')).is_dir():
+                failures[-1] += f'\n  logs of its nodes: build/check/logs/{case.get("name")}/'
+        else:
+            shutil.rmtree(LOGS / case.get('name'), ignore_errors=True)
     for name in failures:
         print(f'failed: {name}')
     print(f'{passed} passed, {failed} failed')
