@@ -1,5 +1,6 @@
 #!/usr/bin/env -S PYTHONPATH=deploy/clients/python test/python
 """The rules for suspects and rates, in seeded runs of model.py. usage: model_test.py [NUMBER OF SEEDS]"""
+import logging
 import sys
 
 from support.burrow_node import Checks
@@ -213,6 +214,7 @@ def rate(world: World) -> bool:
 
 
 def main() -> int:
+    logging.getLogger('burrow').setLevel(logging.ERROR)  # each pause for a suspect is a warning
     checks = Checks()
     plan = {one_killer: 70, several_killers: 15, no_rule: 4, long_job: 10, outage: 10, starvation: 5, rate: 10,
             long_last_attempts: 4, suspect_at_rate: 2, many_suspects: 2, waiting_last_attempt: 4, long_neighbour: 6,

@@ -1,4 +1,5 @@
 """No healthy job is blocked, killed or given up, in `burrow work` and in both clients."""
+import re
 import time
 from collections.abc import Callable
 from typing import Any
@@ -117,6 +118,8 @@ def killer_behind_last_attempt(case: Case) -> None:
     case.start(concurrency=8).exit_code()
     case.check('a new job cannot kill the last attempt of a suspect',
                finished(case) == ['suspect'] and case.attempts() == [3, 1], case.events('start', 'end'))
+    case.check('the worker logs why it pauses, and the remedy',
+               len(re.findall('claims are paused so that .suspect.*higher .?max_claims', case.workers[0].output())) == 1)
 
 
 def last_attempt_beside_young_job(case: Case) -> None:
@@ -149,14 +152,18 @@ def suspects_after_outage(case: Case) -> None:
     case.check('after three suspects have succeeded, eight run at once', eventually(lambda: len(case.events('start')) == 11), case.events('start'))
 
 
-def rate_beside_busy_queue(case: Case) -> None:
+def rate_beside_busy_queue(case: Case, setting: str = 'rate') -> None:
     """The other queue's first jobs fill all slots for a while, and its later ones never end."""
-    case.configure(rate=1)
+    case.configure(groups='fair', **{setting: 1})
     case.call('POST', '-busy/~messages', {'messages': [case.entry(f'busy-{index}', 'sleep 4000' if index < 2 else 'hold') for index in range(9)]})
     case.start(concurrency=2, more_queues=[case.queue + '-busy'])
     case.wait_for('start', 2)
-    case.send_all([case.entry(f'job-{index}') for index in range(5)])
-    case.check('a queue with a rate keeps a slot beside a busy queue', eventually(lambda: not case.messages(), 30), finished(case))
+    case.send_all([case.entry(f'job-{index}', group='acme') for index in range(5)])
+    case.check(f'a queue with a {setting} keeps a slot beside a busy queue', eventually(lambda: not case.messages(), 30), finished(case))
+
+
+def group_rate_beside_busy_queue(case: Case) -> None:
+    rate_beside_busy_queue(case, 'group_rate')
 
 
 def low_rate_beside_busy_queue(case: Case) -> None:

@@ -4,6 +4,7 @@ import hashlib
 import io
 import json
 import random
+import re
 import signal
 import time
 
@@ -100,6 +101,7 @@ def second_signal(case):
     code, job = worker.stop(), case.messages()['job']
     case.check('a second signal cancels and releases the job',
                code == 0 and case.events('cancelled') and (job['claims'], job['hide']) == (0, 0), (code, job))
+    case.check('one log line names the job and the grace period', len(re.findall(r'.job. is cancelled.*grace.? is 600 s', worker.output())) == 1)
 
 
 def refusals(case):

@@ -1,6 +1,7 @@
 #include "node/cli/commands/work/worker_loop.hpp"
 
 #include "node/base/exit_code.hpp"
+#include "node/base/text.hpp"
 #include "node/cli/commands/work/reported_value.hpp"
 
 #include <fmt/format.h>
@@ -49,6 +50,17 @@ std::optional<int> fatal_code(const request_status& status) {
   if (status.code == 401 || status.code == 403) return exit_not_allowed;
   if (status.code == 400 || status.code == 414 || status.code == 421) return exit_usage;
   return std::nullopt;
+}
+
+std::string suspension_notice(const claimed_message& suspect) {
+  return fmt::format("warning: claims are paused so that '{}' can run alone, because it has lost a worker and is on "
+                     "its last attempt. A higher max_claims avoids this",
+                     one_line(suspect.id, 255));
+}
+
+std::string grace_notice(const claimed_message& message, duration grace) {
+  return fmt::format("warning: the grace period has ended, so '{}' is cancelled and will run again; --grace is {} s",
+                     one_line(message.id, 255), grace / 1s);
 }
 
 } // namespace
@@ -227,7 +239,9 @@ void worker_loop::on_claimed(const lane_state& sent, response& reply, instant no
     job.received = job.started = now;
     job.risk = risk_of(message, reply.max_claims);
     job.message = std::make_shared<const claimed_message>(std::move(message));
+    const bool was_suspended = isolation_.is_suspended();
     const bool is_admitted = isolation_.admit(job, now);
+    if (!was_suspended && isolation_.is_suspended()) actions_.notices.push_back(suspension_notice(*job.message));
     if (free == 0) { // the claim allowed for declined jobs that are gone
       job.state = phase::finished;
       job.result = {.kind = outcome::release};
@@ -336,7 +350,10 @@ void worker_loop::on_result(std::uint64_t number, job_result result, instant now
 }
 
 void worker_loop::cancel(std::uint64_t number, held_job& job, cancel_reason reason) {
-  if (job.cancelled == cancel_reason::none) actions_.cancels.push_back(number);
+  if (job.cancelled == cancel_reason::none) {
+    actions_.cancels.push_back(number);
+    if (reason == cancel_reason::shutdown) actions_.notices.push_back(grace_notice(*job.message, options_.grace));
+  }
   if (job.cancelled == cancel_reason::none || reason == cancel_reason::lost) job.cancelled = reason;
 }
 

@@ -208,8 +208,12 @@ class Claims {
    * @param {number} graceEnds
    */
   drain(now, graceEnds) {
+    const { grace, log } = this.#options;
     for (const claim of this.unfinished()) {
-      if (now >= graceEnds) claim.cancel(RELEASE);
+      if (now >= graceEnds && this.running.has(claim) && !claim.forcedOutcome) {
+        log(`the grace period has ended, so ${claim} is cancelled and will run again; \`grace\` is ${grace} s`);
+        claim.cancel(RELEASE);
+      }
       if (!this.running.has(claim) || now >= graceEnds + CANCEL_TIME) this.finish(claim, RELEASE);
     }
   }

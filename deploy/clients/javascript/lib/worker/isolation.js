@@ -54,6 +54,7 @@ class Declined {
 class Isolation {
   #queues;
   #hide;
+  #log;
   #maxSuspects = 1;
   /** @type {Claim[]} The waiting and running jobs that have lost a worker. */
   #watched = [];
@@ -71,11 +72,12 @@ class Isolation {
 
   /**
    * @param {Claims[]} queues
-   * @param {number} hide
+   * @param {import('./options.js').Options} options
    */
-  constructor(queues, hide) {
+  constructor(queues, { hide, log }) {
     this.#queues = queues;
     this.#hide = hide;
+    this.#log = log;
   }
 
   /**
@@ -200,6 +202,10 @@ class Isolation {
     const conflicts = this.#activeJobs().filter((other) => conflict(suspect, other));
     const oldConflicts = conflicts.filter((other) => !this.#isYoung(other, now));
     if (!oldConflicts.length) { // an old job may run for hours, so the queues do not wait for it
+      if (!this.#isSuspended) {
+        this.#log(`claims are paused so that ${suspect} can run alone, because it has lost a worker and is on its `
+          + `last attempt. A higher \`max_claims\` for ${suspect.job.queue} avoids this`);
+      }
       this.#isSuspended = true;
       this.#suspendedFor = claims;
     } else if (oldConflicts.some((other) => other.isLast && !other.isSuspect)) {

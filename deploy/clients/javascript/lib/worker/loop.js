@@ -35,7 +35,7 @@ class Worker {
   constructor(sources, options) {
     this.#options = options;
     this.#consumers = sources.map(({ transport, handler }) => new Consumer(transport, handler, options, this.#tasks));
-    this.#isolation = new Isolation(this.#consumers.map(({ claims }) => claims), options.hide);
+    this.#isolation = new Isolation(this.#consumers.map(({ claims }) => claims), options);
   }
 
   async run() {

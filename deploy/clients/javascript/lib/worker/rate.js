@@ -1,4 +1,4 @@
-// Finds out whether a queue is limited by its rate. To a claim, such a queue looks like one that is nearly empty.
+// Finds out whether a queue is limited by its `rate` or `group_rate`. To a claim, it looks nearly empty then.
 'use strict';
 
 const CHECK_INTERVAL = 1;
@@ -24,7 +24,7 @@ class RateWatch {
   }
 
   /**
-   * Call it while a job or a poll has no slot. `rate_due` is present only for a short time after a claim.
+   * Call it while a job or a poll has no slot. A rate is used up only for a short time after a claim.
    * @param {number} since
    * @param {number} now
    */
@@ -50,11 +50,12 @@ class RateWatch {
   #readStats() {
     // The claims report an outage, and the next job checks again.
     const stats = this.#transport.attempt({ method: 'GET', path: '/~stats' }, CHECK_TIMEOUT).catch(() => null);
-    this.#tasks.add(stats, (response) => this.#onStats(response?.document?.rate_due));
+    this.#tasks.add(stats, (response) => this.#onStats(response?.document ?? {}));
   }
 
-  /** @param {string | undefined} rateDue */
-  #onStats(rateDue) {
+  /** @param {Record<string, any>} stats */
+  #onStats(stats) {
+    const rateDue = stats.rate_due ?? stats.limited_groups?.first_until;
     if (!rateDue) {
       this.reset();
     } else if (!this.isLimited) {

@@ -159,7 +159,9 @@ class Claims:
     def drain(self, now: float, grace_ends: float) -> None:
         """Releases waiting jobs at once, and running jobs after the grace period."""
         for claim in self.unfinished():
-            if now >= grace_ends:
+            if now >= grace_ends and claim in self.running and not claim.forced_outcome:
+                log.warning('the grace period has ended, so %r is cancelled and will run again; `grace` is %g s',
+                            claim.job.id, self._options.grace)
                 claim.cancel(RELEASE)
             if claim not in self.running or now >= grace_ends + CANCEL_TIME:
                 self.finish(claim, RELEASE)

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import collections
 import dataclasses
+import logging
 import math
 from collections.abc import Sequence
 
@@ -23,6 +24,8 @@ PAUSE_TIME = 1  # for other workers to take the declined jobs
 ARRIVAL_TIME = 0.25  # for the jobs that were lost together with a suspect to arrive and be declined
 YOUNG_TIME = 4  # of a job that has lost no worker; short, because a released suspect suspends every busy worker
 MAX_DEFERRALS = 3  # priorities, groups and partitions can put other jobs ahead of a released suspect every time
+
+log = logging.getLogger('burrow')
 
 
 def _endangers(claim: Claim, other: Claim) -> bool:
@@ -144,6 +147,9 @@ class Isolation:
         conflicts = [other for other in self._active_jobs() if _conflict(suspect, other)]
         old_conflicts = [other for other in conflicts if not self._is_young(other, now)]
         if not old_conflicts:  # an old job may run for hours, so the queues do not wait for it
+            if not self._is_suspended:
+                log.warning('claims are paused so that %r can run alone, because it has lost a worker and is on its '
+                            'last attempt. A higher `max_claims` for %s avoids this', suspect.job.id, suspect.job.queue)
             self._is_suspended = True
             self._suspended_for = claims
         elif any(other.is_last and not other.is_suspect for other in old_conflicts):

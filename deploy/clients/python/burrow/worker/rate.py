@@ -1,13 +1,13 @@
-"""Finds out whether a queue is limited by its rate. To a claim, such a queue looks like one that is nearly empty."""
+"""Finds out whether a queue is limited by its `rate` or `group_rate`. To a claim, it looks nearly empty then."""
 from __future__ import annotations
 
 import math
 import time
-from datetime import datetime
 
 from ..connections import Interrupter, Request, Response
 from ..errors import BurrowError
 from ..transport import Transport
+from ..values import parse_time
 from .threads import ThreadPool
 
 CHECK_INTERVAL = 1
@@ -26,7 +26,7 @@ class RateWatch:
         self._harmless_wait = 0.0  # a job that waits longer for a slot delays the next one
 
     def on_waiting(self, since: float, now: float) -> None:
-        """Call it while a job or a poll has no slot. `rate_due` is present only for a short time after a claim."""
+        """Call it while a job or a poll has no slot. A rate is used up only for a short time after a claim."""
         if self.is_limited:
             self.needs_slot |= now >= since + self._harmless_wait
         elif since >= self._checked_at + CHECK_INTERVAL:
@@ -48,9 +48,11 @@ class RateWatch:
             return None  # the claims report an outage, and the next job checks again
 
     def _on_stats(self, response: Response | None) -> None:
-        if not response or 'rate_due' not in response.document:
+        stats = response.document if response else {}
+        limited_until = stats.get('rate_due') or stats.get('limited_groups', {}).get('first_until')
+        if not limited_until:
             self.reset()
         elif not self.is_limited:
-            due = datetime.fromisoformat(response.document['rate_due'].replace('Z', '+00:00')).timestamp()
+            due = parse_time(limited_until).timestamp()
             self._harmless_wait = min(max(due - time.time(), BURST_TIME), MAX_HARMLESS_WAIT)
             self.is_limited = True
