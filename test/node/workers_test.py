@@ -10,6 +10,7 @@ from workers import application_cases
 from workers import client_cases
 from workers import command_cases
 from workers import connection_cases
+from workers import fault_cases
 from workers import manual_cases
 from workers import progress_cases
 from workers import result_cases
@@ -36,11 +37,11 @@ def on_one_node():
         node.start()
         service = Service([node], [f'http://127.0.0.1:{node.http}'])
         if TIMING:
-            run(service, [shared_cases.throughput], [command_cases.overhead])
+            run(service, [shared_cases.throughput], [command_cases.overhead], [result_cases.last_look])
         else:
             run(service, (*shared_cases.QUICK, *progress_cases.QUICK, scenario_cases.late_key, scenario_cases.replaced_key), command_cases.QUICK,
                 (*scenario_cases.QUICK, *client_cases.QUICK, *connection_cases.QUICK), sharing_cases.QUICK, at_once=6)
-            run(service, result_cases.SHARED, result_cases.COMMAND, result_cases.CLIENTS, at_once=6)
+            run(service, result_cases.SHARED, result_cases.COMMAND, result_cases.CLIENTS, [fault_cases.fault_script], at_once=6)
 
 
 def on_three_nodes():
@@ -53,10 +54,12 @@ def on_three_nodes():
         run(service, (*shared_cases.FULL, *progress_cases.FULL, *scenario_cases.KEY_FILES, manual_cases.dead_letter_and_redrive),
             (*command_cases.FULL, manual_cases.shipped_files),
             (*client_cases.FULL, *scenario_cases.FULL, *connection_cases.FULL, progress_cases.rate_beside_busy_queue,
-             progress_cases.low_rate_beside_busy_queue, application_cases.loaders, application_cases.generated_worker),
-            sharing_cases.FULL, at_once=3)
+             progress_cases.group_rate_beside_busy_queue, progress_cases.low_rate_beside_busy_queue, sharing_cases.patched_runtime,
+             application_cases.loaders, application_cases.generated_worker),
+            (*sharing_cases.FULL, fault_cases.fault_scripts), at_once=3)
         run(service, result_cases.SHARED, (*result_cases.COMMAND, result_cases.result_in_shell),
-            (result_cases.job_lookups, result_cases.thousands_of_waiters), at_once=3)
+            (result_cases.job_lookups, result_cases.thousands_of_waiters, result_cases.listed_results, result_cases.unlisted_results,
+             result_cases.paced_rounds), at_once=3)
         run(service, [shared_cases.leader_killed], clients=[application_cases.web_application, result_cases.result_programs])
 
 

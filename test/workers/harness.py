@@ -40,7 +40,7 @@ class Service:
         admin = Client(nodes[0].admin, token=operator_token(nodes[0].data))
         admin.call('POST', '/admin/v1/tenants', {'action': 'create', 'tenant': 'shop'})
         self.tokens = {role: admin.call('POST', '/admin/v1/keys', {'action': 'create', 'tenant': 'shop', 'role': role}).json()['token']
-                       for role in ('owner', 'consumer', 'producer')}
+                       for role in ('owner', 'worker', 'consumer', 'producer')}
         self.endpoints = [('127.0.0.1', node.http, None, self.tokens['owner']) for node in nodes]
 
 

@@ -1,4 +1,5 @@
 """Results and progress, from all three workers. results.py and results.cjs are the programs that ask for them."""
+import contextlib
 import glob
 import http.server
 import json
@@ -6,6 +7,7 @@ import os
 import re
 import shlex
 import signal
+import time
 
 from support.burrow_node import BINARY, ROOT, Client, Node
 from support.manual_pages import blocks
@@ -187,6 +189,75 @@ def thousands_of_waiters(case):
     many_waiters(case, 3000)
 
 
+def common_types(case):
+    if case.front_end == 'python':
+        case.check('dates, UUIDs and decimals become text in results and progress', passes(case, 'common_types'))
+
+
+class ListProxy(StandIn):
+    """Counts the lookups of results.py's parked waiters. `rule` gets the seconds since the first list, and can return a status."""
+
+    def __init__(self, case, rule):
+        super().__init__(case.service.nodes[0].http, '')
+        self.server.socket.listen(128)
+        self.rule, self.lists, self.singles = rule, [], []
+
+    def answer(self, request):
+        if '~jobs?' in request.path:
+            self.lists.append(time.monotonic())
+            if refusal := self.rule(self.lists[-1] - self.lists[0]):
+                return self.send(request, refusal, {}, b'')
+        elif '~jobs/job-' in request.path:
+            self.singles.append(request.path)
+        super().answer(request)
+
+
+def claim_numbered_jobs(case, count, result_bytes=0):
+    """Returns a function that finishes them."""
+    case.configure(keep_finished=600)
+    case.send_all([case.entry('stuck', hide=600), *(case.entry(f'job-{index}') for index in range(count))])
+    outcomes = [{'id': job['id'], 'receipt': job['receipt'], 'outcome': 'done', 'result': job['id'].removeprefix('job-').ljust(result_bytes)}
+                for job in case.call('POST', '?hide=600&limit=100&detail=full').json()]
+
+    def finish():
+        case.call('POST', '/~settle', {'messages': outcomes})
+
+    return finish
+
+
+def wait_parked(case, count, rule=lambda seconds: None, timeout=60):
+    """Returns the proxy, or None if a waiter has not got its result."""
+    with contextlib.closing(ListProxy(case, rule)) as proxy:
+        return proxy if passes(case, 'parked', str(count), str(timeout), urls=[proxy.url]) else None
+
+
+def listed_results(case):
+    claim_numbered_jobs(case, 100)()
+    proxy = wait_parked(case, 100)
+    case.check('waiters without a poll get their results from lists', proxy and not proxy.singles and not case.workers[-1].output())
+
+
+def unlisted_results(case):
+    claim_numbered_jobs(case, 30, 60_000)()
+    case.check('results that do not fit into a list are fetched singly', wait_parked(case, 30) and not case.workers[-1].output())
+    case.check('so are all, if a firewall refuses lists', wait_parked(case, 30, lambda seconds: 403))
+
+
+def paced_rounds(case):
+    finish = claim_numbered_jobs(case, 50)
+    proxy = wait_parked(case, 50, lambda seconds: seconds > 7 and finish())
+    times = [each - proxy.lists[0] for each in proxy.lists] if proxy else []
+    case.check('rounds are limited, and become rare for old waiters', 0 < len(times) <= 35 and sum(each > 4 for each in times) <= 5, times)
+    proxy = wait_parked(case, 50, lambda seconds: seconds < 2 and 429)
+    case.check('and after a 429', proxy and len(proxy.lists) <= 3)
+
+
+def last_look(case):
+    """The jobs end so late that a regular round would seldom find them."""
+    finish = claim_numbered_jobs(case, 39)
+    case.check('a last round comes just before the timeout', wait_parked(case, 39, lambda seconds: seconds > 4.6 and finish(), timeout=5))
+
+
 def failed_lookups(case):
     proxy = StandIn(case.service.nodes[0].http)
     proxy.rules['~jobs'] = 404
@@ -204,11 +275,13 @@ def result_in_shell(case):
         case.launch([BINARY, *work], variables=variables)
         sender = case.launch([BINARY, *run], variables=variables)
         case.check('the commands of the manual print the result', sender.exit_code() == 0 and '3' in sender.output().splitlines())
+        case.launch([BINARY, *work[:-1], 'exit 65'], variables=variables)
+        case.check('and exit with 10 for a rejected job', case.launch([BINARY, *run], variables=variables).exit_code() == 10)
 
 
 def export_page(case, variables, leader):
     port, = free_ports(1)
-    case.launch([PYTHON, case.write('export.py', blocks(PAGE, 'python')[0].replace('8000', str(port)))], case.service.tokens['owner'], variables)
+    case.launch([PYTHON, case.write('export.py', blocks(PAGE, 'python')[0].replace('8000', str(port)))], case.service.tokens['worker'], variables)
     wait(lambda: case.stats()['waiters'], 'the worker')
 
     def shown(path):
@@ -227,18 +300,20 @@ def import_parts(case, variables, leader):
     os.mkdir(case.directory + '/node_modules')
     os.symlink(ROOT + '/deploy/clients/javascript', case.directory + '/node_modules/burrow-queue')
     command = [NODE, case.write('import.mjs', blocks(PAGE, 'js')[0])]
-    whole = case.launch(command, case.service.tokens['owner'], variables)
+    whole = case.launch(command, case.service.tokens['worker'], variables)
     whole.wait_for_output('imported part 100')
     leader.kill()
     code, (before, _, after) = whole.exit_code(), whole.output().partition('publishing')
     case.check('the import of the manual publishes after all parts while its node is killed',
                code == 0 and len(set(re.findall(r'imported part \d+', before))) == 500 and '{ parts: 500 }' in after)
-    broken = case.launch(command, case.service.tokens['owner'], {**variables, 'BROKEN_PART': '7'})
+    broken = case.launch(command, case.service.tokens['worker'], {**variables, 'BROKEN_PART': '7'})
     case.check('and reports a part that failed',
                broken.exit_code() == 1 and 'part 7 failed: invalid row' in broken.output() and 'publishing' not in broken.output())
 
 
 def result_programs(case):
+    settings = shlex.split(blocks(PAGE, 'sh')[0].splitlines()[0].replace('shop/words', case.queue))[1:]
+    case.launch([BINARY, *settings, '--endpoint', case.service.urls[0]], case.service.tokens['owner']).exit_code()
     zone = wait(lambda: case.stats()['leader_zone'], 'a leader')
     first, leader = next((index, node) for index, node in enumerate(case.service.nodes) if node.zone == zone)
     variables = {'QUEUE': queue_urls(case, (case.service.urls * 2)[first:first + 3]), 'SSL_CERT_FILE': case.service.ca}
@@ -249,4 +324,4 @@ def result_programs(case):
 
 SHARED = (results, results_not_kept, results_behind_proxy, progress_and_cancel, checkpoint)
 COMMAND = (report_files, unread_report_files, no_temporary_directory, url_results)
-CLIENTS = (job_lookups, own_members, long_integer, many_waiters, failed_lookups)
+CLIENTS = (job_lookups, own_members, long_integer, common_types, many_waiters, listed_results, failed_lookups)

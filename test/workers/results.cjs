@@ -1,4 +1,4 @@
-// Asks for jobs with the JavaScript client, and checks the answers. usage: results.cjs SCENARIO URLS [COUNT]
+// Asks for jobs with the JavaScript client, and checks the answers. usage: results.cjs SCENARIO URLS [COUNT [TIMEOUT]]
 'use strict';
 
 const assert = require('node:assert/strict');
@@ -6,7 +6,7 @@ const { setMaxListeners } = require('node:events');
 const { readdirSync } = require('node:fs');
 const burrow = require('../../deploy/clients/javascript/burrow.js');
 
-const [scenario, urls, count] = process.argv.slice(2);
+const [scenario, urls, count, timeout] = process.argv.slice(2);
 const connect = (options) => new burrow.Queue(urls, { keyFile: process.env.BURROW_KEY_FILE, ...options });
 const fails = (kind, text, call) => assert.rejects(call, (error) => error instanceof kind && text.test(error.message));
 
@@ -33,6 +33,19 @@ const scenarios = {
     assert.deepEqual(jobs.map((job) => job && job.state), [...Array(50).fill(null), ...Array(60).fill(['done', 'dead', 'done', 'deleted']).flat()]);
     await fails(TypeError, /list of ids/, queue.statuses('dead'));
     await fails(TypeError, /timeout: 5/, queue.result('later', 5));
+    await queue.send('', { id: 'retried' });
+    await queue.work(() => { throw new burrow.Retry(600, 'no milk'); }, { exitWhenEmpty: true });
+    await fails(burrow.ResultTimeoutError, /delayed; next attempt at [\d-]+T[\d:]+Z; last error: no milk/, queue.result('retried', { timeout: 0 }));
+  },
+
+  async parked() {
+    const [queue, numbers, stop] = [connect(), [...Array(Number(count)).keys()], new AbortController()];
+    setMaxListeners(64, stop.signal);
+    const polls = Promise.allSettled(Array.from({ length: 64 }, () => queue.result('stuck', { signal: stop.signal })));
+    const results = await Promise.all(numbers.map((index) => queue.result(`job-${index}`, { timeout: Number(timeout) })));
+    assert.deepEqual(results.map(Number), numbers);
+    stop.abort();
+    await polls;
   },
 
   async waiters() {

@@ -1,11 +1,14 @@
-"""Asks for jobs with the Python client, and checks the answers. usage: results.py SCENARIO URLS [COUNT]"""
+"""Asks for jobs with the Python client, and checks the answers. usage: results.py SCENARIO URLS [COUNT [TIMEOUT]]"""
 import asyncio
+import datetime
+import decimal
 import os
 import pickle
 import resource
 import sys
 import threading
 import unittest
+import uuid
 
 import burrow
 
@@ -24,6 +27,8 @@ def lookups():
     def handle(job):
         if job.id == 'dead':
             raise burrow.Reject('no cocoa')
+        if job.id == 'retried':
+            raise burrow.Retry(600, 'no milk')
         return {1} if job.id == 'omitted' else [job.id]
 
     queue, odd = connect(), 'a+b &ü?%41'
@@ -43,6 +48,31 @@ def lookups():
     states = [job and job.state for job in queue.statuses(['ü' * 120] * 50 + ids * 60)]
     assert states == [None] * 50 + ['done', 'dead', 'done', 'deleted'] * 60 and queue.statuses([]) == [], states
     fails(TypeError, 'list of ids', queue.statuses, 'dead')
+    queue.send('', id='retried')
+    queue.work(handle, exit_when_empty=True)
+    fails(burrow.ResultTimeoutError, r'delayed; next attempt at [\d-]+T[\d:]+Z; last error: no milk', queue.result, 'retried', 0)
+
+
+def common_types():
+    def handle(job):
+        job.progress(day)
+        if not job.last_progress:
+            raise burrow.Retry(0)
+        return {'at': datetime.datetime(2027, 1, 2, 3, 4), key: [(decimal.Decimal('1.10'), key)], day: job.last_progress}
+
+    queue, day, key = connect(), datetime.date(2027, 1, 2), uuid.UUID(int=1)
+    queue.configure(keep_finished=600)
+    fails(TypeError, 'date', queue.send, {'on': day})
+    name = queue.send('')
+    queue.work(handle, exit_when_empty=True)
+    assert queue.result(name, 30) == {'at': '2027-01-02T03:04:00', str(key): [['1.10', str(key)]], '2027-01-02': '2027-01-02'}
+
+
+async def parked(count, timeout):
+    queue = connect(burrow.AsyncQueue)
+    polls = [asyncio.create_task(queue.result('stuck')) for _ in range(64)]
+    results = await asyncio.gather(*(queue.result(f'job-{index}', float(timeout)) for index in range(int(count))))
+    assert [int(text) for text in map(str.strip, results)] == list(range(int(count))) and all([poll.cancel() for poll in polls])
 
 
 async def waiters(count):

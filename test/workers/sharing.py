@@ -14,7 +14,7 @@ from burrow.transport import MAX_CONNECTIONS, ConnectionLimit
 front_end, scenario, url = sys.argv[1:4]
 plan = json.loads(pathlib.Path(sys.argv[4]).read_text()) if sys.argv[4:] else {'deadline': 60}
 queue = (AsyncQueue if front_end == 'asyncio' else Queue)(url, key_file=os.environ['BURROW_KEY_FILE'], deadline=plan['deadline'],
-                                                          ca_file=os.environ.get('BURROW_TLS_CA'))
+                                                          ca_file=os.environ.get('BURROW_TLS_CA'), share_sends=plan.get('share_sends', True))
 
 
 async def call(method, **arguments):
@@ -40,6 +40,22 @@ async def together():
     results = await asyncio.gather(*(send(message, all_started) for message in plan['messages']))
     peak = re.search(r'VmHWM:\s+(\d+)', pathlib.Path('/proc/self/status').read_text())[1]
     print(json.dumps({'results': results, 'peak_kib': int(peak)}))
+
+
+async def waves():
+    for wave, calls in plan['waves'].items():
+        while not os.path.exists(wave):
+            await asyncio.sleep(0.01)
+        all_started = threading.Barrier(len(calls))
+        tasks = [asyncio.create_task(send(each['message'], all_started)) for each in calls]
+        await asyncio.sleep(0.15)
+        for each, task in zip(calls, tasks):
+            if each['kind'] == 'impatient' and front_end == 'asyncio':
+                task.cancel()
+        await asyncio.sleep(0.1)  # for the attempts that were already under way
+        print('began', wave, flush=True)
+        await asyncio.wait(tasks)
+        print('ended', wave, json.dumps([None if task.cancelled() else task.result() for task in tasks]), flush=True)
 
 
 async def beside_worker():

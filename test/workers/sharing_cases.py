@@ -6,6 +6,7 @@ import json
 import threading
 import time
 
+from support.npm import npm_package
 from support.stand_in import StandIn
 from support.waiting import eventually, wait
 from workers.harness import HERE, NODE, PYTHON
@@ -250,6 +251,24 @@ def shared_order(case):
     with contextlib.closing(InsertProxy(case, lambda insert: None)) as proxy:
         results = send(case, numbered(10), proxy)
     case.check('the sends of one Promise.all are one request, and keep their order', len(proxy.inserts) == 1 and results == list(case.messages()))
+    order = report_of(start_sending(case, [], scenario='before_lone_calls'))
+    case.check('a call that goes alone does not start before them', order == [True, False] * 6, order)
+
+
+def patched_runtime(case):
+    """The tools are in patched.py and patched.cjs."""
+    if case.front_end == 'python':
+        program, variables = [PYTHON, HERE + '/patched.py'], {}
+        tools = ['gevent', 'gevent-with-threads', 'freezegun']
+    else:
+        program, variables = [NODE, HERE + '/patched.cjs'], {'NODE_PATH': npm_package('@sinonjs/fake-timers', '13.0.5') + '/node_modules'}
+        has_mock_timers = case.launch([NODE, '-e', 'require("node:test").mock.timers.enable()']).exit_code() == 0
+        tools = ['sinon', 'node-test'] if has_mock_timers else ['sinon']
+    case.configure(keep_finished=600)
+    case.burrow_work('--concurrency', '4', '--quiet', '--', 'sh', '-c', 'cat > "$BURROW_RESULT_FILE"')
+    url = f'http://127.0.0.1:{case.service.nodes[0].http}/v1.0/{case.queue}'
+    for tool in (*tools, *('late-' + tool for tool in tools)):
+        case.check(f'sends and results work with {tool}', case.launch([*program, tool, url], case.service.tokens['owner'], variables).exit_code() == 0)
 
 
 FRONT_ENDS = ('python', 'asyncio', 'javascript')

@@ -13,6 +13,8 @@ export type QueueOptions = {
   deadline?: number | undefined;
   /** `http://[USER:PASSWORD@]HOST[:PORT]`. Variables such as `https_proxy` are ignored. */
   proxy?: string | undefined;
+  /** False gives each `send` a request of its own. */
+  shareSends?: boolean | undefined;
   /** Receives warnings, which otherwise go to standard error. */
   log?: Log | undefined;
 };

@@ -5,7 +5,7 @@
 // that has reached its limit in bytes cannot grow, and needs no place.
 'use strict';
 
-const { Buffer, timers } = require('#builtins');
+const { Buffer } = require('#builtins');
 const { BurrowError } = require('./errors.js');
 const { SharedBatch } = require('./shared_batch.js');
 const { monotonic } = require('./time.js');
@@ -13,8 +13,6 @@ const { MAX_BATCH_ENTRIES } = require('./values.js');
 
 /** @typedef {import('./shared_batch.js').Call} Call */
 /** @typedef {{calls: Call[], size: number, isFull?: boolean}} Batch */
-
-const nextTurn = timers.setImmediate; // taken now, so that the fake timers of a test cannot stop its sends
 
 const PLACES = 4;
 const PLACE_TIME = 1; // after which a request without a response gives up its place
@@ -38,7 +36,6 @@ class Batcher {
   /** @type {Set<Batch>} */
   #places = new Set();
   #requests = 0;
-  #isGathering = false;
 
   /** @param {import('./transport.js').Transport} transport */
   constructor(transport) {
@@ -64,6 +61,7 @@ class Batcher {
     const size = Buffer.byteLength(call.entry.json);
     const last = this.#waiting.at(-1);
     if (size > MAX_ENTRY_BYTES) {
+      this.startBatches();
       new SharedBatch(this.#transport, [call]).send();
     } else if (last && fits(last, call, size)) {
       last.calls.push(call);
@@ -72,12 +70,13 @@ class Batcher {
       if (last) last.isFull = last.size + size > MAX_BYTES;
       this.#waiting.push({ calls: [call], size });
       // The calls of one Promise.all() stay together. Otherwise a batch overtakes requests that are still connecting.
-      Promise.resolve().then(() => this.#startBatches());
+      Promise.resolve().then(() => this.startBatches());
     }
   }
 
-  #startBatches() {
-    while (!this.#isGathering && this.#requests < MAX_REQUESTS) {
+  /** Call it before a request that goes alone, so that it does not overtake the sends that are being gathered. */
+  startBatches() {
+    while (this.#requests < MAX_REQUESTS) {
       const [batch] = this.#waiting;
       if (!batch || (!batch.isFull && this.#places.size >= PLACES)) return;
       this.#waiting.shift();
@@ -89,7 +88,7 @@ class Batcher {
   async #sendBatch(batch) {
     const giveUpPlace = () => {
       this.#places.delete(batch);
-      this.#startBatches();
+      this.startBatches();
     };
     if (!batch.isFull) this.#places.add(batch);
     this.#requests++;
@@ -97,16 +96,7 @@ class Batcher {
     await new SharedBatch(this.#transport, batch.calls, giveUpPlace).send();
     clearTimeout(timer);
     this.#requests--;
-    if (batch.calls.length > 1) this.#gather();
     giveUpPlace();
-  }
-
-  /** The callers of a finished batch often send again at once. The first of them would use up a place each. */
-  async #gather() {
-    this.#isGathering = true;
-    await nextTurn();
-    this.#isGathering = false;
-    this.#startBatches();
   }
 }
 

@@ -39,9 +39,11 @@ export const http: {
   request(url: string, options: object): ClientRequest;
 };
 export const https: typeof http;
+export const net: { Socket: new () => Socket & { setTimeout(delay: number, listener: () => void): void } };
 export const path: { resolve(path: string): string };
 export const process: Record<'on' | 'off', (name: string, listener: (signal: string) => void) => void> & {
   env: Record<string, string | undefined>;
+  uptime(): number;
 };
 export const timers: {
   setImmediate(): Promise<void>;
@@ -56,3 +58,4 @@ export const util: {
     isGeneratorObject(value: unknown): boolean;
   };
 };
+export const workerThreads: { MessageChannel: new () => { port1: { ref(): void; close(): void } } };

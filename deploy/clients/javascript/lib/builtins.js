@@ -8,8 +8,10 @@ module.exports = {
   fs: require('node:fs'),
   http: require('node:http'),
   https: require('node:https'),
+  net: require('node:net'),
   path: require('node:path'),
   process: require('node:process'),
   timers: require('node:timers/promises'),
   util: require('node:util'),
+  workerThreads: require('node:worker_threads'),
 };

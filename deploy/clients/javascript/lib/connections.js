@@ -16,6 +16,8 @@ const { monotonic } = require('./time.js');
  * @property {string} path Relative to the queue's URL.
  * @property {string | Uint8Array} [body]
  * @property {Record<string, string>} [headers]
+ * @property {string} [expectedWarning] A code that is not logged.
+ * @property {() => void} [onDoubt] An attempt may have taken effect unnoticed, even if a resend gets a response.
  */
 
 /**
@@ -125,6 +127,7 @@ class Endpoint {
     } catch (/** @type {any} */ error) {
       const cause = error.cause ?? error;
       const reason = interrupter.isInterrupted ? 'timed out' : cause.message || cause.code || error.message;
+      if (!isConnectFailure(cause)) request.onDoubt?.();
       throw new BurrowError(0, {
         detail: `no response from ${this.#url.origin}: ${reason}${usesFetch ? '' : proxyNote(this.#proxy)}`,
         retryable: !/CERT|UNABLE_TO_VERIFY/.test(cause.code ?? ''),
@@ -165,6 +168,7 @@ class Endpoint {
       } catch (/** @type {any} */ error) {
         const wasClosedWhileIdle = outgoing.reusedSocket && ['ECONNRESET', 'EPIPE'].includes(error.code);
         if (!wasClosedWhileIdle || interrupter.isInterrupted) throw error;
+        request.onDoubt?.();
       } finally {
         interrupter.watch(null);
       }
@@ -218,6 +222,12 @@ async function exchange(outgoing, body) {
     outgoing.end(typeof body === 'string' ? Buffer.from(body) : body); // text would change the headers' encoding
   });
   return parseResponse(statusCode, headers, text);
+}
+
+/** @param {any} error */
+function isConnectFailure(error) {
+  const { syscall } = error.errors?.[0] ?? error; // a host with several addresses has an error for each
+  return syscall === 'getaddrinfo' || syscall === 'connect';
 }
 
 /**

@@ -29,6 +29,7 @@ const transports = new WeakMap();
 
 class Queue {
   #transport;
+  #sharesSends;
   #batcher;
   #results;
 
@@ -37,7 +38,9 @@ class Queue {
    * @param {import('../burrow.js').QueueOptions} [options]
    */
   constructor(url, options = {}) {
-    checkOptions(options, ['key', 'keyFile', 'deadline', 'proxy', 'log']);
+    checkOptions(options, ['key', 'keyFile', 'deadline', 'proxy', 'log', 'shareSends']);
+    this.#sharesSends = options.shareSends ?? true;
+    if (typeof this.#sharesSends !== 'boolean') throw new TypeError('`shareSends` must be true or false');
     const credentials = new Credentials(options.key, options.keyFile);
     const deadline = seconds(Number(options.deadline ?? 60), 'deadline');
     const log = options.log ?? ((text) => console.warn('burrow: %s', text));
@@ -56,8 +59,8 @@ class Queue {
     options ??= {};
     checkOptions(options, SEND_OPTIONS);
     const [message] = withDefaults([body], options);
-    if (canShare(options)) return this.#batcher.send(singleEntry(message));
-    return new Sender(this.#transport, options).sendOne(message, options.ifAbsent);
+    if (this.#sharesSends && canShare(options)) return this.#batcher.send(singleEntry(message));
+    return this.#sender(options).sendOne(message, options.ifAbsent);
   }
 
   /**
@@ -71,7 +74,7 @@ class Queue {
       throw new TypeError('sendMany() takes a list of messages; use send() for one');
     }
     if (options.ifAbsent) throw new TypeError('a batch cannot have `ifAbsent`; call send() for each message');
-    return new Sender(this.#transport, options).sendAll(withDefaults(messages, options));
+    return this.#sender(options).sendAll(withDefaults(messages, options));
   }
 
   /** @param {Name} id */
@@ -82,7 +85,7 @@ class Queue {
 
   /** @param {Name} id */
   async status(id) {
-    return readStatus((request) => this.#transport.call(request), pathSegment(id, 'id'));
+    return readStatus((request) => this.#request(request), pathSegment(id, 'id'));
   }
 
   /** @param {Iterable<Name>} ids */
@@ -92,7 +95,7 @@ class Queue {
     }
     const encodedIds = Array.from(ids, (id) => pathSegment(id, 'id'));
     const found = [];
-    for await (const status of readStatuses((request) => this.#transport.call(request), encodedIds)) found.push(status);
+    for await (const status of readStatuses((request) => this.#request(request), encodedIds)) found.push(status);
     return found;
   }
 
@@ -103,6 +106,7 @@ class Queue {
   async result(id, options = {}) {
     if (typeof options === 'number') throw new TypeError(`write result(id, { timeout: ${options} })`);
     checkOptions(options, ['timeout', 'signal']);
+    this.#batcher.startBatches();
     return this.#results.wait(id, options.timeout ?? Infinity, options.signal);
   }
 
@@ -153,13 +157,25 @@ class Queue {
     await work([[this, handler]], options);
   }
 
+  /** @param {SendOptions} options */
+  #sender(options) {
+    this.#batcher.startBatches();
+    return new Sender(this.#transport, options);
+  }
+
+  /** @param {import('./connections.js').Request} request */
+  #request(request) {
+    this.#batcher.startBatches();
+    return this.#transport.call(request);
+  }
+
   /**
    * @param {string} method
    * @param {string} path
    * @param {object} [document]
    */
   async #call(method, path, document) {
-    const response = await this.#transport.call({ method, path, body: toJson(document) });
+    const response = await this.#request({ method, path, body: toJson(document) });
     return response.document;
   }
 
@@ -169,7 +185,7 @@ class Queue {
    */
   async #callIfFound(method, path) {
     try {
-      return await this.#transport.call({ method, path });
+      return await this.#request({ method, path });
     } catch (error) {
       if (error instanceof BurrowError && NOT_FOUND.includes(error.type ?? '')) return null;
       throw error;

@@ -1,31 +1,39 @@
 // Waits for the ends of jobs, with a limited number of connections that no other call needs.
 //
-// The first waiters get a long poll each. The others are parked: they share one lookup per hundred jobs every second,
-// and continue when their job has ended or a poll is free.
+// The first waiters get a long poll each. The others are parked, and checked in rounds with one request per hundred
+// jobs. Rounds count towards the account's rate, so a waiter takes part in fewer of them as it gets older.
 'use strict';
 
 const { ConnectionLimit } = require('./connection_limit.js');
 const { Interrupter } = require('./connections.js');
 const { BurrowError, JobFailedError, ResultOmittedError, ResultTimeoutError, UnknownJobError } = require('./errors.js');
-const { JOB_NOT_FOUND, parseStatus, readStatuses, requestJobs } = require('./status.js');
-const { backOff, monotonic, sleep, timerDelay } = require('./time.js');
+const { JOB_NOT_FOUND, parseStatus, readResults, requestJobs } = require('./status.js');
+const { backOff, realSleep, realTime, timerDelay } = require('./time.js');
 const { MIN_ATTEMPT_TIME } = require('./transport.js');
 const values = require('./values.js');
+
+/** @typedef {import('../burrow.js').JobStatus} JobStatus */
 
 const MAX_POLLS = 64;
 const MAX_LOOKUPS = 8; // beside the polls
 const MAX_POLL_TIME = 10;
 const RESPONSE_TIME = 5; // after which the next node is tried
 const POLL_INTERVAL = 0.1; // at least, because a node that is shutting down ends its polls at once
-const PARKED_INTERVAL = 1;
+const ROUND_INTERVAL = 0.05; // at least
+const SLOW_INTERVAL = 1;
+const MAX_THROTTLED_INTERVAL = 4;
+const INTERVALS_BY_AGE = [[0.5, ROUND_INTERVAL], [1, 0.1], [3, 0.25]];
+const LAST_LOOK_TIME = 0.15; // before a timeout, in addition to the time from one round to the next
 
 /** One call of result(). */
 class Waiter {
-  calledAt = monotonic();
+  calledAt = realTime();
+  checkAt = this.calledAt; // while it is parked
+  pollAt = this.calledAt + SLOW_INTERVAL; // from then on, it can leave the rounds for a free poll
   isFinished = false;
   /** @type {Interrupter | null} */
   interrupter = null;
-  /** @type {import('../burrow.js').JobStatus | null} */
+  /** @type {JobStatus | null} */
   status = null;
   /** @type {BurrowError | null} */
   lastFailure = null;
@@ -47,19 +55,35 @@ class Waiter {
     this.finished = new Promise((resolve) => { this.#resolve = resolve; });
   }
 
+  /** @param {JobStatus} status */
+  onStatus(status) {
+    const now = realTime();
+    this.status = status;
+    this.lastFailure = null;
+    if (status.ended || now >= this.endsAt) {
+      this.finish();
+    } else {
+      const interval = INTERVALS_BY_AGE.find(([age]) => now < this.calledAt + age)?.[1] ?? SLOW_INTERVAL;
+      this.checkAt = (Math.floor(now / interval) + 1) * interval; // the same for all waiters with this interval
+    }
+  }
+
   /** @param {unknown} [error] */
   finish(error) {
     this.isFinished = true;
     this.#resolve(error);
     // An overdue request has to time out, so that a silent node is left.
-    if (monotonic() < this.endsAt - POLL_INTERVAL) this.interrupter?.interrupt();
+    if (realTime() < this.endsAt - POLL_INTERVAL) this.interrupter?.interrupt();
   }
 
   result() {
     const { status } = this;
     if (!status?.ended) {
       const reason = this.lastFailure?.message ?? (status ? `it is ${status.state}` : 'no node has responded');
-      throw new ResultTimeoutError(`${this.#name} has no result after ${this.#timeout} s: ${reason}`, status);
+      let text = `${this.#name} has no result after ${this.#timeout} s: ${reason}`;
+      if (status?.due) text += `; next attempt at ${status.due.toISOString().replace(/\.\d+/, '')}`;
+      if (status?.lastError) text += `; last error: ${status.lastError}`;
+      throw new ResultTimeoutError(text, status);
     }
     const { state, lastError, resultOmitted, deadLetter } = status;
     if (state !== 'done') {
@@ -73,12 +97,35 @@ class Waiter {
   }
 }
 
+/** When the next round may start. It slows down after a failure, and recovers gradually. */
+class Pace {
+  nextAt = -Infinity;
+  period = ROUND_INTERVAL; // from the start of the last round to that of the next
+  #interval = ROUND_INTERVAL;
+
+  /** @param {number} startedAt */
+  onSuccess(startedAt) {
+    this.#interval = Math.max(this.#interval * 0.75, ROUND_INTERVAL);
+    this.period = Math.max(this.#interval, realTime() - startedAt);
+    this.nextAt = startedAt + this.period;
+  }
+
+  /** @param {BurrowError} error */
+  onFailure({ status, retryAfter }) {
+    if (status === 429) this.#interval = Math.min(Math.max(2 * this.#interval, SLOW_INTERVAL), MAX_THROTTLED_INTERVAL);
+    else this.#interval = Math.min(2 * this.#interval, SLOW_INTERVAL);
+    this.period = Math.max(this.#interval, retryAfter);
+    this.nextAt = realTime() + this.period;
+  }
+}
+
 class Results {
   #transport;
   #connections = new ConnectionLimit(MAX_POLLS + MAX_LOOKUPS);
   #polls = 0;
-  /** @type {Waiter[]} */
-  #parked = [];
+  /** @type {Set<Waiter>} */
+  #parked = new Set();
+  #pace = new Pace();
   #isWatching = false;
   #failingSince = Infinity; // the first failure after the last success
 
@@ -98,8 +145,10 @@ class Results {
     const giveUp = () => waiter.finish();
     const timer = setTimeout(giveUp, timerDelay(Math.max(timeout, MIN_ATTEMPT_TIME)));
     signal?.addEventListener('abort', giveUp);
-    this.#serve(waiter);
+    if (this.#polls < MAX_POLLS) this.#serve(waiter, true);
+    else this.#park(waiter);
     const error = await waiter.finished;
+    this.#parked.delete(waiter);
     clearTimeout(timer);
     signal?.removeEventListener('abort', giveUp);
     signal?.throwIfAborted();
@@ -107,14 +156,22 @@ class Results {
     return waiter.result();
   }
 
-  /** @param {Waiter} waiter */
-  async #serve(waiter) {
-    if (!await this.#connections.acquire(Infinity)) return;
-    const mayPoll = this.#polls < MAX_POLLS;
+  /**
+   * Gives the waiter requests of its own.
+   * @param {Waiter} waiter
+   * @param {boolean} mayPoll
+   */
+  async #serve(waiter, mayPoll) {
+    this.#parked.delete(waiter);
     if (mayPoll) this.#polls++;
-    await this.#follow(waiter, mayPoll).catch((error) => waiter.finish(error));
+    if (await this.#connections.acquire(Infinity)) {
+      await this.#follow(waiter, mayPoll).catch((error) => waiter.finish(error));
+      this.#connections.release();
+    }
+    // A poll or a list that was refused would be refused again.
+    waiter.pollAt = realTime() + SLOW_INTERVAL;
     if (mayPoll) this.#polls--;
-    this.#connections.release();
+    else waiter.checkAt = waiter.pollAt;
     this.#park(waiter);
   }
 
@@ -126,19 +183,19 @@ class Results {
   async #follow(waiter, mayPoll) {
     let failures = 0;
     while (!waiter.isFinished) {
-      const sentAt = monotonic();
+      const sentAt = realTime();
       try {
         // A poll ends before the timeout, so that the error can tell the job's state.
         const wait = Math.floor(Math.min(Math.max(waiter.endsAt - sentAt, 0), MAX_POLL_TIME));
         await this.#lookUp(waiter, mayPoll ? wait : 0);
         if (!mayPoll || waiter.isFinished) return;
         failures = 0;
-        await sleep(Math.max(sentAt + POLL_INTERVAL - monotonic(), 0));
+        await realSleep(sentAt + POLL_INTERVAL - realTime());
       } catch (error) {
         if (!(error instanceof BurrowError)) throw error;
         if (waiter.isFinished || error.type === '/problems/too-many-waiters') return;
         this.#onFailure(waiter, error);
-        if (!waiter.isFinished) await sleep(Math.max(Math.min(backOff(failures), PARKED_INTERVAL), error.retryAfter));
+        if (!waiter.isFinished) await realSleep(Math.max(Math.min(backOff(failures), SLOW_INTERVAL), error.retryAfter));
         failures++;
       }
     }
@@ -155,12 +212,10 @@ class Results {
     const { document, headers } = await requestJobs((request) => this.#send(request, wait, interrupter), suffix);
     const status = parseStatus(document);
     waiter.interrupter = null;
-    waiter.status = status;
-    waiter.lastFailure = null;
     if (!status.ended && !('burrow-keep-finished' in headers)) {
       throw new UnknownJobError(`${this.#transport.queueName} keeps no results; set its \`keep_finished\``, status);
     }
-    if (status.ended || monotonic() >= waiter.endsAt) waiter.finish();
+    waiter.onStatus(status);
   }
 
   /**
@@ -183,7 +238,7 @@ class Results {
       waiter.finish(error.type === JOB_NOT_FOUND ? new UnknownJobError(error.detail) : error);
       return;
     }
-    const now = monotonic();
+    const now = realTime();
     waiter.lastFailure = error;
     this.#failingSince = Math.min(this.#failingSince, now);
     if (now >= Math.max(this.#failingSince, waiter.calledAt) + this.#transport.deadline) waiter.finish(error);
@@ -192,45 +247,68 @@ class Results {
   /** @param {Waiter} waiter */
   #park(waiter) {
     if (waiter.isFinished) return;
-    this.#parked.push(waiter);
+    this.#parked.add(waiter);
     if (!this.#isWatching) this.#watchParked();
   }
 
   async #watchParked() {
     this.#isWatching = true;
-    while (this.#parked.length) {
-      await sleep(PARKED_INTERVAL);
-      await this.#check(this.#parked.splice(0).filter((waiter) => !waiter.isFinished));
+    await Promise.resolve(); // the calls of one Promise.all() share the first round
+    while (this.#parked.size) {
+      const now = realTime();
+      if (now < this.#pace.nextAt) {
+        await realSleep(Math.min(this.#pace.nextAt - now, SLOW_INTERVAL));
+      } else {
+        const due = this.#dueWaiters(now);
+        await (due.length ? this.#runRound(due) : realSleep(ROUND_INTERVAL));
+      }
     }
     this.#isWatching = false;
   }
 
+  /**
+   * Those that a failed round has not reached come first.
+   * @param {number} now
+   */
+  #dueWaiters(now) {
+    const horizon = now + this.#pace.period + LAST_LOOK_TIME;
+    const due = [...this.#parked].filter(({ checkAt, endsAt }) => checkAt <= now || endsAt <= horizon);
+    return due.sort((one, other) => one.checkAt - other.checkAt);
+  }
+
   /** @param {Waiter[]} waiters */
-  async #check(waiters) {
-    const freePolls = MAX_POLLS - this.#polls;
-    const statuses = readStatuses((request) => this.#send(request, 0), waiters.map(({ encodedId }) => encodedId));
+  async #runRound(waiters) {
+    const startedAt = realTime();
+    const lists = readResults((request) => this.#send(request, 0), waiters.map(({ encodedId }) => encodedId));
     let checked = 0;
     try {
-      for await (const status of statuses) {
-        const waiter = waiters[checked];
-        if (status && !status.ended) {
-          waiter.status = status;
-          waiter.lastFailure = null;
-        }
-        if (!status || status.ended || checked < freePolls) this.#serve(waiter);
-        else this.#park(waiter);
-        checked++;
+      for await (const statuses of lists) {
+        for (const status of statuses) this.#onChecked(waiters[checked++], status);
       }
     } catch (error) {
-      for (const waiter of waiters.slice(checked)) {
-        if (error instanceof BurrowError && error.retryable) {
-          this.#onFailure(waiter, error);
-          this.#park(waiter);
-        } else {
-          this.#serve(waiter); // its own lookup shows whether the error concerns it
-        }
+      if (error instanceof BurrowError && error.retryable) {
+        this.#pace.onFailure(error);
+        for (const waiter of waiters.slice(checked)) this.#onFailure(waiter, error);
+        return;
       }
+      for (const waiter of waiters.slice(checked)) this.#serve(waiter, false); // shows whether the error concerns it
     }
+    this.#pace.onSuccess(startedAt);
+  }
+
+  /**
+   * @param {Waiter} waiter
+   * @param {JobStatus | null} status
+   */
+  #onChecked(waiter, status) {
+    if (!status) {
+      this.#serve(waiter, false);
+      return;
+    }
+    waiter.onStatus(status);
+    const now = realTime();
+    const wantsPoll = !waiter.isFinished && now >= waiter.pollAt && now < waiter.endsAt - SLOW_INTERVAL;
+    if (wantsPoll && this.#polls < MAX_POLLS) this.#serve(waiter, true);
   }
 }
 

@@ -20,7 +20,7 @@ class SharedBatch {
   #calls; // one for each entry of the request
   #onRetry;
   #open; // the calls without a result
-  #mayBeStored = false; // an open call, by an attempt that did not refuse its entry
+  #mayBeStored = false; // an open call, under the key of the current request
   /** @type {Map<Call, BurrowError>} The temporary errors of the last response. */
   #refusals = new Map();
 
@@ -42,7 +42,7 @@ class SharedBatch {
       await this.#transport.call(this.#createRequest(), {
         check: (response) => this.#recordResults(response),
         onRetry: (error) => {
-          this.#mayBeStored ||= [error, ...this.#refusals.values()].some(({ status }) => status !== 429);
+          this.#mayBeStored ||= ![0, 429].includes(error.status); // the endpoint has decided about 0
           this.#refusals.clear();
           this.#onRetry?.();
           return this.#dropEndedCalls();
@@ -50,7 +50,7 @@ class SharedBatch {
         calledAt: this.#calls[this.#calls.length - 1].calledAt,
       });
     } catch (error) {
-      if (error instanceof BurrowError && INVALID_STATUSES.includes(error.status) && this.#calls.length > 1) {
+      if (error instanceof BurrowError && this.#shouldSplit(error)) {
         await this.#sendHalves();
       } else {
         for (const call of this.#open) call.reject(this.#refusals.get(call) ?? error);
@@ -60,12 +60,13 @@ class SharedBatch {
 
   #createRequest() {
     this.#calls = [...this.#open];
-    return batchRequest(this.#calls.map((call) => call.entry), crypto.randomUUID());
+    const request = batchRequest(this.#calls.map((call) => call.entry), crypto.randomUUID());
+    return Object.assign(request, { onDoubt: () => { this.#mayBeStored = true; } });
   }
 
   /**
    * A queue can stay full for longer than it remembers a key, and would then store the finished calls again.
-   * A changed request needs a new key, which is safe only if the node has refused the open calls every time.
+   * A changed request needs a new key, which is safe only if no open call is stored under the old one.
    */
   #dropEndedCalls() {
     return this.#open.size < this.#calls.length && !this.#mayBeStored ? this.#createRequest() : null;
@@ -85,11 +86,22 @@ class SharedBatch {
         else call.resolve(result.id);
       }
     });
-    const [refusal] = this.#refusals.values();
-    if (refusal) throw refusal;
+    const refusals = [...this.#refusals.values()];
+    // The node would have replayed an entry that an earlier attempt has stored.
+    this.#mayBeStored = refusals.some(({ status }) => status !== 429);
+    if (refusals.length) throw refusals[0];
   }
 
-  /** One entry has made the request invalid, or a proxy finds it too large. No attempt can have stored it. */
+  /**
+   * No attempt can have stored an invalid request, but a firewall may refuse what it has let through before.
+   * @param {BurrowError} error
+   */
+  #shouldSplit({ status, type }) {
+    const isFromFirewall = status === 403 && !String(type).startsWith('/problems/');
+    const isRefused = INVALID_STATUSES.includes(status) || (isFromFirewall && !this.#mayBeStored);
+    return isRefused && this.#calls.length > 1;
+  }
+
   async #sendHalves() {
     const calls = [...this.#open];
     const middle = Math.floor(calls.length / 2);

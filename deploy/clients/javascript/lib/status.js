@@ -32,10 +32,11 @@ function parseStatus(job) {
 /**
  * @param {Send} send
  * @param {string} suffix
+ * @param {string} [expectedWarning]
  */
-async function requestJobs(send, suffix) {
+async function requestJobs(send, suffix, expectedWarning) {
   try {
-    return await send({ method: 'GET', path: `/~jobs${suffix}` });
+    return await send({ method: 'GET', path: `/~jobs${suffix}`, expectedWarning });
   } catch (error) {
     if (!(error instanceof BurrowError) || error.type !== '/problems/not-found') throw error;
     const detail = 'the node does not know the states and results of jobs; they need Burrow 0.6.0 or later';
@@ -67,6 +68,22 @@ async function* readStatuses(send, encodedIds) {
   }
 }
 
+/**
+ * Yields a list for each request, so that its waiters continue together and can share their next sends. It has null
+ * where only a lookup of that job has the result, or the reason why there will be none.
+ * @param {Send} send
+ * @param {string[]} encodedIds
+ */
+async function* readResults(send, encodedIds) {
+  for (const query of queries(encodedIds)) {
+    const { document } = await requestJobs(send, `?${query}&detail=full`, 'ignored-parameter'); // by 0.6.0
+    yield document.jobs.map((/** @type {Record<string, any>} */ job) => {
+      const isKnown = job.state !== 'unknown' && document.keep_finished;
+      return isKnown && (!job.ended || job.result_included) ? parseStatus(job) : null;
+    });
+  }
+}
+
 /** @param {string[]} encodedIds */
 function* queries(encodedIds) {
   let parameters = [];
@@ -84,4 +101,4 @@ function* queries(encodedIds) {
   if (parameters.length) yield parameters.join('&');
 }
 
-module.exports = { JOB_NOT_FOUND, parseStatus, readStatus, readStatuses, requestJobs };
+module.exports = { JOB_NOT_FOUND, parseStatus, readResults, readStatus, readStatuses, requestJobs };

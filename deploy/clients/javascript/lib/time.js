@@ -1,7 +1,7 @@
 // Time, in seconds.
 'use strict';
 
-const { timers } = require('#builtins');
+const { net, process, timers, workerThreads } = require('#builtins');
 
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
@@ -12,6 +12,26 @@ function monotonic() {
 /** @param {number} seconds */
 function sleep(seconds) {
   return timers.setTimeout(seconds * 1000);
+}
+
+/** Like monotonic(), but an application's tests do not fake it. */
+function realTime() {
+  return process.uptime();
+}
+
+/**
+ * Like sleep(), but it also ends while a test fakes the timers. That does not affect the timeout of a socket.
+ * @param {number} seconds
+ */
+async function realSleep(seconds) {
+  if (seconds <= 0) return;
+  const socket = new net.Socket();
+  const { port1 } = new workerThreads.MessageChannel();
+  port1.ref(); // keeps the process alive, which an unconnected socket does not
+  const timeout = new Promise((resolve) => socket.setTimeout(Math.ceil(seconds * 1000), () => resolve(null)));
+  await Promise.race([sleep(seconds), timeout]);
+  socket.destroy();
+  port1.close();
 }
 
 /**
@@ -30,4 +50,4 @@ function timerDelay(seconds) {
   return Math.min(Math.max(seconds * 1000, 0), MAX_TIMER_MS);
 }
 
-module.exports = { backOff, monotonic, sleep, timerDelay };
+module.exports = { backOff, monotonic, realSleep, realTime, sleep, timerDelay };

@@ -106,7 +106,7 @@ class Transport {
       if (response.status === 401 && this.credentials.token({ reread: true }) !== token) {
         response = await this.endpoints[index].send(request, this.credentials.token(), interrupter);
       }
-      this.#logWarnings(response, log);
+      this.#logWarnings(request, response, log);
       throwUnlessSuccessful(response);
       return response;
     } catch (error) {
@@ -134,13 +134,15 @@ class Transport {
   }
 
   /**
+   * @param {Request} request
    * @param {Response} response
    * @param {import('../burrow.js').Log} log
    */
-  #logWarnings(response, log) {
+  #logWarnings(request, response, log) {
     // Node.js joins the lines of a header with commas. Each line is a code and a sentence.
     for (const warning of response.headers['burrow-warning']?.split(/(?<=[.?]), (?=[a-z0-9_-]+ )/) ?? []) {
       const [code] = warning.split(' ', 1);
+      if (code === request.expectedWarning) continue;
       const identity = `${this.queueName} ${warning}`;
       if (loggedWarnings.has(identity) || loggedWarnings.size >= MAX_WARNINGS) continue;
       loggedWarnings.add(identity);

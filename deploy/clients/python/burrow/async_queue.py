@@ -45,9 +45,9 @@ class AsyncQueue:
 
     def __init__(self, url: str | Sequence[str], key: str | None = None, *,
                  key_file: str | os.PathLike[str] | None = None, deadline: Duration = 60, ca_file: str | None = None,
-                 context: ssl.SSLContext | None = None, proxy: str | None = None) -> None:
+                 context: ssl.SSLContext | None = None, proxy: str | None = None, share_sends: bool = True) -> None:
         self._queue = Queue(url, key, key_file=key_file, deadline=deadline, ca_file=ca_file, context=context,
-                            proxy=proxy)
+                            proxy=proxy, share_sends=share_sends)
         self._call_executor = PerProcess(functools.partial(DaemonExecutor, MAX_CONCURRENT_CALLS))
         self._send_limits: PerProcess[SendLimits] = PerProcess(weakref.WeakValueDictionary)
 
@@ -64,7 +64,7 @@ class AsyncQueue:
                    idempotency_key: Name | None = None) -> str:
         message = with_defaults(body, dict(id=id, delay=delay, at=at, ttl=ttl, group=group, priority=priority,
                                            meta=meta, traceparent=traceparent, content_type=content_type))
-        if can_share(idempotency_key, if_absent, if_claimed):
+        if self._queue._shares_sends and can_share(idempotency_key, if_absent, if_claimed):
             async with self._send_limit():
                 return await self._queue._send_batcher.get().send_async(single_entry(message))
         return await self._call(lambda: self._queue.send(message, if_absent=if_absent, if_claimed=if_claimed,

@@ -15,12 +15,13 @@ import contextlib
 import itertools
 import math
 import threading
-import time
 from concurrent.futures import Future
 from typing import Union
 
+from .clock import real_time
 from .encoding import Entry
 from .executor import DaemonExecutor
+from .greenlets import locks_block_greenlets
 from .sending import send_alone
 from .shared_batch import Call, SharedBatch
 from .transport import MAX_CONNECTIONS, Transport
@@ -61,7 +62,7 @@ class Batcher:
     def send(self, entry: Entry) -> str:
         thread = threading.get_ident()
         # A signal handler cannot wait for the call that it has interrupted.
-        if _is_large(entry) or thread in self._sending_threads:
+        if _is_large(entry) or thread in self._sending_threads or locks_block_greenlets():
             return send_alone(self._transport, entry)
         future = None
         try:
@@ -151,10 +152,10 @@ class Batcher:
             return 0
         if len(self._requests) >= MAX_REQUESTS:
             return threading.TIMEOUT_MAX
-        return sorted(self._requests.values())[-PLACES] - time.monotonic()
+        return sorted(self._requests.values())[-PLACES] - real_time()
 
     def _take_place(self, owner: Owner) -> None:
-        self._requests[owner] = time.monotonic() + PLACE_TIME
+        self._requests[owner] = real_time() + PLACE_TIME
 
     def _give_up_place(self, owner: Owner) -> None:
         with self._changed:

@@ -9,6 +9,7 @@ import http.client
 import json
 import math
 import re
+import select
 import socket
 import ssl
 import threading
@@ -33,6 +34,8 @@ class Request:
     body: bytes | None = None
     headers: dict[str, str] = dataclasses.field(default_factory=dict)
     expected_warning: str | None = None  # a code that is not logged
+    is_in_doubt: bool = False  # set when an attempt may have taken effect unnoticed, even if a resend gets a response
+    checks_connection: bool = False  # before reusing it, so that a connection that was already closed causes no doubt
 
 
 @dataclasses.dataclass
@@ -128,19 +131,24 @@ class Endpoint:
         while True:  # each repetition discards an idle connection
             connection, opened_at = idle.take() or (self._new_connection(timeout), time.monotonic())
             is_reused = connection.sock is not None
+            is_sent = False
             try:
                 if not is_reused:
                     connection.connect()
+                elif request.checks_connection and _is_readable(connection.sock):
+                    raise ConnectionResetError('the idle connection was closed')
                 elif connection.timeout != timeout:
                     connection.timeout = timeout
                     connection.sock.settimeout(timeout)
                 interrupter.watch(connection.sock)
+                is_sent = True
                 try:
                     response = self._exchange(connection, request, token)
                 finally:
                     interrupter.watch(None)
             except (OSError, http.client.HTTPException) as error:
                 connection.close()
+                request.is_in_doubt |= is_sent
                 if isinstance(error, (socket.timeout, TimeoutError)):
                     idle.close()  # after a failover, they are all silent
                 elif is_reused and not interrupter.is_interrupted:
@@ -175,6 +183,14 @@ class Endpoint:
             connection.request(request.method, self._path + request.path, request.body, headers)
         response = connection.getresponse()
         return Response(response.status, response.headers, *_parse_body(response.read()))
+
+
+def _is_readable(connection: socket.socket) -> bool:
+    if not hasattr(select, 'poll'):
+        return bool(select.select([connection], [], [], 0)[0])
+    poll = select.poll()  # select() refuses high descriptors
+    poll.register(connection, select.POLLIN)
+    return bool(poll.poll(0))
 
 
 def _parse_json(body: bytes) -> Any:

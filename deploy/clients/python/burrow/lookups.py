@@ -14,9 +14,9 @@ JOB_NOT_FOUND = '/problems/job-not-found'
 Send = Callable[[Request], Response]
 
 
-def request_jobs(send: Send, suffix: str) -> Response:
+def request_jobs(send: Send, suffix: str, expected_warning: str | None = None) -> Response:
     try:
-        return send(Request('GET', '/~jobs' + suffix))
+        return send(Request('GET', '/~jobs' + suffix, expected_warning=expected_warning))
     except BurrowError as error:
         if error.type != '/problems/not-found':
             raise
@@ -37,6 +37,16 @@ def read_statuses(send: Send, encoded_ids: Sequence[str]) -> Iterator[JobStatus 
     for query in _queries(encoded_ids):
         for job in request_jobs(send, '?' + query).document['jobs']:
             yield None if job['state'] == 'unknown' else JobStatus(job)
+
+
+def read_results(send: Send, encoded_ids: Sequence[str]) -> Iterator[JobStatus | None]:
+    """Yields None where only a lookup of that job has the result, or the reason why there will be none."""
+    for query in _queries(encoded_ids):
+        # A node of 0.6.0 ignores `detail`.
+        document = request_jobs(send, f'?{query}&detail=full', expected_warning='ignored-parameter').document
+        for job in document['jobs']:
+            is_known = job['state'] != 'unknown' and document['keep_finished']
+            yield JobStatus(job) if is_known and (not job['ended'] or job.get('result_included')) else None
 
 
 def _queries(encoded_ids: Sequence[str]) -> Iterator[str]:

@@ -1,7 +1,6 @@
 """The blocking interface: `Queue`, and `work` for several queues."""
 from __future__ import annotations
 
-import concurrent.futures
 import contextlib
 import functools
 import os
@@ -42,11 +41,15 @@ class Queue:
         deadline: How long a request is retried.
         ca_file: The certificate of a private CA. For other TLS settings, pass a `context`.
         proxy: `http://[USER:PASSWORD@]HOST[:PORT]`. Variables such as `https_proxy` are ignored.
+        share_sends: False gives each `send` a request of its own.
     """
 
     def __init__(self, url: str | Sequence[str], key: str | None = None, *,
                  key_file: str | os.PathLike[str] | None = None, deadline: Duration = 60, ca_file: str | None = None,
-                 context: ssl.SSLContext | None = None, proxy: str | None = None) -> None:
+                 context: ssl.SSLContext | None = None, proxy: str | None = None, share_sends: bool = True) -> None:
+        if not isinstance(share_sends, bool):
+            raise TypeError(f'`share_sends` must be True or False, not {share_sends!r}')
+        self._shares_sends = share_sends
         credentials = Credentials(key, key_file)
         self._transport = Transport(url, credentials, values.seconds(deadline, 'deadline'), ca_file, context,
                                     Proxy(proxy) if proxy else None)
@@ -76,7 +79,7 @@ class Queue:
         """
         message = with_defaults(body, dict(id=id, delay=delay, at=at, ttl=ttl, group=group, priority=priority,
                                            meta=meta, traceparent=traceparent, content_type=content_type))
-        if can_share(idempotency_key, if_absent, if_claimed):
+        if self._shares_sends and can_share(idempotency_key, if_absent, if_claimed):
             return self._send_batcher.get().send(single_entry(message))
         return Sender(self._transport, idempotency_key, if_claimed).send_one(message, if_absent)
 
@@ -108,8 +111,7 @@ class Queue:
     def result(self, id: Name, timeout: Duration | None = None) -> Any:
         """Waits for the job's end, and returns what its handler has returned. Otherwise it raises a `ResultError`."""
         with contextlib.closing(Waiter(id, timeout)) as waiter:
-            self._result_waiters.get().add(waiter)
-            concurrent.futures.wait([waiter.finished], waiter.patience)
+            self._result_waiters.get().wait(waiter)
             return waiter.result()
 
     def cancel(self, id: Name) -> bool:

@@ -2,8 +2,11 @@
 from __future__ import annotations
 
 import collections
+import datetime
+import decimal
 import json
 import logging
+import uuid
 from typing import Any, Literal
 
 from .errors import Outcome
@@ -61,10 +64,27 @@ def compact_json(document: object) -> bytes:
     return _ENCODER.encode(document).encode()
 
 
+def _report_json(value: object) -> bytes:
+    try:
+        return compact_json(value)
+    except TypeError:  # the encoder's hook `default` would miss the keys of dictionaries
+        return compact_json(_with_json_types(value))
+
+
+def _with_json_types(value: object) -> object:
+    if isinstance(value, dict):
+        return {_with_json_types(key): _with_json_types(member) for key, member in value.items()}
+    if isinstance(value, (list, tuple)):
+        return tuple(map(_with_json_types, value))
+    if isinstance(value, (datetime.date, datetime.time)):
+        return value.isoformat()
+    return str(value) if isinstance(value, (uuid.UUID, decimal.Decimal)) else value
+
+
 def _snapshot(value: object, max_bytes: int) -> Any:
     """Returns a copy that the application cannot change any more, or raises `UnfitValue`."""
     try:
-        encoded = compact_json(value)
+        encoded = _report_json(value)
         copy = json.loads(encoded) if len(encoded) <= max_bytes else None
     except Exception as error:  # subclasses of dict and list can raise anything
         raise UnfitValue('invalid', f'it is not JSON: {error}') from None

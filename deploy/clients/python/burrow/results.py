@@ -1,10 +1,11 @@
 """Waits for the ends of jobs, with a limited number of threads and connections that no other call needs.
 
-The first waiters get a long poll each. The others are parked: they share one lookup per hundred jobs every second, and
-continue when their job has ended or a poll is free.
+The first waiters get a long poll each. The others are parked, and checked in rounds with one request per hundred jobs.
+Rounds count towards the account's rate, so a waiter takes part in fewer of them as it gets older.
 """
 from __future__ import annotations
 
+import concurrent.futures
 import contextlib
 import functools
 import math
@@ -14,10 +15,12 @@ from concurrent.futures import Future, InvalidStateError
 from typing import Any
 
 from . import values
+from .clock import real_time
 from .connections import Interrupter, Request, Response
 from .errors import BurrowError, JobFailedError, ResultOmittedError, ResultTimeoutError, UnknownJobError
 from .executor import DaemonExecutor
-from .lookups import JOB_NOT_FOUND, read_statuses, request_jobs
+from .greenlets import locks_block_greenlets
+from .lookups import JOB_NOT_FOUND, read_results, request_jobs
 from .status import JobStatus
 from .transport import MIN_ATTEMPT_TIME, Transport, back_off
 
@@ -26,7 +29,11 @@ MAX_LOOKUPS = 8  # beside the polls
 MAX_POLL_TIME = 10
 RESPONSE_TIME = 5  # after which the next node is tried
 POLL_INTERVAL = 0.1  # at least, because a node that is shutting down ends its polls at once
-PARKED_INTERVAL = 1
+ROUND_INTERVAL = 0.05  # at least
+SLOW_INTERVAL = 1
+MAX_THROTTLED_INTERVAL = 4
+INTERVALS_BY_AGE = ((0.5, ROUND_INTERVAL), (1, 0.1), (3, 0.25), (math.inf, SLOW_INTERVAL))
+LAST_LOOK_TIME = 0.15  # before a timeout, in addition to the time from one round to the next
 
 
 class Waiter:
@@ -37,23 +44,37 @@ class Waiter:
         self.encoded_id = values.path_segment(id, 'id')
         self._timeout = math.inf if timeout is None else max(values.seconds(timeout, 'timeout'), 0)
         self.patience = max(self._timeout, MIN_ATTEMPT_TIME) if self._timeout < threading.TIMEOUT_MAX else None
-        self.called_at = time.monotonic()
+        self.called_at = real_time()
         self.ends_at = self.called_at + self._timeout
+        self.check_at = self.called_at  # while it is parked
+        self.poll_at = self.called_at + SLOW_INTERVAL  # from then on, it can leave the rounds for a free poll
         self.finished: Future[None] = Future()
+        self.is_finished = False  # much cheaper to read than the future
         self.interrupter = Interrupter()
         self.status: JobStatus | None = None
         self.last_failure: BurrowError | None = None
         self._error: Exception | None = None
 
+    def on_status(self, status: JobStatus) -> None:
+        now = real_time()
+        self.status, self.last_failure = status, None
+        if status.ended or now >= self.ends_at:
+            self.finish()
+        else:
+            interval = next(interval for age, interval in INTERVALS_BY_AGE if now < self.called_at + age)
+            self.check_at = (now // interval + 1) * interval  # the same for all waiters with this interval
+
     def finish(self, error: Exception | None = None) -> None:
+        self.is_finished = True
         with contextlib.suppress(InvalidStateError):  # the caller has left
             if not self.finished.done():
                 self._error = error
             self.finished.set_result(None)
 
     def close(self) -> None:
+        self.is_finished = True
         self.finished.cancel()
-        if time.monotonic() < self.ends_at:  # an overdue request has to time out, so that a silent node is left
+        if real_time() < self.ends_at:  # an overdue request has to time out, so that a silent node is left
             self.interrupter.interrupt()
 
     def result(self) -> Any:
@@ -62,7 +83,12 @@ class Waiter:
             raise self._error
         if not status or not status.ended:
             reason = self.last_failure or (f'it is {status.state}' if status else 'no node has responded')
-            raise ResultTimeoutError(f'job {self.id!r} has no result after {self._timeout:g} s: {reason}', status)
+            text = f'job {self.id!r} has no result after {self._timeout:g} s: {reason}'
+            if status and status.due:
+                text += f'; next attempt at {status.due:%Y-%m-%dT%H:%M:%SZ}'
+            if status and status.last_error:
+                text += f'; last error: {status.last_error}'
+            raise ResultTimeoutError(text, status)
         if status.state != 'done':
             cause = f': {status.last_error}' if status.last_error else ''
             rule = f' ({status.dead_letter["reason"]})' if status.dead_letter else ''
@@ -73,61 +99,110 @@ class Waiter:
         return status.result
 
 
+class Pace:
+    """When the next round may start. It slows down after a failure, and recovers gradually."""
+
+    def __init__(self) -> None:
+        self.next_at = -math.inf
+        self.period: float = ROUND_INTERVAL  # from the start of the last round to that of the next
+        self._interval: float = ROUND_INTERVAL
+
+    def on_success(self, started_at: float) -> None:
+        self._interval = max(self._interval * 0.75, ROUND_INTERVAL)
+        self.period = max(self._interval, real_time() - started_at)
+        self.next_at = started_at + self.period
+
+    def on_failure(self, error: BurrowError) -> None:
+        if error.status == 429:
+            self._interval = min(max(2 * self._interval, SLOW_INTERVAL), MAX_THROTTLED_INTERVAL)
+        else:
+            self._interval = min(2 * self._interval, SLOW_INTERVAL)
+        self.period = max(self._interval, error.retry_after)
+        self.next_at = real_time() + self.period
+
+
 class Results:
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
         self._executor = DaemonExecutor(MAX_POLLS + MAX_LOOKUPS)
         self._watcher = DaemonExecutor(1)
-        self._lock = threading.Lock()
-        self._polling: set[Waiter] = set()
-        self._parked: list[Waiter] = []
+        self._lock = threading.RLock()
+        self._polls = 0
+        self._parked: set[Waiter] = set()
+        self._is_watching = False
+        self._pace = Pace()
         self._failing_since = math.inf  # the first failure after the last success
 
     def add(self, waiter: Waiter) -> None:
-        self._executor.submit(functools.partial(self._serve, waiter))
+        if not self._start_poll(waiter):
+            self._park(waiter)
 
-    def _serve(self, waiter: Waiter) -> None:
+    def wait(self, waiter: Waiter) -> None:
+        """Blocks until the waiter has finished, or its patience is over."""
+        if not locks_block_greenlets():
+            self.add(waiter)
+            concurrent.futures.wait([waiter.finished], waiter.patience)
+            return
+        self._follow(waiter, may_poll=True)
+        while not waiter.is_finished:  # the node has too many waiters
+            time.sleep(SLOW_INTERVAL)
+            self._follow(waiter, may_poll=False)
+
+    def _start_poll(self, waiter: Waiter) -> bool:
+        """Returns False if none is free."""
         with self._lock:
-            if may_poll := len(self._polling) < MAX_POLLS:
-                self._polling.add(waiter)
+            if self._polls >= MAX_POLLS:
+                return False
+            self._start_lookup(waiter, may_poll=True)
+            self._polls += 1
+            return True
+
+    def _start_lookup(self, waiter: Waiter, may_poll: bool) -> None:
+        with self._lock:
+            self._parked.discard(waiter)
+        self._executor.submit(functools.partial(self._serve, waiter, may_poll))
+
+    def _serve(self, waiter: Waiter, may_poll: bool) -> None:
         try:
             self._follow(waiter, may_poll)
         except Exception as error:
             waiter.finish(error)
-        with self._lock:
-            self._polling.discard(waiter)
+        if may_poll:
+            with self._lock:
+                self._polls -= 1
+        # A poll or a list that was refused would be refused again.
+        waiter.poll_at = real_time() + SLOW_INTERVAL
+        if not may_poll:
+            waiter.check_at = waiter.poll_at
         self._park(waiter)
 
     def _follow(self, waiter: Waiter, may_poll: bool) -> None:
         """Returns when the waiter has finished, or should be parked."""
         failures = 0
-        while not waiter.finished.done():
-            sent_at = time.monotonic()
+        while not waiter.is_finished:
+            sent_at = real_time()
             try:
                 # A poll ends before the timeout, so that the error can tell the job's state.
                 self._look_up(waiter, int(min(max(waiter.ends_at - sent_at, 0), MAX_POLL_TIME)) if may_poll else 0)
-                if not may_poll or waiter.finished.done():
+                if not may_poll or waiter.is_finished:
                     return
                 failures = 0
-                time.sleep(max(sent_at + POLL_INTERVAL - time.monotonic(), 0))
+                time.sleep(max(sent_at + POLL_INTERVAL - real_time(), 0))
             except BurrowError as error:
-                if waiter.finished.done() or error.type == '/problems/too-many-waiters':
+                if waiter.is_finished or error.type == '/problems/too-many-waiters':
                     return
                 self._on_failure(waiter, error)
-                if not waiter.finished.done():
-                    time.sleep(max(min(back_off(failures), PARKED_INTERVAL), error.retry_after))
+                if not waiter.is_finished:
+                    time.sleep(max(min(back_off(failures), SLOW_INTERVAL), error.retry_after))
                 failures += 1
 
     def _look_up(self, waiter: Waiter, wait: int) -> None:
         response = request_jobs(functools.partial(self._send, waiter.interrupter, wait),
                                 f'/{waiter.encoded_id}?wait={wait}')
-        waiter.status = JobStatus(response.document)
-        waiter.last_failure = None
-        if not waiter.status.ended and 'Burrow-Keep-Finished' not in response.headers:
-            raise UnknownJobError(f'{self._transport.queue_name} keeps no results; set its `keep_finished`',
-                                  waiter.status)
-        if waiter.status.ended or time.monotonic() >= waiter.ends_at:
-            waiter.finish()
+        status = JobStatus(response.document)
+        if not status.ended and 'Burrow-Keep-Finished' not in response.headers:
+            raise UnknownJobError(f'{self._transport.queue_name} keeps no results; set its `keep_finished`', status)
+        waiter.on_status(status)
 
     def _send(self, interrupter: Interrupter, wait: int, request: Request) -> Response:
         response = self._transport.attempt(request, wait + RESPONSE_TIME, interrupter)
@@ -138,41 +213,67 @@ class Results:
         if not error.retryable:
             waiter.finish(UnknownJobError(error.detail) if error.type == JOB_NOT_FOUND else error)
             return
-        now = time.monotonic()
+        now = real_time()
         waiter.last_failure = error
         self._failing_since = min(self._failing_since, now)
         if now >= max(self._failing_since, waiter.called_at) + self._transport.deadline:
             waiter.finish(error)
+        elif waiter.patience and now >= waiter.called_at + waiter.patience:
+            waiter.finish()
 
     def _park(self, waiter: Waiter) -> None:
-        if waiter.finished.done():
-            return
         with self._lock:
-            if not self._parked:
-                self._watcher.submit(self._check_parked)
-            self._parked.append(waiter)
+            if waiter.is_finished:
+                return
+            self._parked.add(waiter)
+            if not self._is_watching:
+                self._watcher.submit(self._watch_parked)
+                self._is_watching = True
 
-    def _check_parked(self) -> None:
-        time.sleep(PARKED_INTERVAL)
-        with self._lock:
-            waiters = [waiter for waiter in self._parked if not waiter.finished.done()]
-            self._parked = []
-            free_polls = MAX_POLLS - len(self._polling)
-        statuses = read_statuses(functools.partial(self._send, Interrupter(), 0), [each.encoded_id for each in waiters])
+    def _watch_parked(self) -> None:
+        while True:  # until no waiter is parked
+            time.sleep(min(max(self._pace.next_at - real_time(), 0), SLOW_INTERVAL))
+            with self._lock:
+                self._parked = {waiter for waiter in self._parked if not waiter.is_finished}
+                if not self._parked:
+                    self._is_watching = False
+                    return
+                due = self._due_waiters(real_time())
+            if due:
+                self._run_round(due)
+            else:
+                time.sleep(ROUND_INTERVAL)
+
+    def _due_waiters(self, now: float) -> list[Waiter]:
+        """Those that a failed round has not reached come first."""
+        if now < self._pace.next_at:
+            return []
+        horizon = now + self._pace.period + LAST_LOOK_TIME
+        due = [waiter for waiter in self._parked if waiter.check_at <= now or waiter.ends_at <= horizon]
+        return sorted(due, key=lambda waiter: waiter.check_at)
+
+    def _run_round(self, waiters: list[Waiter]) -> None:
+        started_at = real_time()
+        statuses = read_results(functools.partial(self._send, Interrupter(), 0), [each.encoded_id for each in waiters])
         checked = 0
         try:
             for waiter, status in zip(waiters, statuses):
-                if status and not status.ended:
-                    waiter.status, waiter.last_failure = status, None
-                if not status or status.ended or checked < free_polls:
-                    self.add(waiter)
-                else:
-                    self._park(waiter)
+                self._on_checked(waiter, status)
                 checked += 1
         except Exception as error:
-            for waiter in waiters[checked:]:
-                if isinstance(error, BurrowError) and error.retryable:
+            if isinstance(error, BurrowError) and error.retryable:
+                self._pace.on_failure(error)
+                for waiter in waiters[checked:]:
                     self._on_failure(waiter, error)
-                    self._park(waiter)
-                else:
-                    self.add(waiter)  # its own lookup shows whether the error concerns it
+                return
+            for waiter in waiters[checked:]:
+                self._start_lookup(waiter, may_poll=False)  # which shows whether the error concerns it
+        self._pace.on_success(started_at)
+
+    def _on_checked(self, waiter: Waiter, status: JobStatus | None) -> None:
+        if not status:
+            self._start_lookup(waiter, may_poll=False)
+            return
+        waiter.on_status(status)
+        if not waiter.is_finished and waiter.poll_at <= real_time() < waiter.ends_at - SLOW_INTERVAL:
+            self._start_poll(waiter)

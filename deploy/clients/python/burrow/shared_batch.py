@@ -7,11 +7,11 @@ import contextlib
 import contextvars
 import copy
 import os
-import time
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future, InvalidStateError
 from typing import Union
 
+from .clock import real_time
 from .connections import Response
 from .encoding import Entry, batch_request
 from .errors import BurrowError
@@ -27,7 +27,7 @@ class Call:
     def __init__(self, entry: Entry, future: Future[str] | asyncio.Future[str]) -> None:
         self.entry = entry
         self.future = future
-        self.called_at = time.monotonic()
+        self.called_at = real_time()
         self.context = contextvars.copy_context()
 
 
@@ -35,9 +35,8 @@ class SharedBatch:
     def __init__(self, transport: Transport, calls: list[Call], on_retry: Callable[[], None]) -> None:
         self._transport = transport
         self._on_retry = on_retry
-        self._attempts = Attempts(transport, calls[-1].called_at)
+        self._attempts = Attempts(transport, real_time() - calls[-1].called_at)
         self._open = calls  # those without a result
-        self._may_be_stored = False  # an open call, by an attempt that did not refuse its entry
         self._create_request()
 
     def send(self) -> None:
@@ -58,14 +57,15 @@ class SharedBatch:
     def _create_request(self) -> None:
         self._calls = self._open  # one for each entry of the request
         self._request = batch_request([call.entry for call in self._calls], os.urandom(16).hex())
+        self._request.checks_connection = len(self._calls) > 1
 
     def _attempt(self) -> dict[Call, BurrowError]:
         """Returns the error of each call that is still open."""
         try:
             response = self._attempts.send(self._request, lambda: all(call.future.cancelled() for call in self._open))
         except BurrowError as error:
-            if error.status not in INVALID_STATUSES or len(self._calls) == 1:
-                self._may_be_stored |= error.status != 429
+            if not self._should_split(error):
+                self._request.is_in_doubt |= error.status not in (0, 429)  # the endpoint has decided about 0
                 return {call: _copy_of(error) for call in self._open}
         else:
             return self._record_results(response)
@@ -81,26 +81,32 @@ class SharedBatch:
                 final[call] = results[call]['id']
             elif (error := response.error_of(results[call])).retryable:
                 temporary[call] = error
-                self._may_be_stored |= error.status != 429
             else:
                 final[call] = error
+        # The node would have replayed an entry that an earlier attempt has stored.
+        self._request.is_in_doubt = any(error.status != 429 for error in temporary.values())
         self._finish(final)
         return temporary
 
+    def _should_split(self, error: BurrowError) -> bool:
+        """No attempt can have stored an invalid request, but a firewall may refuse what it has let through before."""
+        is_from_firewall = error.status == 403 and not str(error.type).startswith('/problems/')
+        is_refused = error.status in INVALID_STATUSES or (is_from_firewall and not self._request.is_in_doubt)
+        return is_refused and len(self._calls) > 1
+
     def _send_halves(self) -> None:
-        """One entry has made the request invalid, or a proxy finds it too large. No attempt can have stored it."""
         middle = len(self._open) // 2
         for half in (self._open[:middle], self._open[middle:]):
-            if half:
-                SharedBatch(self._transport, half, self._on_retry).send()
+            if wanted := [call for call in half if not call.future.cancelled()]:
+                SharedBatch(self._transport, wanted, self._on_retry).send()
 
     def _drop_ended_calls(self) -> None:
         """A queue can stay full for longer than it remembers a key, and would then store the finished calls again.
 
-        A changed request needs a new key, which is safe only if the node has refused the open calls every time.
+        A changed request needs a new key, which is safe only if no open call is stored under the old one.
         """
         wanted = [call for call in self._open if not call.future.cancelled()]
-        if len(wanted) < len(self._calls) and not self._may_be_stored:
+        if len(wanted) < len(self._calls) and not self._request.is_in_doubt:
             self._open = wanted
             self._create_request()
 

@@ -17,6 +17,7 @@ from .connections import Endpoint, Interrupter, Request, Response
 from .credentials import Credentials
 from .errors import BurrowError
 from .forks import PerProcess
+from .greenlets import locks_block_greenlets
 from .proxy import Proxy
 
 MAX_CONNECTIONS = 128
@@ -50,7 +51,7 @@ class ConnectionLimit:
 
     def acquire(self, user: object, timeout: float) -> bool:
         with self._lock:
-            if len(self._users) < MAX_CONNECTIONS:
+            if len(self._users) < MAX_CONNECTIONS or locks_block_greenlets():
                 self._users.add(user)
                 return True
             admitted = self._waiting[user] = threading.Condition(self._lock)
@@ -103,7 +104,7 @@ class Transport:
 
         `check` can raise a `BurrowError` to make a response a failure. `on_retry` is called before each back-off.
         """
-        attempts = Attempts(self, time.monotonic())
+        attempts = Attempts(self)
         cancelled = call_cancelled.get()
         while True:  # until the deadline
             try:
@@ -148,16 +149,17 @@ class Transport:
 class Attempts:
     """The attempts of one request. The time that it waits for other requests counts towards its deadline."""
 
-    def __init__(self, transport: Transport, called_at: float) -> None:
+    def __init__(self, transport: Transport, waited: float = 0) -> None:
         self._transport = transport
-        self._end = called_at + transport.deadline
+        self._end = time.monotonic() + transport.deadline - waited
+        self._is_overdue = waited > transport.deadline + MIN_ATTEMPT_TIME
         self._failures = 0
 
     def send(self, request: Request, is_cancelled: Callable[[], bool]) -> Response:
         limit = self._transport.connection_limit.get()
         patience = self._end + MIN_ATTEMPT_TIME - time.monotonic()
         try:
-            if (patience < 0 and not self._failures) or not limit.acquire(self, patience):
+            if self._is_overdue or not limit.acquire(self, patience):
                 raise BurrowError(0, {'detail': 'the deadline passed while the call waited for earlier requests to '
                                                 + self._transport.queue_name})
             if is_cancelled():
