@@ -1,5 +1,5 @@
 """One measurement of jobs.py, with our Python client or with Celery.
-usage: jobs_load.py threads|asyncio|celery PORT send|work CONCURRENCY COUNT"""
+usage: jobs_load.py threads|asyncio|celery PORT send|work|result CONCURRENCY COUNT"""
 import asyncio
 import itertools
 import os
@@ -46,10 +46,21 @@ async def with_asyncio() -> None:
     async def handle(job: Job) -> None:
         record(job.json)
 
+    async def call() -> None:
+        while len(latencies) < COUNT:
+            called_at = time.monotonic()
+            assert await queue.result(await queue.send(BODY)) == BODY
+            latencies.append(time.monotonic() - called_at)
+            record(None)
+
     queue = AsyncQueue(URL)
+    latencies: list[float] = []
     if WORKLOAD == 'work':
         await queue.send_many([BODY] * COUNT)
         await queue.work(handle, concurrency=CONCURRENCY)
+    elif WORKLOAD == 'result':
+        await asyncio.gather(*(call() for _ in range(CONCURRENCY)))
+        print(*latencies[COUNT // 4:], flush=True)
     else:
         await asyncio.gather(*map(send, [COUNT // CONCURRENCY] * CONCURRENCY))
 
