@@ -340,7 +340,7 @@ burrow_test(sqs_move PART clients COST 40 COMMAND test/python test/node/sqs_move
 burrow_test(standardwebhooks PART clients COST 10 COMMAND test/python test/node/webhooks_test.py --library)
 burrow_test(job_clients PART clients COST 90 COMMAND test/python test/node/job_clients_test.py --full)
 burrow_test(job_clients PART timing COST 240 ALONE COMMAND test/python test/node/job_clients_test.py --timing)
-burrow_test(workers PART clients COST 260 ALONE COMMAND test/python test/node/workers_test.py --full)
+burrow_test(workers PART clients COST 310 ALONE COMMAND test/python test/node/workers_test.py --full)
 burrow_test(workers PART timing COST 90 ALONE COMMAND test/python test/node/workers_test.py --timing)
 burrow_test(sns_full PART clients COST 90 COMMAND test/conformance/sns/run --full)
 burrow_test(sns_full_keys PART clients COST 90 COMMAND test/conformance/sns/run --full --matrix keys)
