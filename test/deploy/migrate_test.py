@@ -61,7 +61,8 @@ def from_lambda(node: Node, scratch: str) -> None:
     sqs, log = Sqs(node.http), Path(scratch, 'lambda.log')
     sqs.json('CreateQueue', QueueName='events', Attributes={'VisibilityTimeout': '600'})
     Path(scratch, 'app.py').write_text(HANDLER)
-    command = [sys.executable, '-c', blocks(PAGE, 'python')[0].replace(':9324', f':{node.http}'), 'events']
+    address = node.arguments[-1]  # only the SQS listener keeps its port after a restart
+    command = [sys.executable, '-c', blocks(PAGE, 'python')[0].replace('127.0.0.1:9324', address), 'events']
     variables = {'AWS_ACCESS_KEY_ID': 'any', 'AWS_SECRET_ACCESS_KEY': 'thing', 'AWS_DEFAULT_REGION': 'us-east-1',
                  'AWS_MAX_ATTEMPTS': '1'}
     with log.open('w') as output, subprocess.Popen(command, cwd=scratch, env=variables, stdout=output, stderr=output) as worker:
