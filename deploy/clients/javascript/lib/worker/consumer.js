@@ -44,7 +44,7 @@ class Exchange {
    * @param {number} now
    */
   constructor(path, document, claims, now) {
-    /** @type {Required<import('../transport.js').Request>} */
+    /** @type {import('../transport.js').Request & {headers: Record<string, string>}} */
     this.request = { method: 'POST', path, body: JSON.stringify(document), headers: {} };
     this.claims = claims;
     this.createdAt = now;
