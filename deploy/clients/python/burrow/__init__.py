@@ -2,6 +2,8 @@
 
 The names below are the public interface. The modules that define them are not.
 """
+import typing
+
 from .async_queue import AsyncQueue, work_async
 from .errors import (BurrowError, DuplicateError, JobFailedError, Reject, Release, ResultError, ResultOmittedError,
                      ResultTimeoutError, Retry, UnknownJobError)
@@ -29,3 +31,11 @@ __all__ = [
     'work',
     'work_async',
 ]
+
+if not typing.TYPE_CHECKING:  # a type checker would accept every misspelt name
+    def __getattr__(name):
+        """Celery imports the schemes of `burrow.http://` and `burrow.https://` as attributes of this package."""
+        if name not in ('http', 'https'):
+            raise AttributeError(f'module {__name__!r} has no attribute {name!r}')
+        from .celery import HttpScheme, HttpsScheme
+        return HttpScheme if name == 'http' else HttpsScheme

@@ -1,0 +1,36 @@
+"""Celery's broker and result backend, for URLs that start with `burrow.http://` or `burrow.https://`.
+
+    Transport         one for each kombu connection. Its `Inbox` hands messages to Celery's thread
+      Channel         routes and sends, and has a reader for each queue that it consumes
+        TaskReader    a thread that claims tasks
+        Follower      a thread that reads commands, replies or events
+    Claims            one for each process and queue: a thread that extends claims and reports outcomes
+    Backend           results, which one `Poller` in each process waits for, and a `Roster` for each chord
+
+Applications import nothing from here.
+"""
+from __future__ import annotations
+
+from typing import Any
+
+from celery import signals
+
+from .backend import Backend
+from .transport import Transport
+from .worker_step import add_worker_step
+
+
+class HttpScheme(Transport):
+    """Celery imports a URL's scheme by its name, for the broker as for the backend. Only the backend gets `app`."""
+
+    scheme = 'http'
+
+    def __new__(cls, *args: Any, **kwargs: Any) -> Any:
+        return Backend(*args, **kwargs) if 'app' in kwargs else super().__new__(cls)
+
+
+class HttpsScheme(HttpScheme):
+    scheme = 'https'
+
+
+signals.worker_init.connect(add_worker_step)

@@ -1,0 +1,205 @@
+"""Celery's result backend.
+
+A result is a message that is named after its task. It is hidden until the task has ended, so that a lookup without
+bodies shows which results are worth reading.
+"""
+from __future__ import annotations
+
+import contextvars
+import functools
+import logging
+import math
+from collections.abc import Callable, Container, Iterable, Iterator
+from typing import Any
+
+from celery import exceptions, states
+from celery.backends.base import BaseBackend
+from celery.canvas import maybe_signature
+from celery.result import ResultSet, result_from_tuple
+from kombu.utils.encoding import ensure_bytes
+
+from ..clock import real_time
+from ..frameworks.account import MAX_DELAY, AccountQueue
+from ..frameworks.records import Records, record_name
+from ..messages import Message
+from ..transport import MIN_ATTEMPT_TIME
+from . import context
+from .chords import Layout, Roster, leaves
+from .options import backend_options
+from .poller import Watch, poller_of
+from .service import celery_errors, service_for
+
+DEFAULT_INTERVAL = 0.5
+MAX_TTL = 10 * 365 * 24 * 3600
+
+Meta = dict[str, Any]
+
+_unfinished_parents: contextvars.ContextVar[Container[str]] = contextvars.ContextVar('unfinished_parents', default=())
+
+log = logging.getLogger('burrow')
+
+
+class Backend(BaseBackend):  # type: ignore[misc]
+    supports_autoexpire = True
+    supports_native_join = True
+
+    def __init__(self, app: Any, url: str | None = None, **kwargs: Any) -> None:
+        super().__init__(app, url=url or app.conf.result_backend, **kwargs)  # a pickle has no URL, and so no key
+        self.thread_safe = True
+        self._service = service_for(backend_options(self.url, app.conf))
+
+    def wait_for_pending(self, result: Any, timeout: float | None = None, interval: float = DEFAULT_INTERVAL,
+                         on_message: Callable[[Meta], None] | None = None,
+                         on_interval: Callable[[], None] | None = None, callback: Any = None, propagate: bool = True,
+                         **kwargs: Any) -> Any:
+        self._ensure_not_eager()
+        parents = Watch(map(record_name, _parent_ids(result)) if propagate else (), min_pause=DEFAULT_INTERVAL)
+        while_waiting = functools.partial(_call_without_polling, on_interval, parents) if on_interval else None
+        with poller_of(self._service.results()).serving(parents):
+            for _, meta in self.get_many([result.id], timeout, interval, on_message, while_waiting):
+                result._maybe_set_cache(meta)
+        if on_interval and not result.successful():
+            on_interval()  # raises the error of a parent instead of a ChordError, as with Redis
+        return result.maybe_throw(propagate=propagate, callback=callback)
+
+    def get_many(self, task_ids: Iterable[str], timeout: float | None = None, interval: float | None = None,
+                 on_message: Callable[[Meta], None] | None = None, on_interval: Callable[[], None] | None = None,
+                 **kwargs: Any) -> Iterator[tuple[str, Meta]]:
+        waiting = {record_name(task_id): task_id for task_id in task_ids}
+        give_up_at = real_time() + (math.inf if timeout is None else timeout)
+        while waiting:  # again only if a result has changed between its lookup and its reading
+            watch = Watch(waiting, reports_progress=on_message is not None)
+            with celery_errors(), poller_of(self._service.results()).serving(watch):
+                for name in _changes(watch, give_up_at, interval or DEFAULT_INTERVAL, on_interval):
+                    if name not in waiting:
+                        continue
+                    has_ended = name not in watch.unfinished
+                    meta = self.get_task_meta(waiting[name])
+                    if on_message:
+                        on_message(meta)
+                    if meta['status'] in states.READY_STATES:
+                        yield waiting.pop(name), meta
+                    if not waiting or (has_ended and name in waiting):
+                        break
+
+    @celery_errors()
+    def apply_chord(self, header_result_args: tuple[str, Iterable[Any]], body: Any, **kwargs: Any) -> None:
+        group_id, results = header_result_args
+        Roster(self._service.chords(context.is_in_worker()), group_id).create(_layout(results))
+
+    @celery_errors()
+    def add_to_chord(self, chord_id: str, result: Any) -> None:
+        for task_id in leaves(_layout([result])):
+            Roster(self._service.chords(patient=True), chord_id).add(task_id)
+
+    @celery_errors()
+    def on_chord_part_return(self, request: Any, state: str, result: Any, **kwargs: Any) -> None:
+        if not request.id or not request.group:
+            return
+        roster = Roster(self._service.chords(patient=True), request.group)
+        outcome = ensure_bytes(self.encode([request.id, state, self.encode_result(result, state)]))
+        if completion := roster.finish_part(str(request.id), request.group_index, outcome, state != states.SUCCESS):
+            with context.sending_once(completion.token):
+                self._send_callback(request, completion.outcomes)
+            roster.delete(completion)
+
+    def _send_callback(self, request: Any, outcomes: list[Any]) -> None:
+        callback = maybe_signature(request.chord, app=self.app)
+        try:
+            callback.delay(self._chord_value(outcomes))
+        except Exception as error:
+            log.exception('chord %r has failed', request.group)
+            if not isinstance(error, exceptions.ChordError):
+                error = exceptions.ChordError(f'Callback error: {error!r}')
+            self.chord_error_from_stack(callback, error)
+
+    def _chord_value(self, outcome: bytes | list[Any]) -> Any:
+        if isinstance(outcome, list):
+            return [self._chord_value(member) for member in outcome]
+        task_id, state, value = self.decode(outcome)
+        if state in states.PROPAGATE_STATES:
+            cause = self.exception_to_python(value)
+            raise exceptions.ChordError(f'Dependency {task_id} raised {cause!r}') from cause
+        return value
+
+    @celery_errors()
+    def _store_result(self, task_id: str, result: Any, state: str, traceback: str | None = None, request: Any = None,
+                      **kwargs: Any) -> Any:
+        meta = {**self._get_result_meta(result, state, traceback, request), 'task_id': task_id}
+        record = self._record(record_name(task_id), meta)
+        record.meta = {'state': record_name(state)}
+        if state not in states.READY_STATES:
+            record.delay = MAX_DELAY
+        records = Records(self._service.results(patient=request is not None or context.is_in_worker()))
+        while not records.create(record):  # again only if the earlier result has just been removed
+            if records.replace_unless(record, lambda stored: stored.meta.get('state') == 'SUCCESS'):
+                break
+        return result
+
+    @celery_errors()
+    def _get_task_meta_for(self, task_id: str) -> Any:
+        name = record_name(task_id)
+        record = None if name in _unfinished_parents.get() else Records(self._results()).read(name)
+        return self.decode_result(record.body) if record else {'status': states.PENDING, 'result': None}
+
+    @celery_errors()
+    def _forget(self, task_id: str) -> None:
+        self._results().delete([record_name(task_id)])
+
+    @celery_errors()
+    def _save_group(self, group_id: str, result: Any) -> Any:
+        Records(self._results()).write(self._record(_group_name(group_id), result.as_tuple()))
+        return result
+
+    @celery_errors()
+    def _restore_group(self, group_id: str) -> Meta | None:
+        record = Records(self._results()).read(_group_name(group_id))
+        return {'result': result_from_tuple(self.decode(record.body), self.app)} if record else None
+
+    @celery_errors()
+    def _delete_group(self, group_id: str) -> None:
+        self._results().delete([_group_name(group_id)])
+
+    def _results(self) -> AccountQueue:
+        return self._service.results(context.is_in_worker())
+
+    def _record(self, name: str, value: object) -> Message:
+        return Message(self.encode(value), id=name, ttl=min(self.expires or 0, MAX_TTL), content_type=self.content_type)
+
+
+def _changes(watch: Watch, give_up_at: float, interval: float, on_interval: Callable[[], None] | None) -> Iterator[str]:
+    """Yields until the timeout, which waits for the first lookup."""
+    last_call = real_time()
+    while True:
+        ends_at = give_up_at if watch.has_looked else give_up_at + MIN_ATTEMPT_TIME
+        changes = watch.next_changes(min(ends_at, last_call + interval) - real_time())
+        yield from changes
+        if not changes and real_time() >= ends_at:
+            raise exceptions.TimeoutError('The operation timed out.')
+        if real_time() >= last_call + interval:
+            if on_interval:
+                on_interval()
+            last_call = real_time()
+
+
+def _call_without_polling(on_interval: Callable[[], None], parents: Watch) -> None:
+    """Celery's callback reads every parent, in case one has failed. The poller knows which ones have not ended."""
+    parents.next_changes(0)
+    previous = _unfinished_parents.set(parents.unfinished)
+    try:
+        on_interval()
+    finally:
+        _unfinished_parents.reset(previous)
+
+
+def _parent_ids(result: Any) -> Iterator[str]:
+    while (result := result.parent) is not None:
+        yield from leaves(_layout([result]))
+
+
+def _layout(results: Iterable[Any]) -> Layout:
+    return [_layout(result.results) if isinstance(result, ResultSet) else str(result.id) for result in results]
+
+
+def _group_name(group_id: str) -> str:
+    return f'group={record_name(group_id)}'

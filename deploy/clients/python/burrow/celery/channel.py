@@ -1,0 +1,245 @@
+"""kombu's channel. Exchanges and bindings exist only in the process; a node stores queues and messages."""
+from __future__ import annotations
+
+import functools
+import operator
+import os
+import time
+from collections.abc import Callable
+from typing import Any, NoReturn
+
+from celery.worker import state as worker_state
+from kombu import serialization
+from kombu.exceptions import OperationalError
+from kombu.transport import virtual
+
+from ..errors import BurrowError, Outcome, Reject, Retry
+from ..frameworks.records import record_name
+from ..sending import KEY_REUSED
+from ..worker.claims import DONE, RELEASE
+from ..worker.consumer import POLL_CLOSE_TIME
+from . import context, envelopes, revocations
+from .broadcasts import Binding, Follower, broadcast_message, newest_id, send_in_background
+from .claims import Claims, Unreadable
+from .envelopes import Envelope
+from .options import warn_of_ignored
+from .prefetch import Prefetch
+from .reader import Reader
+from .service import ConnectionLost, Service, celery_errors
+from .task_reader import TaskReader
+
+
+class Delivery(virtual.Message):  # type: ignore[misc]
+    """Celery discards a message that it cannot read. This one is set aside before that happens."""
+
+    def decode(self) -> Any:
+        try:
+            return super().decode()
+        except Exception as error:
+            self.channel.settle(self.delivery_tag, Unreadable(f'its body cannot be decoded: {error}'))
+            raise
+
+    def reject(self, requeue: bool = False) -> None:
+        # Version 1 of Celery's protocol names the task in the body.
+        if not requeue and 'task' not in self.headers and b'task' not in (self.body or b''):
+            self.channel.settle(self.delivery_tag, Unreadable('it is not a task'))
+        super().reject(requeue)
+
+
+class Channel(virtual.Channel):  # type: ignore[misc]
+    Message = Delivery
+    do_restore = False  # kombu would send copies of unacknowledged tasks
+    from_transport_options = ()
+
+    def __init__(self, connection: Any, **kwargs: Any) -> None:
+        super().__init__(connection, **kwargs)
+        self._service: Service = connection.service
+        self._bindings: dict[str, list[Binding]] = connection.broadcast_bindings
+        self._prefetch = Prefetch()
+        self._readers: dict[str, list[Reader]] = {}  # by consumer tag
+        self._claims: set[Claims] = set()
+        self._routed_exchanges: set[str] = set()
+        self._process = os.getpid()
+
+    def exchange_declare(self, exchange: str | None = None, type: str = 'direct', *args: Any, **kwargs: Any) -> None:
+        if type and type not in self.exchange_types:
+            raise NotImplementedError(f'Burrow has no exchanges of the type {type!r}; use direct, topic or fanout')
+        super().exchange_declare(exchange, type, *args, **kwargs)
+
+    @celery_errors()
+    def queue_declare(self, queue: str | None = None, passive: bool = False, **kwargs: Any) -> Any:
+        for name in set(kwargs.get('arguments') or ()) - {'x-max-priority', 'x-queue-type'}:
+            warn_of_ignored(f'`{name}` in queue_arguments', 'use `burrow queue settings`')
+        declared = super().queue_declare(queue, passive, **kwargs)
+        if passive and declared.queue not in self._bindings:
+            return declared._replace(message_count=self._service.tasks(declared.queue).visible_count())
+        return declared
+
+    @celery_errors(ConnectionLost)
+    def queue_bind(self, queue: str, exchange: str = '', routing_key: str = '', *args: Any, **kwargs: Any) -> None:
+        super().queue_bind(queue, exchange, routing_key, *args, **kwargs)
+        if self._is_broadcast(exchange) and all(each.exchange != exchange for each in self._bindings.get(queue, ())):
+            router, table = self.typeof(exchange), self.get_table(exchange)
+            # A gevent worker would continue without commands after an error.
+            last_id = newest_id(self._service.broadcasts(exchange, patient=_carries_commands(exchange)))
+            binding = Binding(exchange, lambda key: queue in router.lookup(table, exchange, key, None), last_id)
+            self._bindings.setdefault(queue, []).append(binding)
+
+    def queue_delete(self, queue: str, if_unused: bool = False, if_empty: bool = False, **kwargs: Any) -> None:
+        if not if_empty:
+            self.queue_purge(queue)
+        for binding in list(self.state.queue_bindings(queue)):
+            self.queue_unbind(queue, *binding)
+        self.state.queue_bindings_delete(queue)
+        self._bindings.pop(queue, None)
+
+    @celery_errors()
+    def queue_purge(self, queue: str, **kwargs: Any) -> int:
+        return 0 if queue in self._bindings else self._service.tasks(queue).purge()
+
+    def encode_body(self, body: str | bytes, encoding: str | None = None) -> Any:
+        return super().encode_body(body, None if isinstance(body, str) else encoding)
+
+    @celery_errors()
+    def basic_publish(self, message: Envelope, exchange: str, routing_key: str, **kwargs: Any) -> None:
+        patient = context.is_in_worker()
+        if exchange and _carries_commands(exchange):
+            revocations.store(self._service.revocations(patient), _own_payload(message))
+        self._inplace_augment_message(message, exchange, routing_key)
+        if not exchange:
+            self._send_task(routing_key, message, patient)
+            return
+        self._learn_routes(exchange)
+        if self._is_expendable(exchange):
+            send_in_background(self._service.broadcasts(exchange), broadcast_message(message))
+        elif self._is_broadcast(exchange):
+            self._service.broadcasts(exchange, patient).send(broadcast_message(message))
+        elif queues := self._lookup(exchange, routing_key):
+            for queue in sorted(queues):
+                self._send_task(queue, message, patient)
+        else:
+            raise OperationalError(f'Burrow: no queue is bound to the exchange {exchange!r} with the routing key '
+                                   f"{routing_key!r}; add one to the sender's `task_queues`")
+
+    def basic_qos(self, prefetch_size: int = 0, prefetch_count: int = 0, apply_global: bool = False) -> None:
+        self._prefetch.set_limit(prefetch_count)
+
+    def basic_consume(self, queue: str, no_ack: bool, callback: Callable[[Delivery], None], consumer_tag: str,
+                      **kwargs: Any) -> None:
+        receive = functools.partial(self._receive, callback, no_ack)
+        inbox = self.connection.inbox
+        readers: list[Reader] = [Follower(self._service, binding, inbox, receive)
+                                 for binding in self._bindings.get(queue, ())]
+        if not readers or not all(self._is_broadcast(each.exchange) for each in self.state.queue_bindings(queue)):
+            task_reader = TaskReader(self._service, queue, inbox, self._prefetch, receive)
+            self._claims.add(task_reader.claims)
+            readers.append(task_reader)
+        self._readers[consumer_tag] = readers
+        for reader in readers:
+            reader.start()
+
+    def basic_cancel(self, consumer_tag: str) -> None:
+        for reader in self._readers.pop(consumer_tag, ()):
+            reader.stop()
+
+    def basic_get(self, queue: str, no_ack: bool = False, **kwargs: Any) -> NoReturn:
+        raise NotImplementedError('Burrow does not support basic_get; use a kombu Consumer')
+
+    def basic_recover(self, requeue: bool = False) -> NoReturn:
+        raise NotImplementedError('Burrow does not support basic_recover; close the channel')
+
+    def basic_ack(self, delivery_tag: str, multiple: bool = False) -> None:
+        if multiple:
+            raise NotImplementedError('Burrow does not support `multiple`; acknowledge each message')
+        self.settle(delivery_tag, DONE)
+
+    def basic_reject(self, delivery_tag: str, requeue: bool = False) -> None:
+        self.settle(delivery_tag, Retry(error='requeued by Celery') if requeue else Reject('rejected by Celery'))
+
+    def settle(self, delivery_tag: str, outcome: Outcome) -> None:
+        """Any thread can call it, also after the channel is closed."""
+        self._prefetch.settle(delivery_tag, outcome)
+
+    def close(self) -> None:
+        if not self.closed and self._process == os.getpid():  # a forked child must not release its parent's tasks
+            for consumer_tag in list(self._readers):
+                self.basic_cancel(consumer_tag)
+            if self.connection.is_reconnecting:
+                self._release_all_but_running()
+            else:
+                self._release_all()
+        super().close()
+
+    def _release_all(self) -> None:
+        if self._prefetch.claims():
+            time.sleep(POLL_CLOSE_TIME)
+        for tag in self._prefetch.claims():
+            self.settle(tag, RELEASE)
+        give_up_at = time.monotonic() + self._service.options.deadline
+        for claims in self._claims:
+            claims.flush(give_up_at - time.monotonic())
+
+    def _release_all_but_running(self) -> None:
+        running = {request.message.delivery_tag: request for request in tuple(worker_state.active_requests)}
+        for tag, claim in self._prefetch.claims().items():
+            if tag in running:  # Celery may yet cancel it, and then acknowledges nothing
+                claim.is_needed = functools.partial(operator.contains, worker_state.active_requests, running[tag])
+            else:
+                self.settle(tag, RELEASE)
+
+    def _receive(self, callback: Callable[[Delivery], None], no_ack: bool, envelope: Envelope) -> None:
+        tag = envelope['properties']['delivery_tag']
+        try:
+            delivery = Delivery(envelope, channel=self)
+            if delivery.errors:
+                self.settle(tag, Unreadable(f'its body cannot be decoded: {delivery.errors[0][1]}'))
+            callback(delivery)
+        except (AttributeError, LookupError, TypeError, ValueError) as error:
+            if tag not in self._prefetch.claims():
+                raise
+            # Celery does not check the fields of a task, so this message would end one worker after another.
+            self.settle(tag, Unreadable(f'Celery cannot handle it: {error!r}'))
+        if no_ack:
+            self.settle(tag, DONE)
+
+    def _send_task(self, queue: str, envelope: Envelope, patient: bool) -> None:
+        message = envelopes.task_message(envelope, self._get_message_priority(envelope))
+        deduplication_id = envelope['properties'].get('MessageDeduplicationId')
+        key = context.next_idempotency_key() or (record_name(deduplication_id) if deduplication_id else None)
+        try:
+            self._service.tasks(queue, patient).send(message, key)
+        except BurrowError as error:
+            if error.type != KEY_REUSED:  # otherwise it was sent before, in a slightly different envelope
+                raise
+
+    def _learn_routes(self, exchange: str) -> None:
+        """A sender declares at most one queue, and expects the broker to know the bindings of the others."""
+        if exchange in self._routed_exchanges:
+            return
+        for queue in (queue for app in self.connection.applications for queue in list(app.amqp.queues.values())):
+            for route in (queue, *queue.bindings):
+                if route.exchange and route.exchange.name == exchange:
+                    route.exchange.declare(channel=self)
+                    super().queue_bind(queue.name, exchange, route.routing_key)
+        self._routed_exchanges.add(exchange)
+
+    def _is_expendable(self, exchange: str) -> bool:
+        """Whether it carries replies or events."""
+        return _carries_replies(exchange) or exchange in self.connection.event_exchanges
+
+    def _is_broadcast(self, exchange: str) -> bool:
+        return self._is_expendable(exchange) or self.typeof(exchange).type == 'fanout'
+
+
+def _carries_replies(exchange: str) -> bool:
+    return exchange.startswith('reply.') and exchange.endswith('.pidbox')
+
+
+def _carries_commands(exchange: str) -> bool:
+    return exchange.endswith('.pidbox') and not _carries_replies(exchange)
+
+
+def _own_payload(envelope: Envelope) -> Any:
+    """This process has serialized it, so any format is safe to read."""
+    content_type = envelope['content-type']
+    return serialization.loads(envelope['body'], content_type, envelope['content-encoding'], accept=[content_type])

@@ -1,0 +1,179 @@
+"""The tasks that this process holds in one queue.
+
+A thread extends the claims and reports the outcomes, because Celery's own loop stops in the solo pool and during a
+shutdown. Claims belong to the process, so that a running task keeps its claim while Celery replaces its connection.
+"""
+from __future__ import annotations
+
+import logging
+import threading
+import time
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ..errors import BurrowError, Outcome, Reject, Retry
+from ..forks import PerProcess
+from ..frameworks.account import AccountQueue, settings_command
+from ..transport import back_off
+from ..values import MAX_BATCH_ENTRIES
+from ..worker.claims import DONE, REJECT_RETRY_TIME, RELEASE
+from .reader import MAX_PAUSE, RESPONSE_TIME
+
+MAX_EXTENSION_INTERVAL = 30
+REPORT_INTERVAL = 0.02  # so that the outcomes of a busy worker share requests
+GONE = (404, 412)
+
+log = logging.getLogger('burrow')
+
+
+class Unreadable(Reject):
+    """Without a dead-letter rule, such a message stays in its queue. A task that Celery rejects is deleted."""
+
+
+class Claim:
+    def __init__(self, owner: Claims, message: Mapping[str, Any], claimed_at: float,
+                 on_expired: Callable[[], None]) -> None:
+        self.owner = owner
+        self.id: str = message['id']
+        self.identity = (self.id, message['created'])  # a replacement is another task
+        self.receipt: str = message['receipt']
+        self.expires_at: float = claimed_at + message['hide']
+        self.outcome: Outcome | None = None
+        self.is_lost = False  # a node has refused the receipt
+        self.is_needed: Callable[[], bool] = lambda: True
+        self.on_expired: Callable[[], None] | None = on_expired  # until it has been called
+
+    def settle(self, outcome: Outcome) -> None:
+        self.owner.settle(self, outcome)
+
+
+class Claims:
+    def __init__(self, queue: AccountQueue, hide: int) -> None:
+        self._queue = queue
+        self._hide = hide
+        self._interval = min(hide / 3, MAX_EXTENSION_INTERVAL)
+        self._timeout = min(max(hide / 3, 1), RESPONSE_TIME)
+        self._changed = threading.Condition()
+        self._held: dict[tuple[str, str], Claim] = {}  # until a node has confirmed the outcome
+        self._thread: threading.Thread | None = None
+
+    def add(self, message: Mapping[str, Any], claimed_at: float, on_expired: Callable[[], None]) -> Claim | None:
+        """Returns None if the process has this task already, as after an outage. Its claim then gets the receipt."""
+        claim = Claim(self, message, claimed_at, on_expired)
+        with self._changed:
+            earlier = self._held.get(claim.identity)
+            if earlier and earlier.outcome in (None, DONE):
+                earlier.receipt, earlier.expires_at, earlier.is_lost = claim.receipt, claim.expires_at, False
+                return None
+            self._held[claim.identity] = claim
+            if not self._thread:
+                self._thread = threading.Thread(target=self._run, name='burrow-claims', daemon=True)
+                self._thread.start()
+        return claim
+
+    def settle(self, claim: Claim, outcome: Outcome) -> None:
+        """Only the first outcome counts. Any thread can call this, and it does not wait."""
+        with self._changed:
+            if isinstance(outcome, Unreadable):
+                log.error('%s: message %r is set aside, because %s', self._queue.name, claim.id, outcome)
+            claim.outcome = claim.outcome or outcome
+            self._changed.notify_all()
+
+    def has_overdue(self) -> bool:
+        """Whether a claim has expired, and no node has said yet if its receipt is still valid."""
+        now = time.monotonic()
+        with self._changed:
+            return any(now >= claim.expires_at and not claim.is_lost for claim in self._held.values())
+
+    def flush(self, timeout: float) -> None:
+        with self._changed:
+            if not self._changed.wait_for(lambda: not self._settled(), timeout):
+                log.warning('%s: no node confirmed the outcomes of %d tasks, which will be delivered again',
+                            self._queue.name, len(self._settled()))
+
+    def _settled(self) -> list[Claim]:
+        return [claim for claim in self._held.values() if claim.outcome]
+
+    def _run(self) -> None:
+        failures = 0
+        while True:  # for the life of the process
+            with self._changed:
+                self._changed.wait_for(self._settled, 0 if failures else min(self._interval / 4, 1))
+                held = list(self._held.values())
+            self._review(held)
+            errors = self._send(self._extend, self._due_for_extension(held))
+            errors += self._send(self._report, [claim for claim in held if claim.outcome])
+            if errors and not failures:
+                log.warning('%s: cannot extend or acknowledge tasks: %s; retrying', self._queue.name, errors[0])
+            time.sleep(min(back_off(failures), self._interval / 2, MAX_PAUSE) if errors else REPORT_INTERVAL)
+            failures = failures + 1 if errors else 0
+
+    def _review(self, held: list[Claim]) -> None:
+        now = time.monotonic()
+        for claim in held:
+            if not claim.is_needed():
+                claim.settle(RELEASE)
+            if now >= claim.expires_at and claim.on_expired and not claim.outcome and not claim.is_lost:
+                claim.on_expired()
+                claim.on_expired = None
+
+    def _due_for_extension(self, held: list[Claim]) -> list[Claim]:
+        """All are extended when one is due."""
+        valid = [claim for claim in held if not claim.is_lost]
+        threshold = time.monotonic() + self._hide - self._interval
+        return valid if any(claim.expires_at <= threshold for claim in valid) else []
+
+    @staticmethod
+    def _send(request: Callable[[list[Claim]], list[BurrowError]], claims: list[Claim]) -> list[Exception]:
+        errors: list[Exception] = []
+        try:
+            for start in range(0, len(claims), MAX_BATCH_ENTRIES):
+                errors += request(claims[start:start + MAX_BATCH_ENTRIES])
+        except Exception as error:  # no response, however strange, may end the thread
+            errors.append(error)
+        return errors
+
+    def _extend(self, claims: list[Claim]) -> list[BurrowError]:
+        entries = [{'id': claim.id, 'receipt': claim.receipt} for claim in claims]
+        sent_at = time.monotonic()
+        errors = self._queue.extend(entries, self._hide, self._timeout)
+        with self._changed:
+            for claim, entry, error in zip(claims, entries, errors):
+                if not error:
+                    claim.expires_at = sent_at + self._hide
+                elif error.status in GONE and claim.receipt == entry['receipt']:
+                    claim.is_lost = True
+                    if not claim.outcome:
+                        log.warning('%s: lost the claim on %r, which may run again unless it was deleted',
+                                    self._queue.name, claim.id)
+        return [error for error in errors if error and error.status not in GONE]
+
+    def _report(self, claims: list[Claim]) -> list[BurrowError]:
+        entries = [{'id': each.id, 'receipt': each.receipt, **each.outcome.fields} for each in claims if each.outcome]
+        errors = self._queue.settle(entries, self._timeout)
+        unresolved = []
+        with self._changed:
+            for claim, entry, error in zip(claims, entries, errors):
+                if error and error.type == '/problems/no-dead-letter':
+                    claim.outcome = self._instead_of_rejection(claim)
+                elif error and error.status not in GONE:
+                    unresolved.append(error)
+                elif claim.receipt == entry['receipt'] and self._held.get(claim.identity) is claim:
+                    del self._held[claim.identity]
+            self._changed.notify_all()
+        return unresolved
+
+    def _instead_of_rejection(self, claim: Claim) -> Outcome:
+        if not isinstance(claim.outcome, Unreadable):
+            return DONE
+        rule = {'dead_letter': {'queue': 'celery.dead', 'max_claims': 10}}
+        log.warning('%r is retried in an hour, because no dead-letter queue accepts it. To set one, run: %s',
+                    claim.id, settings_command(self._queue.name, rule))
+        return Retry(REJECT_RETRY_TIME, claim.outcome)
+
+
+_claims: PerProcess[dict[AccountQueue, Claims]] = PerProcess(dict)
+
+
+def claims_of(queue: AccountQueue, hide: int) -> Claims:
+    return _claims.get().setdefault(queue, Claims(queue, hide))

@@ -1,0 +1,42 @@
+"""What the transport needs to know about its caller, and kombu does not pass on."""
+from __future__ import annotations
+
+import contextlib
+import contextvars
+import itertools
+from collections.abc import Iterator
+from typing import Any
+
+from celery._state import _get_active_apps, get_current_worker_task
+
+from .options import is_burrow_url
+
+_keys: contextvars.ContextVar[Iterator[str] | None] = contextvars.ContextVar('keys', default=None)
+
+
+@contextlib.contextmanager
+def sending_once(token: str) -> Iterator[None]:
+    """If a worker repeats the block with the same token, the tasks that were sent before are not stored again."""
+    previous = _keys.set(f'{token}.{serial}' for serial in itertools.count())
+    try:
+        yield
+    finally:
+        _keys.reset(previous)
+
+
+def next_idempotency_key() -> str | None:
+    keys = _keys.get()
+    return next(keys) if keys else None
+
+
+def is_in_worker() -> bool:
+    return get_current_worker_task() is not None or _keys.get() is not None
+
+
+def applications_of(connection: Any) -> list[Any]:
+    """Those with this account and prefix. `current_app` would be right only in the thread that created it."""
+    def identity(candidate: Any) -> tuple[object, ...]:
+        return candidate.hostname, candidate.port, candidate.virtual_host, candidate.transport_options.get('prefix')
+
+    return [app for app in list(_get_active_apps()) if app.configured and is_burrow_url(app.conf.broker_write_url)
+            and identity(connection) in (identity(app.connection_for_write()), identity(app.connection_for_read()))]

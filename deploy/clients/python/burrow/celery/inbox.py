@@ -1,0 +1,62 @@
+"""Hands deliveries and errors from the readers' threads to Celery's thread."""
+from __future__ import annotations
+
+import collections
+import socket
+import threading
+from collections.abc import Callable
+
+Delivery = Callable[[], None]
+
+
+class Inbox:
+    def __init__(self) -> None:
+        self.has_failed = False
+        self._changed = threading.Condition()
+        self._urgent: collections.deque[Delivery] = collections.deque()
+        self._ordinary: collections.deque[Delivery] = collections.deque()
+        self._sockets: tuple[socket.socket, socket.socket] | None = None  # hold one byte while anything waits
+
+    def open_socket(self) -> socket.socket:
+        """Returns a socket for an event loop, which is readable while the inbox is not empty."""
+        with self._changed:
+            if not self._sockets:
+                self._sockets = socket.socketpair()
+                if self._has_deliveries():
+                    self._sockets[1].send(b'.')
+            return self._sockets[0]
+
+    def put(self, delivery: Delivery, is_urgent: bool = False) -> None:
+        with self._changed:
+            if self._sockets and not self._has_deliveries():
+                self._sockets[1].send(b'.')
+            (self._urgent if is_urgent else self._ordinary).append(delivery)
+            self._changed.notify()
+
+    def fail(self, error: Exception) -> None:
+        def raise_error() -> None:
+            raise error
+
+        self.has_failed = True
+        self.put(raise_error, is_urgent=True)
+
+    def deliver_one(self, timeout: float | None) -> bool:
+        with self._changed:
+            if not self._changed.wait_for(self._has_deliveries, timeout):
+                return False
+            delivery = (self._urgent or self._ordinary).popleft()
+            if self._sockets and not self._has_deliveries():
+                self._sockets[0].recv(1)
+        delivery()
+        return True
+
+    def close(self) -> None:
+        with self._changed:
+            for end in self._sockets or ():
+                end.close()
+            self._sockets = None
+            self._urgent.clear()
+            self._ordinary.clear()
+
+    def _has_deliveries(self) -> bool:
+        return bool(self._urgent or self._ordinary)

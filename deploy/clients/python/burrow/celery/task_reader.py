@@ -1,0 +1,144 @@
+"""Claims the tasks of one queue, and decides which of them Celery gets now."""
+from __future__ import annotations
+
+import functools
+import os
+import random
+import time
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ..errors import BurrowError, Outcome, Release
+from ..messages import ReceivedMessage
+from ..values import parse_time
+from ..worker.claims import RELEASE
+from ..worker.consumer import POLL_INTERVAL, POLL_OPEN_TIME
+from . import envelopes, revocations
+from .claims import Unreadable, claims_of
+from .envelopes import Envelope
+from .inbox import Inbox
+from .prefetch import Prefetch
+from .reader import POLL_TIME, RESPONSE_TIME, Reader
+from .service import ConnectionLost, Service
+
+MAX_WAIT_IN_WORKER = 2  # a task that is due later returns to the queue
+MAX_SUSPECT_DELAY = 30
+
+
+class TaskReader(Reader):
+    def __init__(self, service: Service, name: str, inbox: Inbox, prefetch: Prefetch,
+                 receive: Callable[[Envelope], None]) -> None:
+        super().__init__(service, service.tasks(name), inbox)
+        self._hide = service.options.hide
+        self.claims = claims_of(self._queue, self._hide)
+        self._prefetch = prefetch
+        self._receive = receive
+        self._reserved = 0
+        self._wait = 0  # above 0 while the queue is empty
+        self._idempotency_key: str | None = None
+        self._sent_at = 0.0
+
+    def stop(self) -> None:
+        """Closing a request would lose a response that is on its way, so only an idle poll is closed at once."""
+        self._stopping.set()
+        self._prefetch.wake_readers()
+        patience = POLL_OPEN_TIME if self._wait else RESPONSE_TIME
+        self._thread.join(max(self._sent_at + patience - time.monotonic(), 0))
+        super().stop()
+        self._thread.join(POLL_OPEN_TIME)
+
+    def _read(self) -> None:
+        self._retry(self._queue.set_up)
+        limit = self._reserved = self._prefetch.reserve(self._stopping)
+        if self._wait:  # an empty queue must not keep slots from the others, so it polls for one task without a slot
+            limit = 1
+            self._unreserve()
+        self._idempotency_key = os.urandom(16).hex()
+        try:
+            messages = self._retry(functools.partial(self._claim, limit))
+            tasks = [(message, envelope) for message in messages if (envelope := self._admit(message))]
+        finally:
+            self._unreserve()
+        self._hand_over(tasks)
+        if self._wait and not messages:
+            self._stopping.wait(self._sent_at + POLL_INTERVAL - time.monotonic())
+        self._wait = 0 if self._may_have_backlog(messages, limit) else min(max(self._hide // 3, 1), POLL_TIME)
+
+    def _may_have_backlog(self, messages: list[Any], limit: int) -> bool:
+        has_waited = self._wait > 0 and time.monotonic() >= self._sent_at + POLL_INTERVAL
+        return len(messages) == limit and not has_waited
+
+    def _unreserve(self) -> None:
+        self._prefetch.unreserve(self._reserved)
+        self._reserved = 0
+
+    def _claim(self, limit: int) -> list[Any]:
+        try:
+            if self.claims.has_overdue():  # a claim could return a task whose acknowledgement is on its way
+                raise BurrowError(0, {'detail': 'no node has confirmed the earlier claims'})
+            self._sent_at = time.monotonic()
+            return self._queue.claim({'hide': self._hide, 'limit': limit, 'wait': self._wait}, self._idempotency_key,
+                                     self._wait + RESPONSE_TIME, self._interrupter)
+        except BurrowError as error:
+            if error.type == '/problems/dedupe-full' and self._idempotency_key:
+                self._idempotency_key = None
+                return self._claim(limit)
+            self._unreserve()  # for the other queues, while this one is paused or has no leader
+            raise
+
+    def _admit(self, message: Mapping[str, Any]) -> Envelope | None:
+        claim = self.claims.add(message, min(time.monotonic(), self._sent_at + self._wait), self._on_expired)
+        if not claim:
+            return None
+        try:
+            envelope = envelopes.decode(ReceivedMessage(message).body)
+        except ValueError as error:
+            claim.settle(Unreadable(error))
+            return None
+        if outcome := RELEASE if self._stopping.is_set() else _postponement(message, envelope):
+            claim.settle(outcome)
+            return None
+        properties = envelope['properties']
+        properties['delivery_tag'] = os.urandom(16).hex()
+        properties['delivery_info']['redelivered'] = message['claims'] > 1
+        self._prefetch.add(properties['delivery_tag'], claim)
+        return envelope
+
+    def _hand_over(self, tasks: list[tuple[Any, Envelope]]) -> None:
+        delayed = {str(envelope['headers'].get('id')): parse_time(message['created'])
+                   for message, envelope in tasks if envelope['headers'].get('eta')}
+        try:
+            revoked = self._retry(lambda: revocations.find(self._service.revocations(), delayed)) if delayed else []
+        except Exception:
+            for _, envelope in tasks:
+                self._release(envelope)
+            raise
+        if revoked:
+            self._inbox.put(functools.partial(revocations.tell_worker, revoked))
+        for _, envelope in tasks:
+            self._inbox.put(functools.partial(self._deliver, envelope))
+
+    def _deliver(self, envelope: Envelope) -> None:
+        if self._stopping.is_set():
+            self._release(envelope)
+        else:
+            self._receive(envelope)
+
+    def _release(self, envelope: Envelope) -> None:
+        self._prefetch.settle(envelope['properties']['delivery_tag'], RELEASE)
+
+    def _on_expired(self) -> None:
+        """Celery drops its prefetched tasks only after a connection error."""
+        self._inbox.fail(ConnectionLost(
+            f'Burrow: the claims on {self._queue.name} were not extended for {self._hide} s, so other workers may run '
+            'those tasks. If the nodes were reachable, a task has blocked the worker; raise the option `hide`'))
+
+
+def _postponement(message: Mapping[str, Any], envelope: Envelope) -> Outcome | None:
+    due = envelopes.due_time(envelope)
+    if due and (remaining := due.timestamp() - time.time()) > MAX_WAIT_IN_WORKER:
+        return Release(int(remaining))
+    if message.get('expired_claims') and message['claims'] > 2:
+        # One of the tasks that are prefetched together may be killing its workers. Random delays separate them.
+        return Release(random.randint(1, MAX_SUSPECT_DELAY))
+    return None

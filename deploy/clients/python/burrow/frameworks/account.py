@@ -1,0 +1,214 @@
+"""The queues of one account, which share their connections."""
+from __future__ import annotations
+
+import logging
+import os
+import re
+import urllib.parse
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
+
+from .. import values
+from ..connections import Interrupter, Request, Response
+from ..credentials import Credentials
+from ..encoding import batch_entry, batch_request, raw_request
+from ..errors import BurrowError
+from ..lookups import read_statuses
+from ..messages import Message
+from ..reports import compact_json
+from ..sending import Sender
+from ..status import JobStatus
+from ..transport import Transport
+
+ACCOUNT_URL = re.compile(r'https?://[^/?#@]+(/[^?#]*)?/v1\.0/[^/?#]+')
+NODE = re.compile(r'(https?://)?[^/?#@\s]+')
+MAX_BODY = 16 << 20
+MAX_DELAY = 365 * 24 * 3600  # a day less than a node accepts, in case the clocks differ
+MAX_PAGE = 1000
+WORKER_DEADLINE = 300  # at least, so that an outage does not fail a task that has succeeded
+
+TASK_SETTINGS = {'priorities': 10, 'max_body': MAX_BODY}
+# The label and `overflow` only tell `burrow doctor` that these messages have no workers, and are meant to expire.
+STORAGE_SETTINGS = {'labels': {'workers': 'none'}, 'overflow': 'drop_oldest', 'max_body': MAX_BODY}
+
+log = logging.getLogger('burrow')
+
+
+def account_urls(url: str, nodes: str | Iterable[str]) -> tuple[str, ...]:
+    """The account's URL at its own node, and at each of `nodes`. No error repeats a URL, which might contain a key."""
+    url = url.rstrip('/')
+    if not ACCOUNT_URL.fullmatch(url):
+        raise ValueError("Burrow's URL must have HOST[:PORT]/v1.0/ACCOUNT after its scheme")
+    parts = urllib.parse.urlsplit(url)
+    urls = [url]
+    for node in nodes.split(',') if isinstance(nodes, str) else nodes:
+        node = str(node).strip().rstrip('/').removesuffix(parts.path)
+        if not NODE.fullmatch(node):
+            raise ValueError('each of the nodes must be HOST[:PORT]')
+        urls.append((node if '://' in node else f'{parts.scheme}://{node}') + parts.path)
+    return tuple(dict.fromkeys(urls))
+
+
+def key_file_or_default(key: str | None, key_file: str | os.PathLike[str] | None) -> str | None:
+    if key_file:
+        return os.fspath(key_file)
+    return None if key else os.environ.get('BURROW_KEY_FILE')
+
+
+class Account:
+    """Threads can share the object, and it survives a fork. Creating it or its queues sends no request."""
+
+    def __init__(self, urls: Sequence[str], key: str | None, key_file: str | None, ca_file: str | None) -> None:
+        try:
+            self.credentials = Credentials(key, key_file)
+            self._template = Transport([url + '/-' for url in urls], self.credentials, 0, ca_file, None, None)
+        except OSError as error:
+            raise ValueError(f'cannot read {error.filename or ca_file}: {error.strerror}') from None
+        self._queues: dict[tuple[str, float], AccountQueue] = {}
+
+    def queue(self, name: str, settings: Mapping[str, object], deadline: float) -> AccountQueue:
+        """The queue gets `settings` before its first message, unless it has any."""
+        if (name, deadline) not in self._queues:
+            self._queues[name, deadline] = AccountQueue(self._template.sibling(name, deadline), settings)
+        return self._queues[name, deadline]
+
+    def check(self, deadline: float) -> None:
+        """Raises a `BurrowError` unless a node responds and knows the key."""
+        try:
+            self._template.sibling(None, deadline).call(Request('GET', '/~limits'))
+        except BurrowError as error:
+            if error.type != '/problems/forbidden':  # a producer's key cannot read
+                raise
+
+
+class AccountQueue:
+    """A method with a `timeout` makes one attempt. The others retry until the deadline."""
+
+    def __init__(self, transport: Transport, settings: Mapping[str, object]) -> None:
+        self.name = transport.queue_name
+        self.deadline = transport.deadline
+        self._transport = transport
+        self._settings = settings
+        self._is_set_up = False
+
+    def set_up(self) -> None:
+        if self._is_set_up:
+            return
+        try:
+            self.call(Request('PUT', '/~settings', values.settings_json(self._settings), {'If-None-Match': '*'}))
+        except BurrowError as error:
+            if error.status not in (403, 412):
+                raise
+            if error.status == 403 and self._lacks_settings():
+                log.warning('%s has no settings, and this key cannot set them. As its owner, run: %s',
+                            self.name, settings_command(self.name, self._settings))
+        self._is_set_up = True
+
+    def call(self, request: Request) -> Response:
+        return self._transport.call(request)
+
+    def send(self, message: Message, idempotency_key: str | None = None) -> None:
+        """Unlike a batch, this takes a body of any size that the queue allows."""
+        self.set_up()
+        request = raw_request(message)
+        request.headers['Idempotency-Key'] = idempotency_key or os.urandom(16).hex()
+        self.call(request)
+
+    def send_many(self, messages: Iterable[Message], idempotency_key: str | None = None) -> None:
+        self.set_up()
+        Sender(self._transport, idempotency_key, 'replace').send_all(messages)
+
+    def send_at_least_once(self, batch: Sequence[Message]) -> None:
+        """Sends one request without an idempotency key, which would count towards the queue's limit."""
+        self.set_up()
+        if len(batch) == 1:
+            self.call(raw_request(batch[0]))
+            return
+        request = batch_request([batch_entry(message, position) for position, message in enumerate(batch)], '')
+        del request.headers['Idempotency-Key']
+        for error in filter(None, _entry_errors(self.call(request))):
+            raise error
+
+    def statuses(self, ids: Iterable[str]) -> list[JobStatus | None]:
+        return list(read_statuses(self.call, [values.path_segment(id, 'id') for id in ids]))
+
+    def scan(self, **parameters: object) -> Iterator[Any]:
+        """Lists messages. It requests each page of `limit` when it is needed; an empty page is not the end."""
+        while True:
+            response = self.call(_list_request(parameters))
+            yield from response.items or ()
+            if 'Link' not in response.headers:
+                return
+            parameters.update(marker=None, cursor=response.headers['Burrow-Cursor'])
+
+    def poll(self, parameters: Mapping[str, object], timeout: float, interrupter: Interrupter) -> list[Any]:
+        return self._transport.attempt(_list_request(parameters), timeout, interrupter).items or []
+
+    def claim(self, parameters: Mapping[str, int], idempotency_key: str | None, timeout: float,
+              interrupter: Interrupter) -> list[Any]:
+        request = Request('POST', '/~settle?take=true&' + urllib.parse.urlencode(parameters), b'{"messages":[]}',
+                          {'Prefer': 'one-per-group, outlive-ttl'})
+        if idempotency_key:
+            request.headers['Idempotency-Key'] = idempotency_key
+        response = self._transport.attempt(request, timeout, interrupter)
+        if 'take_error' in response.document:
+            raise response.error_of(response.document['take_error'])
+        return list(response.document['messages'])
+
+    def extend(self, entries: Sequence[object], hide: int, timeout: float) -> list[BurrowError | None]:
+        request = Request('POST', '/~extend', compact_json({'hide': hide, 'messages': entries}))
+        return _entry_errors(self._transport.attempt(request, timeout, Interrupter()))
+
+    def settle(self, entries: Sequence[object], timeout: float) -> list[BurrowError | None]:
+        request = Request('POST', '/~settle', compact_json({'messages': entries}))
+        return _entry_errors(self._transport.attempt(request, timeout, Interrupter()))
+
+    def delete(self, ids: Sequence[str]) -> None:
+        """Deletes in the given order."""
+        def check(response: Response) -> None:
+            for error in _entry_errors(response):
+                if error and error.status != 404:
+                    raise error
+
+        for start in range(0, len(ids), values.MAX_BATCH_ENTRIES):
+            entries = [{'id': id} for id in ids[start:start + values.MAX_BATCH_ENTRIES]]
+            self._transport.call(Request('POST', '/~ack', compact_json({'messages': entries})), check)
+
+    def purge(self) -> int:
+        """Deletes the messages that no worker holds, and returns their number."""
+        visible = int(self.call(Request('DELETE', '?on_empty=200')).headers['Burrow-Count'] or 0)
+        unclaimed = [message['id'] for message in self.scan(match_hidden='true', detail='full') if 'due' in message]
+        self.delete(unclaimed)
+        return visible + len(unclaimed)
+
+    def visible_count(self) -> int:
+        return int(self.call(Request('GET', '/~stats')).document['visible'])
+
+    def _lacks_settings(self) -> bool:
+        """False if the key cannot tell."""
+        name = self.name.partition('/')[2]
+        request = _list_request({'prefix': name, 'include_empty': 'true', 'detail': 'full', 'limit': 1})
+        try:
+            queues = self._transport.sibling(None, 0).call(request).items or []
+        except BurrowError:
+            return False
+        return not any(queue['id'] == name and queue['has_settings'] for queue in queues)
+
+
+def settings_command(queue: str, settings: Mapping[str, object]) -> str:
+    words = ['burrow queue settings', queue]
+    for name, value in settings.items():
+        if isinstance(value, dict):
+            words += [f'{name}.{field}={member}' for field, member in value.items()]
+        else:
+            words.append(f'{name}={value}')
+    return ' '.join(words)
+
+
+def _list_request(parameters: Mapping[str, object]) -> Request:
+    present = {name: str(value) for name, value in parameters.items() if value is not None}
+    return Request('GET', '?on_empty=200&' + urllib.parse.urlencode(present, quote_via=urllib.parse.quote))
+
+
+def _entry_errors(response: Response) -> list[BurrowError | None]:
+    return [response.error_of(result) if result['status'] >= 300 else None for result in response.document['results']]

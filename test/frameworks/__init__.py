@@ -1,0 +1,1 @@
+"""Celery and Django on real nodes."""

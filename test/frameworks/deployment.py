@@ -1,0 +1,95 @@
+"""Nodes, the processes of an application, and the file in which its tasks record their runs."""
+import contextlib
+import os
+import pathlib
+import signal
+import sys
+
+from support.burrow_cluster import Cluster
+from support.burrow_node import ROOT
+from support.cli_run import clean_environment
+from support.conda_tools import conda_tools
+from support.partitioned import call_when_led
+from support.waiting import wait
+from workers.harness import Worker
+
+NODE_ARGUMENTS = ['--shards', '4']
+
+
+def continue_with_conda(*packages):
+    """Replaces this process with the same script in an interpreter that has these packages."""
+    python = conda_tools('python=3.13', *packages) + '/python'
+    if sys.executable != python:
+        os.execv(python, [python, *sys.argv])
+
+
+def error_of(call):
+    """The type and text of what it raises."""
+    try:
+        return f'no error, but {call()!r}'
+    except Exception as error:
+        return f'{type(error).__name__}: {error}'
+
+
+class Deployment:
+    def __init__(self, cluster=None):
+        self.cluster = cluster or Cluster(1, NODE_ARGUMENTS)
+        self.node = self.cluster[0]
+        self.directory = pathlib.Path(self.cluster.directory)
+        self.runs_file = self.directory / 'runs'
+        self.runs_file.touch()
+        self.processes = []
+
+    def __enter__(self):
+        with contextlib.ExitStack() as on_failure:
+            on_failure.push(self)
+            if len(self.cluster.members) == 1:
+                self.cluster.grow()
+            else:
+                self.cluster.form()
+                self.cluster.wait(self.cluster.settled, 120, 'the cluster')
+            on_failure.pop_all()
+        return self
+
+    def __exit__(self, kind, *_):
+        for worker in self.processes:
+            self.kill(worker)
+        for worker in self.processes[-2:] if kind else ():
+            print(f'--- {worker.process.args}\n{worker.output()[-3000:]}')
+        self.cluster.__exit__()
+
+    def python(self, *arguments, **variables):
+        environment = clean_environment(PYTHONPATH=f'{ROOT}/test:{ROOT}/deploy/clients/python', PYTHONUNBUFFERED='1',
+                                        RUNS_FILE=str(self.runs_file), **variables)
+        self.processes.append(Worker([sys.executable, *arguments], environment, self.directory, process_group=0))
+        return self.processes[-1]
+
+    @staticmethod
+    def kill(worker):
+        """With its children."""
+        if worker.process.returncode is None:
+            os.killpg(worker.process.pid, signal.SIGKILL)
+            worker.process.wait()
+
+    def runs(self):
+        return self.runs_file.read_text().split()
+
+    def wait_for_run(self, label, times=1):
+        wait(lambda: self.runs().count(label) >= times, f'run {times} of {label}')
+
+    def open_gate(self, name):
+        (self.directory / f'{name}.gate').touch()
+
+    def call(self, method, path, body=None):
+        endpoints = [member.endpoint for member in self.cluster.members if member.alive()]
+        return call_when_led(endpoints, method, 'shop/' + path, body)
+
+    def messages(self, queue):
+        return self.call('GET', queue + '?match_hidden=true&detail=full&on_empty=200').json()
+
+    def wait_until_empty(self, queue):
+        wait(lambda: not self.messages(queue), f'{queue} to be empty')
+
+    def leader(self, queue):
+        zone = self.call('GET', queue + '/~stats').json()['leader_zone']
+        return next(member for member in self.cluster.members if member.zone == zone)

@@ -1,0 +1,13 @@
+"""What the tasks of both frameworks do."""
+import os
+
+from support.waiting import wait
+
+
+def record_run(label, gate=None):
+    """Returns the label once the test has opened the gate."""
+    with open(os.environ['RUNS_FILE'], 'a') as file:
+        file.write(f'{label}\n')
+    if gate:
+        wait(lambda: os.path.exists(f'{gate}.gate'), f'the gate {gate}', 200)
+    return label
