@@ -1,0 +1,6 @@
+from django.apps import AppConfig
+
+
+class BurrowConfig(AppConfig):  # type: ignore[misc]
+    name = 'burrow.django'
+    label = 'burrow'

@@ -1,0 +1,163 @@
+"""The test's own process enqueues tasks, and `burrow_worker` runs them."""
+import asyncio
+import datetime
+import json
+
+from django.tasks import signals
+from django.test import override_settings
+from django.utils import timezone
+
+from bench.rivals import Postgres
+from frameworks.deployment import NODE_ARGUMENTS, Deployment, error_of
+from frameworks.django_tasks import fails_once, fatal, multiply, query, run
+from support import matrix
+from support.cli_run import cli
+from support.manual_pages import blocks, pasted
+from support.waiting import eventually, wait
+
+
+class Project(Deployment):
+    def configure(self, **options):
+        self.options = {'URL': f'http://127.0.0.1:{self.node.http}/v1.0/shop', **options}
+        override_settings(TASKS={'default': {'BACKEND': 'burrow.django.Backend', 'QUEUES': [], 'OPTIONS': self.options}}).enable()
+
+    def manage(self, *arguments, **variables):
+        return self.python('-m', 'django', *arguments, '--settings=frameworks.django_settings',
+                           TASK_OPTIONS=json.dumps(self.options), **variables)
+
+    def work_until_empty(self, *arguments, **variables):
+        worker = self.manage('burrow_worker', '--exit-when-empty', *arguments, **variables)
+        worker.exit_code()
+        return worker.output()
+
+    def paste(self, checks, script):
+        pasted(checks, script, str(self.directory), "the manual's commands run",
+               BURROW_ENDPOINT=f'http://127.0.0.1:{self.node.admin}', BURROW_DATA=self.node.data)
+
+    def edit_record(self, id, **fields):
+        path = f'django.results/{id}'
+        self.call('PUT', path, {**self.call('GET', path + '?detail=body').json(), **fields})
+
+
+def reaches(result, status):
+    wait(lambda: result.refresh() or result.status == status, f'{result.task.name} to be {status}')
+    return result
+
+
+def features(checks):
+    with Project() as site:
+        site.configure()
+        enqueued = []
+        signals.task_enqueued.connect(lambda task_result, **_: enqueued.append(task_result.id), weak=False)
+        ids = [run.using(priority=priority).enqueue(priority).id for priority in (-100, -1, 0, 1, 100)]
+        checks.equal('task_enqueued is sent', enqueued, ids)
+        large = asyncio.run(multiply.aenqueue('ü' * 1_000_000, b=2))
+        checks.equal('a worker without set-up is silent', site.work_until_empty('--queue', 'default'), '')
+        checks.equal('priorities order the tasks', site.runs(), ['100', '1', '0', '-1', '-100'])
+        checks.equal('another queue waits', multiply.get_result(large.id).status, 'READY')
+        site.manage('burrow_worker')
+        found = multiply.get_result(reaches(large, 'SUCCESSFUL').id)
+        checks.equal('an async task has its arguments and result', (len(found.args[0]), found.kwargs, len(found.return_value)),
+                     (1_000_000, {'b': 2}, 2_000_000))
+        due = timezone.now() + datetime.timedelta(seconds=2)
+        delayed = reaches(run.using(run_after=due).enqueue(), 'SUCCESSFUL')
+        checks.check('run_after delays a task', due - datetime.timedelta(milliseconds=50) <= delayed.started_at <= delayed.finished_at)
+        retried = reaches(fails_once.enqueue(True), 'SUCCESSFUL')
+        checks.equal('Retry runs it again', (retried.attempts, len(retried.errors), retried.return_value), (2, 1, retried.id))
+        checks.check('the signals are sent', eventually(lambda: site.runs()[-3:] == ['RUNNING', 'RUNNING', 'SUCCESSFUL']), site.runs())
+        failed = reaches(fails_once.enqueue(False), 'FAILED')
+        checks.equal('an exception fails a task', [error.exception_class for error in failed.errors], [KeyError])
+        wait(lambda: site.messages('default-dead'), 'the dead letter')
+        cli(site.node, 'queue', 'redrive', 'shop/default-dead', '--yes')
+        checks.equal('which can be redriven', reaches(failed, 'SUCCESSFUL').attempts, 2)
+        oversized = reaches(multiply.enqueue('x' * (2 << 20), 9), 'FAILED')
+        checks.check('so does a result that is too large', 'too-large' in oversized.errors[0].traceback and eventually(lambda: site.messages('mail-dead')))
+        for id in ('unknown', '~settings', ''):
+            checks.check(f'the result {id!r} does not exist', error_of(lambda: run.get_result(id)).startswith('TaskResultDoesNotExist'))
+
+
+def other_senders(checks):
+    with Project() as site:
+        site.configure()
+        site.paste(checks, blocks('deploy/manual/django.md', 'sh')[1].replace('shop.tasks.clean_up', run.module_path))
+        for _ in range(2):
+            site.call('POST', 'default/~schedules/nightly/~run')
+            site.call('PUT', 'default/reused', {'task': run.module_path, 'args': ['named']})
+            checks.equal('the worker is silent', site.work_until_empty(), '')
+        checks.equal('a schedule and a reused name run each time', site.runs(), ['scheduled', 'named'] * 2)
+        site.call('PUT', 'default/foreign', 'hello')
+        site.call('PUT', 'default/plain', {'task': 'frameworks.runs.record_run', 'args': ['plain']})
+        site.call('PUT', 'default/new', {'task': 'frameworks.django_tasks.added'})
+        site.work_until_empty()
+        checks.equal('unknown tasks wait', [(each['id'], each['claims']) for each in site.messages('default')], [('plain', 0), ('new', 0)])
+        site.edit_record('plain', unknown_since=timezone.now().timestamp() - 3600)
+        site.manage('burrow_worker', IS_NEW_RELEASE='1')
+        site.wait_until_empty('default')
+        checks.equal('a new worker runs its task, but no plain function', site.runs()[4:], ['added'])
+        checks.check('which fails after an hour', eventually(lambda: [each['id'] for each in site.messages('default-dead')] == ['foreign', 'plain']))
+
+
+def failed_tasks(checks):
+    with Project() as site:
+        site.configure()
+        site.call('PUT', 'default/~settings', {'priorities': 10})
+        site.call('PUT', 'mail/~settings', {'priorities': 10, 'dead_letter': {'queue': 'dead', 'max_claims': 1}})
+        failed = fails_once.enqueue(False)
+        last = fails_once.using(queue_name='mail').enqueue(True)
+        checks.check('the worker warns of a missing rule', 'queue settings shop/default dead_letter.queue=' in site.work_until_empty())
+        checks.equal('without one, a failed job is finished', (reaches(failed, 'FAILED').attempts, site.messages('default')), (1, []))
+        checks.equal('Retry fails a last attempt', reaches(last, 'FAILED').errors[0].exception_class.__name__, 'Retry')
+        for queue, attempts in (('mail', 1), ('default', 10)):
+            result = fatal.using(queue_name=queue).enqueue()
+            wait(lambda: (site.work_until_empty('--hide', '1'), result.refresh()) and result.is_finished, 'the failure', 180)
+            checks.equal(f'a task that kills its workers fails in {queue}', (result.status, result.attempts), ('FAILED', attempts))
+
+
+def wrong_settings(checks):
+    with Project() as site:
+        site.node.kill()
+        site.configure(KEY_FILE='missing')
+        checks.equal('other commands need neither a node nor the key', site.manage('check').exit_code(), 0)
+        for options, arguments, advice in (({'KEY_FILE': 'missing'}, [], 'cannot read'), ({'URL': 'shop'}, [], '/v1.0/ACCOUNT'),
+                                           ({'KEYFILE': 'x'}, [], 'KEY_FILE'), ({}, ['--queue', 'typo'], 'not in the QUEUES'),
+                                           ({'DEADLINE': 0}, [], 'no response')):
+            site.configure(**options)
+            output = site.work_until_empty(*arguments)
+            checks.check(f'the error mentions {advice}', advice in output, output)
+
+
+def production(checks):
+    matrix.choose('tls,nginx,keys')
+    with Project(matrix.Cluster(NODE_ARGUMENTS)) as site, Postgres(1) as database:
+        key_file = str(site.directory / 'worker.key')
+        cli(site.node, 'tenant', 'create', 'shop')
+        cli(site.node, 'key', 'create', 'shop', '--role', 'worker', '--queue', 'default', '--queue', 'django.results', '--out', key_file)
+        site.paste(checks, blocks('deploy/manual/django.md', 'sh')[0])
+        site.configure(URL=f'https://127.0.0.1:{site.node.front}/v1.0/shop', KEY_FILE=key_file, DEADLINE=60,
+                       CA_FILE=matrix.certificates() + '/http-ca.pem', NODES=[f'127.0.0.1:{each.front}' for each in site.cluster.members])
+
+        def start_worker():
+            return site.manage('burrow_worker', '--queue=default', '--concurrency=4', '--hide=10', DATABASE_PORT=str(database.ports[0]))
+
+        def check_queries(name, meanwhile=lambda: None):
+            results = [query.enqueue(number) for number in range(24)]
+            meanwhile()
+            checks.equal(name, [reaches(result, 'SUCCESSFUL').return_value for result in results], list(range(24)))
+
+        worker = start_worker()
+        check_queries('tasks use the database')
+        database.crash_and_restart(60)
+        wait(lambda: database.log_tail().rstrip().endswith('ready to accept connections'), 'PostgreSQL')
+        check_queries('also after its restart')
+        checks.equal('a correct set-up is silent', worker.output(), '')
+        check_queries('and while a node dies', site.node.kill)
+        interrupted = reaches(run.enqueue('interrupted', 'kill'), 'RUNNING')
+        site.kill(worker)
+        reaches(interrupted, 'READY')
+        site.open_gate('kill')
+        worker = start_worker()
+        checks.equal("a killed worker's task runs again", len(set(reaches(interrupted, 'SUCCESSFUL').worker_ids)), 2)
+        checks.equal('SIGTERM stops the worker', worker.stop(), 0)
+
+
+CASES = (features, other_senders, failed_tasks, wrong_settings, production)
