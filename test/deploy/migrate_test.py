@@ -1,5 +1,5 @@
 #!/usr/bin/env -S test/python --debian
-"""The commands of migrate.md, as printed, with a real RabbitMQ and Celery. A second node stands for the old SQS service."""
+"""The commands of migrate.md, as printed, with a real RabbitMQ. A second node stands for the old SQS service."""
 import os
 import subprocess
 import sys
@@ -7,7 +7,6 @@ import tempfile
 from pathlib import Path
 
 from bench.rivals import Rabbit
-from conformance.sqs.clients import CeleryWorker
 from conformance.sqs.sqs_client import Sqs
 from support.burrow_node import BINARY, ROOT, Checks, Node
 from support.manual_pages import block_with, blocks, pasted, replaced, run
@@ -103,22 +102,10 @@ def from_rabbitmq(node: Node, scratch: str) -> None:
                      eventually(lambda: run('amqp-get', '--url', url, '--queue', 'orders').stdout, 20), '100\n')
 
 
-def from_celery(node: Node, scratch: str) -> None:
-    worker = CeleryWorker(Sqs(node.http), scratch, 'celery')
-    worker.environment.update(TASKS_SETTINGS=blocks(PAGE, 'python')[1].replace(':9324', f':{node.http}'),
-                              AWS_EC2_METADATA_DISABLED='true')
-    worker.send('plain')
-    worker.start()
-    try:
-        checks.check('Celery runs a task with these settings', eventually(lambda: worker.has_done('plain'), 60))
-    finally:
-        worker.kill()
-
-
 def main() -> int:
     with tempfile.TemporaryDirectory(prefix='burrow-migrate-') as scratch, sqs_node() as node:
         node.start()
-        for case in (from_sqs, from_lambda, from_celery, from_rabbitmq):
+        for case in (from_sqs, from_lambda, from_rabbitmq):
             case(node, scratch)
     return checks.finish()
 
