@@ -18,6 +18,7 @@ import threading
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
+from celery_jobs import celery_table
 from report import MANUAL, machine, number, paragraph, replace_section
 from rivals import Redis, version_of
 from run import note
@@ -169,6 +170,11 @@ def tables(results: dict[Row, dict[str, list[Figures]]], other: str) -> str:
     return '\n\n'.join(table(rows, other) for table, rows in rows_by_table.items())
 
 
+def write_section(mode: str, section: str) -> None:
+    page = pathlib.Path(ROOT, MANUAL)
+    page.write_text(replace_section(page.read_text(), mode, section, MARKER))
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument('--rounds', type=int, default=3)
@@ -176,7 +182,14 @@ def main() -> None:
     parser.add_argument('--only', default='', help='a part of the labels of the rows to measure')
     parser.add_argument('--other', type=os.path.abspath, help='also measures this copy of deploy/clients')
     parser.add_argument('--write', action='store_true', help='updates the performance page; needs an idle machine')
+    parser.add_argument('--celery', action='store_true', help='instead measures Celery on Burrow and on Redis')
     options = parser.parse_args()
+    if options.celery:
+        section = celery_table(options.rounds, options.only, PeerRedis, running, requests_served)
+        print(section)
+        if options.write:
+            write_section('celery --write', section)
+        return
     results = {row: collections.defaultdict(list) for row in ROWS if options.only in row.label}
     if not results or min(options.rounds, options.scale) < 1:
         parser.error('there is nothing to measure')
@@ -193,8 +206,7 @@ def main() -> None:
     if options.other:
         print('\n' + tables(results, 'Other'))
     if options.write:
-        page = pathlib.Path(ROOT, MANUAL)
-        page.write_text(replace_section(page.read_text(), 'write', section, MARKER))
+        write_section('write', section)
 
 
 if __name__ == '__main__':
