@@ -4,7 +4,7 @@ what must not happen. Prints `N passed, N failed`.
 
 usage: browser_test.py [--timing] [--full] [NAME...]     parts by name; BURROW_PICTURES=DIR keeps pictures of the pages
 The parts owner_day, large_flow and readme run only if they are named.
---full gives the part repair 20 000 dead letters.
+--full gives the part repair 20 000 dead letters, and checks the appearance of the pages of incident.
 --timing also checks response times. Selenium is Debian's, and so is known to Debian's Python.
 """
 import contextlib
@@ -19,6 +19,7 @@ from support.burrow_node import Checks, Client, Node, operator_token
 from support.stand_in import StandIn
 from support.webhook_receiver import ALLOW_RECEIVER
 from cluster_pages import cluster
+from incident_pages import incident
 from job_pages import job_results
 from large_pages import TIMING, first_look, foreign, keyboard, large, many_messages, many_tabs
 from owner_pages import FEW_SHARDS, fill_in, large_flow, owner_day, submit
@@ -515,6 +516,7 @@ def main():
                     part(tenant, b, guarded, made)
             part(cluster, b, check, three)
             part(repair, b, check)
+            part(incident, b, check)
             if 'owner_day' in wanted:
                 part(owner_day, b, check)
             if 'readme' in wanted:

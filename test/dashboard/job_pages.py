@@ -43,6 +43,8 @@ def job_results(b, check, client):
     b.click('Delete message', 'dialog')
     b.shows('Deleted', '#said')
     check('a deleted job is neither done, nor the dead letter that had its id', look_up('second', 'Ended as deleted'))
+    b.open('#queue/reports/exports/finished?state=deleted')
+    check('an operator lists finished jobs', b.shows('second', 'tbody') and 'first' not in b.text('tbody'))
     b.open('#queue/reports/exports')
     check('the queue says what it keeps', b.shows('2 endings kept', '.facts') and 'reach back to' in b.text('.facts'))
     errors = [line for line in b.complaints() if 'Failed to load resource' not in line]

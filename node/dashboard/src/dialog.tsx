@@ -1,5 +1,5 @@
 import { ask, Refusal, type Order } from "./ask";
-import { h, say, type Child } from "./dom";
+import { h, printable, say, type Child } from "./dom";
 import { clearRefusal, showRefusal } from "./forms/field_notes";
 import { brand } from "./me";
 import { providerButtons } from "./sso";
@@ -10,7 +10,7 @@ export function tell(text: string) {
   const said = document.getElementById("said")!;
   say(said, text);
   said.classList.add("shown");
-  setTimeout(() => said.textContent === text && said.classList.remove("shown"), 6000);
+  setTimeout(() => said.textContent === printable(text) && said.classList.remove("shown"), 6000);
 }
 
 interface Question {
@@ -51,7 +51,7 @@ export function confirm(q: Question): Promise<boolean> {
     const wrong = <p class="wrong" role="alert" hidden={true} />;
     let isPreviewed = !q.preview;
     const allow = () => {
-      go.disabled = !isPreviewed || (!!q.name && typed.value !== q.name);
+      go.disabled = !isPreviewed || (!!q.name && printable(typed.value) !== printable(q.name));
     };
     const refuse = (why: unknown): void => {
       if (!(why instanceof Refusal)) throw why;

@@ -18,11 +18,20 @@ export function h<K extends keyof HTMLElementTagNameMap>(
   return made;
 }
 
-export const flat = (children: Child[]) => children.flat(9).filter(c => c !== false && c != null) as (Node | string)[];
+/** Spells out direction marks as JSON does. They are invisible, and would reverse the text around them. */
+export const printable = (text: string): string =>
+  text.replace(/\p{Bidi_Control}/gu, mark => `\\u${mark.charCodeAt(0).toString(16).padStart(4, "0")}`);
+
+export const flat = (children: Child[]) =>
+  children
+    .flat(9)
+    .filter(c => c !== false && c != null)
+    .map(c => (typeof c === "string" ? printable(c) : c)) as (Node | string)[];
 
 /** Writes only what changed. */
 export function say(node: Node, text: string) {
-  if (node.textContent !== text) node.textContent = text;
+  const shown = printable(text);
+  if (node.textContent !== shown) node.textContent = shown;
 }
 
 /** Sets or takes away a class; one of a kind, such as `bad` and `warn`, replaces the other. */

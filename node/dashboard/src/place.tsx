@@ -52,7 +52,7 @@ export function command(line: string) {
       class="quiet"
       aria-label={`Copy: ${line}`}
       onClick={async () => {
-        const copied = await navigator.clipboard?.writeText(text.textContent!).then(
+        const copied = await navigator.clipboard?.writeText(line).then(
           () => true,
           () => false,
         );
@@ -72,6 +72,7 @@ export function command(line: string) {
   );
   return Object.assign(root, {
     to(next: string) {
+      line = next;
       say(text, next);
       button.setAttribute("aria-label", `Copy: ${next}`);
     },

@@ -1,4 +1,4 @@
-import { h, say, tone } from "./dom";
+import { h, printable, say, tone } from "./dom";
 
 export interface Column<T> {
   name: string;
@@ -180,7 +180,7 @@ export class Table<T> {
     this.columns.forEach((c, i) => {
       const text = row ? c.show(row) : "…";
       say(cells[i], text);
-      if (c.text) cells[i].title = (row && c.title?.(row)) || text;
+      if (c.text) cells[i].title = printable((row && c.title?.(row)) || text);
       if (c.link && row) (cells[i] as HTMLAnchorElement).href = c.link(row);
       if (c.tone) tone(cells[i], row ? c.tone(row) : "");
     });

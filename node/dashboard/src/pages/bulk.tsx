@@ -6,6 +6,7 @@ import { confirm } from "../dialog";
 import { h, say } from "../dom";
 import { quantityIn, textField } from "../fields";
 import { checkReference, resolveName } from "../forms/references";
+import { inQueueOrder, messageKey, refsOf, stampedIds, type MessageRef } from "../queue_order";
 import { count, many } from "../text";
 import type { Filter } from "./message_search";
 
@@ -15,13 +16,15 @@ export interface Selection {
   queue: string;
   ids?: string[];
   stamps?: string[];
+  isUnsorted?: boolean; // the ids may not be in the queue's order
   hasMore?: boolean; // than the ids, or than taskSize
   filter?: Filter;
   /** Their number, if one redrive task can apply the filter by itself. Such a task needs no open page. */
   taskSize?: number;
 }
 /** What one request handles. */
-type Batch = Selection & { size: number; claimed?: number; newest?: number };
+type Batch = Selection & { size: number; newest?: number };
+type Collected = { batches: Batch[]; isCutShort?: boolean };
 
 const batchMax = 100, // the longest ids fit into a request with their stamps
   previewMax = 100_000,
@@ -37,34 +40,43 @@ async function explainSkipped(path: string, body: object): Promise<string> {
   return groups ? `earlier messages of the FIFO group ${groups} must be moved too, or deleted` : anySkipReason;
 }
 
+function byQueue(selections: Selection[]): Selection[][] {
+  const nameOf = ({ account, queue }: Selection): string => `${account}/${queue}`;
+  return [...new Set(selections.map(nameOf))].map(name => selections.filter(other => nameOf(other) === name));
+}
+
+function batchesOf({ account, queue }: Selection, messages: MessageRef[]): Batch[] {
+  const batches: Batch[] = [];
+  for (let at = 0; at < messages.length; at += batchMax) {
+    const part = messages.slice(at, at + batchMax);
+    batches.push({ account, queue, ...stampedIds(part), size: part.length });
+  }
+  return batches;
+}
+
 class BulkAction {
   readonly status = (<p role="status">Counting…</p>);
   readonly closed = new AbortController();
   private batches: Batch[] = [];
   private total = 0;
+  private claimed = 0;
+  private isComplete = true;
   private done = 0;
   private skipped = 0;
 
   /** Returns the text of the button. */
   async preview(verb: "Move" | "Delete", selections: Selection[]): Promise<string> {
     if (verb === "Move" && selections[0].taskSize) return this.previewTask(selections[0]);
-    let isComplete = true;
-    for (const selection of selections) {
-      const { ids, stamps } = selection;
-      if (selection.hasMore) isComplete = false;
-      if (ids) {
-        for (let at = 0; at < ids.length; at += batchMax) {
-          const part = ids.slice(at, at + batchMax);
-          this.add({ ...selection, ids: part, stamps: stamps?.slice(at, at + batchMax), size: part.length });
-        }
-      } else if (!(await this.scan(selection))) isComplete = false;
+    for (const parts of byQueue(selections)) {
+      const needsSorting = verb === "Move" && (parts.length > 1 || parts[0].isUnsorted);
+      if (needsSorting) this.add(await this.collectInOrder(parts));
+      else for (const part of parts) this.add((await this.collect(part)).batches);
     }
-    const claimed = this.batches.reduce((sum, batch) => sum + (batch.claimed ?? 0), 0);
     say(
       this.status,
       `${many(this.total, "message")} selected.` +
-        (claimed ? ` Workers have claimed ${count(claimed)} of them.` : "") +
-        (isComplete ? "" : " There may be more; repeat this for the rest."),
+        (this.claimed ? ` Workers have claimed ${count(this.claimed)} of them.` : "") +
+        (this.isComplete ? "" : " There may be more; repeat this for the rest."),
     );
     return this.total ? `${verb} ${many(this.total, "message")}` : "";
   }
@@ -97,28 +109,55 @@ class BulkAction {
   }
 
   private previewTask(selection: Selection): string {
-    this.add({ ...selection, size: selection.taskSize! });
+    this.add([{ ...selection, size: selection.taskSize! }]);
     const size = `${selection.hasMore ? "At least " : ""}${many(this.total, "message")}`;
     say(this.status, `${size} now. New arrivals are included, up to the start of the redrive.`);
     return "Move all messages";
   }
 
-  private add(batch: Batch): void {
-    if (batch.size) this.batches.push(batch);
-    this.total += batch.size;
+  private add(batches: Batch[]): void {
+    for (const batch of batches) {
+      if (batch.size) this.batches.push(batch);
+      this.total += batch.size;
+    }
   }
 
-  /** False if it stopped before the end of the queue. */
-  private async scan({ account, queue, filter }: Selection): Promise<boolean> {
-    for (let after = "", examined = 0; this.total < previewMax && !this.closed.signal.aborted;) {
+  private async collect(selection: Selection): Promise<Collected> {
+    const { ids, stamps } = selection;
+    const found = ids ? { batches: batchesOf(selection, refsOf({ ids, stamps })) } : await this.scan(selection);
+    if (selection.hasMore || found.isCutShort) this.isComplete = false;
+    return found;
+  }
+
+  /** Merges selections from one queue. It ends with a part that was cut short, so that none overtakes its rest. */
+  private async collectInOrder(parts: Selection[]): Promise<Batch[]> {
+    const lists: MessageRef[][] = [],
+      cuts = new Set<string>();
+    for (const part of parts) {
+      const { batches, isCutShort } = await this.collect(part);
+      const messages = batches.flatMap(({ ids = [], stamps }) => refsOf({ ids, stamps }));
+      if (isCutShort && messages.length) cuts.add(messageKey(messages.at(-1)!));
+      lists.push(messages);
+    }
+    say(this.status, "Reading the queue's order…");
+    const sorted = await inQueueOrder(parts[0], lists.flat(), this.closed.signal);
+    const cut = sorted.findIndex(message => cuts.has(messageKey(message)));
+    return batchesOf(parts[0], cut < 0 ? sorted : sorted.slice(0, cut + 1));
+  }
+
+  private async scan({ account, queue, filter }: Selection): Promise<Collected> {
+    const batches: Batch[] = [];
+    for (let after = "", examined = 0, total = this.total; total < previewMax && !this.closed.signal.aborted;) {
       const page = await askWithinRate<api.Selection>(admin("selection", { account, queue, ...filter, after }));
-      this.add({ account, queue, ...page, size: page.ids.length });
+      batches.push({ account, queue, ...page, size: page.ids.length });
+      this.claimed += page.claimed;
+      total += page.ids.length;
       examined += page.looked_at;
-      say(this.status, `Counting: ${count(this.total)} in ${count(examined)} of ${many(page.total, "message")}…`);
-      if (!page.next) return true;
+      say(this.status, `Counting: ${count(total)} in ${count(examined)} of ${many(page.total, "message")}…`);
+      if (!page.next) return { batches };
       after = page.next;
     }
-    return false;
+    return { batches, isCutShort: true };
   }
 
   /** After a failure, the dialog's button continues with the batch that failed. */

@@ -48,7 +48,7 @@ async function selectGroup(group: Group, view: api.DeadLetters): Promise<Selecti
   if (error_group) return { account, queue, filter: { error_group } };
   const { groups } = await ask<api.DeadLetters>(admin("dead", { account, queue, ids: "true" }));
   const { ids = [], stamps } = groups.find(other => key(other) === key(group)) ?? {};
-  return { account, queue, ids, stamps, hasMore: isPartial(group, view) || ids.length < group.count };
+  return { account, queue, ids, stamps, isUnsorted: true, hasMore: isPartial(group, view) || ids.length < group.count };
 }
 
 /** One task of the server moves all dead letters with the group's source and reason, whatever their error. */

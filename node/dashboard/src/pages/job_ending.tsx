@@ -1,8 +1,12 @@
-// What became of a job that has left its queue, beside the list of messages.
+// What became of a job that has left its queue, beside a list.
+import { ask, queuePath } from "../ask";
 import type { admin as api } from "../api";
+import { confirm } from "../dialog";
 import { h } from "../dom";
+import { may } from "../me";
 import { burrow, command } from "../place";
 import { count, full, when } from "../text";
+import { button } from "./list_controls";
 import { detailTitle, factList, hiddenWhy } from "./message_detail";
 
 const stateTexts: Record<api.JobEnding["state"], string> = {
@@ -18,16 +22,44 @@ const omissionTexts: Record<string, string> = {
   quota: "the account was over its quota",
   low_disk: "a disk was nearly full",
 };
+export const endingStates = Object.keys(stateTexts);
+export const omissionText = (reason: string): string => omissionTexts[reason] ?? reason;
 
-export function jobEnding(account: string, queue: string, job: api.JobEnding, close: () => void): HTMLElement {
+const eraseDialog = (account: string, queue: string, id: string): Promise<boolean> =>
+  confirm({
+    title: `Erase ${id}`,
+    button: "Erase job",
+    danger: true,
+    text:
+      "This permanently erases the job's state, progress, last error and result. " +
+      "Dead letters and backups keep their copies.",
+    line: () => burrow("queue", "erase", `${account}/${queue}`, id),
+    order: async () => {
+      await ask(`${queuePath(account, queue)}/~jobs/${encodeURIComponent(id)}`, { method: "DELETE" });
+      return `Erased ${id}`;
+    },
+  });
+
+export function jobEnding(
+  account: string,
+  queue: string,
+  job: api.JobEnding,
+  close: () => void,
+  erased?: () => void,
+): HTMLElement {
   const { last_error: failure, dead_letter: letter, result_omitted: omission } = job;
+  async function erase(): Promise<void> {
+    if (!(await eraseDialog(account, queue, job.id))) return;
+    close();
+    erased?.();
+  }
   return (
     <div>
       {detailTitle(job.id, close)}
       <div class="why">
         <b>Ended as {job.state}</b>
         <p>{stateTexts[job.state]}</p>
-        {omission && <p>Its result was not stored: {omissionTexts[omission] ?? omission}.</p>}
+        {omission && <p>Its result was not stored: {omissionText(omission)}.</p>}
       </div>
       {job.content_hidden && <p>{hiddenWhy(account)}</p>}
       {job.result_json && [
@@ -36,6 +68,7 @@ export function jobEnding(account: string, queue: string, job: api.JobEnding, cl
           <pre>{job.result_json}</pre>
         </div>,
       ]}
+      {may("manage") && <div class="actions">{button("Erase…", erase, "danger")}</div>}
       {factList([
         ["Created", full(job.created)],
         ["Ended", full(job.ended)],

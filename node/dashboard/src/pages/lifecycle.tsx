@@ -3,6 +3,7 @@ import { ask, queuePath, Refusal } from "../ask";
 import type { admin as api, native } from "../api";
 import { confirm } from "../dialog";
 import { h } from "../dom";
+import { endingsText } from "../endings";
 import { choice, invalidField, nameIn, textField } from "../fields";
 import { checkReference, resolveName } from "../forms/references";
 import { SettingsForm } from "../forms/settings_form";
@@ -145,6 +146,7 @@ export async function deleteQueue(account: string, queue: string) {
   const contents = [
     "its settings",
     ...(backlog(stats) || !stats.topic ? [`${many(backlog(stats), "message")} (${size(stats.bytes)})`] : []),
+    ...(stats.finished?.count ? [endingsText(stats.finished.count)] : []),
     ...subscriptions.map(
       s => `the subscription to ${s.url ?? s.queue}, with ${many(backlog(s.backlog), "undelivered message")}`,
     ),

@@ -1,11 +1,13 @@
 // One message beside the list. It is only read, so nothing is claimed.
 import { admin, again, answer, ask, queuePath } from "../ask";
 import type { admin as api, native } from "../api";
-import { confirm, order } from "../dialog";
+import { confirm, tell } from "../dialog";
 import { h } from "../dom";
 import { may, me } from "../me";
 import { command, link } from "../place";
 import { age, count, full, many, size, when, word } from "../text";
+import { retryGroup } from "./held_groups";
+import { button } from "./list_controls";
 import { body } from "./message_body";
 
 const textMax = 1024 * 1024;
@@ -49,9 +51,9 @@ function reasons({ reasons: all, exact, taken_per_second: pace }: api.Why): stri
     nobody_takes: () => "No worker has taken a message from this queue in the last minute.",
     group_claimed: r => `This message is behind ${r.message} in its group, which is claimed until ${until(r.until)}.`,
     group_delayed: r => `This message is behind ${r.message} in its group, which is delayed until ${until(r.until)}.`,
-    group_held: r => `This message's group is held until ${until(r.until)}, because a job was released with a delay.`,
+    group_held: r => `The group ${r.group} is held until ${until(r.until)}, because a job was released with a delay.`,
     group_rate: r =>
-      `This message's group has used its rate of ${many(r.count!, "message")} per ${age(r.period!, true)}. ` +
+      `The group ${r.group} has used its rate of ${many(r.count!, "message")} per ${age(r.period!, true)}. ` +
       `Its next message is due ${when(r.until!)}.`,
     group_turns: r => `This message's group is served in turn with ${many(r.count!, "other group")}.`,
     others_first: r =>
@@ -63,6 +65,29 @@ function reasons({ reasons: all, exact, taken_per_second: pace }: api.Why): stri
   return all.length
     ? all.map(r => words[r.reason](r))
     : ["Nothing is blocking this message. The next worker will receive it."];
+}
+
+const curl = (path: string, flags = ""): string =>
+  `curl ${flags}${me.auth !== "none" ? '-H "Authorization: Bearer $KEY" ' : ""}` +
+  word(new URL(`../${path}`, location.href).href);
+
+/** Reads the state again, because a worker may have claimed the message since it was opened. */
+async function makeVisible(account: string, { queue, id }: api.Why, path: string, etag: string): Promise<void> {
+  const release = async (): Promise<string> => {
+    await ask(`${path}?hide=0`, { method: "POST", match: etag });
+    again();
+    return `${account}/${queue}/${id} is now visible`;
+  };
+  const { state } = await ask<api.Why>(admin("why", { account, queue, id }));
+  if (state !== "claimed") return tell(await release());
+  await confirm({
+    title: `Make ${id} visible`,
+    button: "Run it again",
+    danger: true,
+    text: "A worker has claimed this job, and may still be running it. The next worker will start a second copy.",
+    line: () => curl(`${path}?hide=0`, "-X POST "),
+    order: release,
+  });
 }
 
 export async function detail(
@@ -90,6 +115,7 @@ export async function detail(
     ["Created", full(claims.created)],
     ["Expires", claims.expires === null ? "never" : full(claims.expires)],
     ["Claims", count(claims.claims) + (claims.claims_total > claims.claims ? `, ${claims.claims_total} in total` : "")],
+    ["First claimed", seen?.first_claimed && full(seen.first_claimed)],
     ["Hidden for", !!m.hide && age(m.hide, true)],
     ["Progress", why.progress_json],
     ["Last error", failure && `${failure.text} (${when(failure.at)})`],
@@ -98,9 +124,6 @@ export async function detail(
     ["Trace", m.trace?.traceparent],
     ["Dead letter", from && `from ${from.queue}, ${from.reason}, ${when(from.at)}`],
   ];
-  const curl = (of: string, how = "") =>
-    `curl ${how}${me.auth !== "none" ? '-H "Authorization: Bearer $KEY" ' : ""}` +
-    word(new URL(`../${of}`, location.href).href);
   const remove = () =>
     confirm({
       title: `Delete ${id}`,
@@ -115,7 +138,9 @@ export async function detail(
         return `Deleted ${name}`;
       },
     });
-  const release = () => order(`${one}?hide=0`, { method: "POST", match: etag }, `${name} is now visible`).then(again);
+  const release = () => makeVisible(account, why, one, etag).catch((error: Error) => tell(error.message));
+  const heldGroup = why.reasons.find(r => r.reason === "group_held")?.group;
+  const retry = () => retryGroup(account, queue, heldGroup!).then(isDone => isDone && close());
   return (
     <div>
       {detailTitle(id, close)}
@@ -146,6 +171,7 @@ export async function detail(
             Make visible
           </button>
         )}
+        {may("manage") && heldGroup && button("Retry group…", retry)}
         {may("take") && [
           (me.bodies || m.hide > 0) && <i class="apart" />,
           <button type="button" class="danger" onClick={remove}>

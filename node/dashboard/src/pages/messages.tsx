@@ -6,11 +6,13 @@ import { h, say } from "../dom";
 import { flag } from "../fields";
 import { may, me } from "../me";
 import { burrow, command, empty, link, Part, type Place } from "../place";
+import { messageKey, stampedIds, type StampedIds } from "../queue_order";
 import { idShortener } from "../short_ids";
 import { Table, type Column } from "../table";
 import { age, count, many, size } from "../text";
 import { deleteDialog, redriveDialog } from "./bulk";
 import { jobEnding } from "./job_ending";
+import { button, chips, Pager } from "./list_controls";
 import { detail, hiddenWhy, messageLink } from "./message_detail";
 import { MessageSearch, type Filter } from "./message_search";
 import { redriveProgress } from "./tasks";
@@ -31,8 +33,6 @@ export const preview = (m: Seen) =>
       ? `(binary) ${m.preview}`
       : m.preview.replace(/\s+/g, " ");
 const pageSize = 100;
-/** Several partitions can have one id, and a replaced message must not inherit a tick. */
-const rowKey = (m: Seen): string => `${m.id} ${m.stamp ?? ""}`;
 
 const runningProgress = (m: Seen): string | undefined => (m.state === "claimed" ? m.progress_json : undefined);
 
@@ -59,21 +59,16 @@ const columns: Column<Seen>[] = [
   },
 ];
 
-const button = (text: string, onClick: () => void, style = ""): HTMLButtonElement =>
-  h("button", { type: "button", class: style, onClick }, text);
-
 class MessagesTab {
   private list: Seen[] = [];
   private ticked: Seen[] = []; // also on other pages
   private total = 0;
-  private next: string | null = null;
-  private earlierPages: string[] = []; // their cursors
   private shortId = idShortener([]);
 
   private table: Table<Seen> = new Table<Seen>(
     "Messages",
     [{ name: "Id", text: true, part: 2.8, show: m => this.shortId(m.id), title: m => m.id }, ...columns],
-    { key: rowKey, open: m => this.open(m.id), pick: may("take") ? () => this.updateActions() : undefined },
+    { key: messageKey, open: m => this.open(m.id), pick: may("take") ? () => this.updateActions() : undefined },
     this.at.end,
   );
   private search = new MessageSearch(matches => this.show(matches));
@@ -83,11 +78,7 @@ class MessagesTab {
   private line = command("");
   private redrive = button("", () => this.act(redriveDialog));
   private remove = button("", () => this.act(deleteDialog), "danger");
-  private back = button("Previous", () => this.turnTo(this.earlierPages.pop() ?? ""));
-  private further = button("Next", () => {
-    this.earlierPages.push(this.at.get("after"));
-    this.turnTo(this.next!);
-  });
+  private pager = new Pager(this.at, again);
   readonly root: HTMLElement;
 
   constructor(
@@ -95,12 +86,7 @@ class MessagesTab {
     private account: string,
     private queue: string,
   ) {
-    const part = new Part(
-      <div>
-        {[this.table.root, this.nothing]}
-        <div class="pages">{[this.back, this.further]}</div>
-      </div>,
-    );
+    const part = new Part(<div>{[this.table.root, this.nothing, this.pager.root]}</div>);
     this.root = (
       <div>
         {this.filterBar()}
@@ -134,14 +120,8 @@ class MessagesTab {
   }
 
   private filterBar(): HTMLElement {
-    const chips = (label: string, name: string, options: Record<string, string>): HTMLElement => {
-      const values = Object.keys(options);
-      const mark = (): void =>
-        buttons.forEach((one, i) => one.setAttribute("aria-pressed", String(values[i] === this.at.get(name))));
-      const buttons = values.map(value => button(options[value], () => this.change(name, value)));
-      mark();
-      return h("div", { class: "choice", role: "group", "aria-label": label, onClick: mark }, buttons);
-    };
+    const choice = (label: string, name: string, options: Record<string, string>): HTMLElement =>
+      chips(this.at, name, label, options, value => this.change(name, value));
     const field = (name: string, label: string): HTMLInputElement =>
       h("input", { type: "search", name, placeholder: label, "aria-label": label, value: this.at.get(name) });
     const form = (input: HTMLElement, verb: string, submit: () => void): HTMLElement => {
@@ -159,8 +139,8 @@ class MessagesTab {
       <div class="filters finder">
         {me.bodies && form(text, "Search", () => this.change("text", text.value))}
         {form(id, "Look up", () => id.value.trim() && this.open(id.value.trim()))}
-        {chips("State", "state", { "": "all", visible: "visible", claimed: "claimed", delayed: "delayed" })}
-        {chips("Order", "order", { "": "Oldest first", newest: "Newest first" })}
+        {choice("State", "state", { "": "all", visible: "visible", claimed: "claimed", delayed: "delayed" })}
+        {choice("Order", "order", { "": "Oldest first", newest: "Newest first" })}
         {this.at.get("error_group") && (
           <a class="chip" href={link(this.at.path)} title="Show all messages">
             One group of errors ×
@@ -172,13 +152,12 @@ class MessagesTab {
 
   private change(name: string, value: string): void {
     this.at.set(name, value);
-    this.at.set("after", "");
-    this.earlierPages = [];
+    this.pager.rewind();
     this.restart();
   }
 
   private restart(): void {
-    this.next = null;
+    this.pager.set(null);
     this.table.clear();
     this.summary.hidden = this.isSearch();
     this.search.root.hidden = !this.isSearch();
@@ -192,23 +171,18 @@ class MessagesTab {
     this.line.to(burrow("queue", "messages", `${this.account}/${this.queue}`, ...flags, order));
   }
 
-  private turnTo(after: string): void {
-    this.at.set("after", after);
-    again();
-    scrollTo(0, 0);
-  }
-
   private async readPage(): Promise<void> {
     if (this.isSearch()) return;
     const after = this.at.get("after");
     const page = await ask<api.Messages>(admin("messages", { ...this.query(), limit: pageSize, after }));
     if (this.isSearch()) return;
-    this.next = page.next;
+    this.pager.set(page.next);
     this.total = page.total;
     this.show(page.messages);
+    const earlier = this.pager.earlierPages.length;
     say(
       this.summary,
-      (!after ? "" : this.earlierPages.length ? `Page ${count(this.earlierPages.length + 1)}, ` : "Later page, ") +
+      (!after ? "" : earlier ? `Page ${count(earlier + 1)}, ` : "Later page, ") +
         `${count(this.list.length)} of ${many(page.total, "message")}` +
         (page.looked_at > this.list.length ? `; ${count(page.looked_at)} scanned` : ""),
     );
@@ -220,8 +194,6 @@ class MessagesTab {
     this.table.root.hidden = !list.length;
     this.table.set(list);
     this.nothing.hidden = this.isSearch() || this.total > 0;
-    this.further.hidden = !this.next;
-    this.back.hidden = !this.at.get("after");
     this.updateActions();
   }
 
@@ -230,7 +202,7 @@ class MessagesTab {
   }
 
   private updateActions(): void {
-    const known = new Map([...this.ticked, ...this.list].map(m => [rowKey(m), m]));
+    const known = new Map([...this.ticked, ...this.list].map(m => [messageKey(m), m]));
     this.ticked = [...this.table.chosen].flatMap(key => known.get(key) ?? []);
     const scope = this.scope();
     say(this.redrive, `Redrive ${scope}…`);
@@ -239,15 +211,19 @@ class MessagesTab {
     this.remove.hidden = !may("take") || !this.list.length || scope === "all"; // that is a purge
   }
 
+  /** The list has the queue's order, but only of its own page. */
+  private tickedIds(): StampedIds & { isUnsorted?: boolean } {
+    const listed = this.list.filter(m => this.table.chosen.has(messageKey(m)));
+    if (listed.length < this.ticked.length) return { ...stampedIds(this.ticked), isUnsorted: true };
+    return stampedIds(this.at.get("order") === "newest" ? listed.reverse() : listed);
+  }
+
   private async act(dialog: typeof redriveDialog): Promise<void> {
     const { account, queue } = this,
       scope = this.scope();
-    const rows = this.ticked;
-    const chosen = {
-      selected: { ids: rows.map(m => m.id), stamps: rows.every(m => m.stamp) ? rows.map(m => m.stamp!) : undefined },
-      matching: { filter: this.filter() },
-      all: { taskSize: this.total },
-    }[scope];
+    const chosen = { selected: this.tickedIds(), matching: { filter: this.filter() }, all: { taskSize: this.total } }[
+      scope
+    ];
     if (!(await dialog(`${scope} messages of ${account}/${queue}`, [{ account, queue, ...chosen }]))) return;
     this.close();
     this.restart();

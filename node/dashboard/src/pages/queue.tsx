@@ -9,7 +9,9 @@ import { brand, may } from "../me";
 import { backlog, shortName, sourceName, topicName } from "../names";
 import { burrow, command, link, Part, type Place } from "../place";
 import { age, count, many, rate, size, when } from "../text";
+import { finished } from "./finished";
 import { verdictList } from "./health";
+import { heldGroups } from "./held_groups";
 import { deleteQueue } from "./lifecycle";
 import { pause } from "./queues";
 import { messages } from "./messages";
@@ -27,6 +29,7 @@ import { topicOverview } from "./topic";
 const tabs: [string, string][] = [
   ["", "Queue"],
   ["messages", "Messages"],
+  ["finished", "Finished"],
   ["subscriptions", "Subscriptions"],
   ["schedules", "Schedules"],
   ["settings", "Settings"],
@@ -90,7 +93,7 @@ export function queue(at: Place) {
   );
   const tabLinks = new Map(
     tabs
-      .filter(([id]) => ["", "messages", "schedules"].includes(id) || may("manage"))
+      .filter(([id]) => ["", "messages", "finished", "schedules"].includes(id) || may("manage"))
       .map(([id, text]) => [
         id,
         <a href={link(["queue", account, name, ...(id ? [id] : [])])} aria-current={id === tab ? "page" : false}>
@@ -108,6 +111,7 @@ export function queue(at: Place) {
     isTopic = !!now.topic;
     const storesNothing = isTopic && !backlog(now),
       unused = delivery ? ["subscriptions", "schedules"] : storesNothing ? ["messages", "subscriptions"] : [];
+    if (isTopic || delivery) unused.push("finished");
     for (const [id, element] of tabLinks) element.hidden = id !== tab && unused.includes(id);
     say(tabLinks.get("")!, delivery ? "Backlog" : isTopic ? "Topic" : "Queue");
     say(title, delivery ? shortName(delivery) : isTopic ? topicName(name) : name);
@@ -162,7 +166,7 @@ export function queue(at: Place) {
   });
   // The first tab is created once it is known whether this is a topic.
   let first: ReturnType<typeof queueOverview> | undefined;
-  const page = new Map(Object.entries({ messages, subscriptions, schedules, settings })).get(tab);
+  const page = new Map(Object.entries({ messages, finished, subscriptions, schedules, settings })).get(tab);
   const body = page ? page(at, account, name) : <div />;
   return (
     <div>
@@ -178,6 +182,7 @@ export function queue(at: Place) {
 function queueOverview(at: Place, account: string, name: string) {
   const figures = tiles(["Visible", "Delayed", "Claimed", "Moving", "Waiting workers", "Oldest", "Size"]),
     errors = retryErrors(at, account, name),
+    holds = heldGroups(account, name),
     byPartition = partitions(at);
   const set = (s: native.Stats) => {
     const counts = [s.visible, s.delayed, s.claimed, s.moving, s.waiters].map(count);
@@ -186,9 +191,10 @@ function queueOverview(at: Place, account: string, name: string) {
       [...counts.map(() => ""), s.oldest_ttl == null ? "" : `expires in ${age(s.oldest_ttl, true)}`],
     );
     errors.set(s);
+    holds.set(s);
     byPartition.set(s);
   };
-  return { root: overview(at, account, name, [errors.root, figures.root, byPartition.root]), set };
+  return { root: overview(at, account, name, [errors.root, holds.root, figures.root, byPartition.root]), set };
 }
 
 /** By key and address, as far as nodes remember. */

@@ -1,7 +1,8 @@
-import { admin, again, ask } from "../ask";
-import type { admin as api } from "../api";
+import { admin, again, ask, queuePath } from "../ask";
+import type { admin as api, native } from "../api";
 import { confirm } from "../dialog";
 import { h, say } from "../dom";
+import { purgeNote } from "../endings";
 import { attributesIn, durationIn, flag, linesIn, textArea, textField } from "../fields";
 import { topicName } from "../names";
 import { burrow } from "../place";
@@ -82,12 +83,13 @@ export async function purgeDialog(account: string, queue: string) {
   async function forecast(): Promise<[string, string]> {
     const body = { ...request(), dry_run: true },
       found = await ask<api.PurgeBegun>(admin("purge"), { method: "POST", body }),
+      stats = await ask<native.Stats>(`${queuePath(account, queue)}/~stats`),
       messages = `${found.exact ? "" : "at least "}${many(found.messages!, "message")}`,
       action = body.older_than_s
         ? `Delete ${messages} older than ${age(body.older_than_s, true)} from ${full}.`
         : `Delete all messages from ${full} (${messages}).`,
       claimed = found.claimed ? ` Workers have claimed ${count(found.claimed)} of them.` : "";
-    return [`${action}${claimed} This cannot be undone.`, `Delete ${messages}`];
+    return [`${action}${claimed} This cannot be undone.${purgeNote([stats])}`, `Delete ${messages}`];
   }
   function show([text, label = "Delete messages"]: string[]): void {
     say(said, text);

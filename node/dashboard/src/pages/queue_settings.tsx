@@ -1,7 +1,9 @@
 // The Settings tab of a queue.
-import { again, answer, queuePath, Refusal } from "../ask";
+import { again, answer, ask, queuePath, Refusal } from "../ask";
+import type { native } from "../api";
 import { confirm, tell } from "../dialog";
 import { h, say } from "../dom";
+import { changesEndingLimit, erasureWarning } from "../endings";
 import type { Control } from "../forms/controls";
 import { clearRefusal, showRefusal } from "../forms/field_notes";
 import { checkReference } from "../forms/references";
@@ -30,6 +32,16 @@ const differences = (changes: Control[]): HTMLElement => (
   </table>
 );
 
+async function erasureBy(patch: native.SettingsChange, path: string): Promise<string> {
+  if (!changesEndingLimit(patch)) return "";
+  try {
+    const before = await ask<native.SettingsValues>(`${path}/~settings`);
+    return erasureWarning(before, patch, (await ask<native.Stats>(`${path}/~stats`)).finished);
+  } catch {
+    return "This may erase the results of finished jobs, which could not be counted.";
+  }
+}
+
 const conflict = "The settings changed while you were editing. Click Undo to load the current values.";
 
 export function settings(at: Place, account: string, queue: string): HTMLElement {
@@ -56,12 +68,14 @@ export function settings(at: Place, account: string, queue: string): HTMLElement
   }
   async function save(): Promise<void> {
     const body = form.patch(),
-      changes = form.changes();
+      changes = form.changes(),
+      erasure = await erasureBy(body, queuePath(account, queue));
     // The request is sent after the dialog has closed, so that a refusal can be seen beside its field.
     const isConfirmed = await confirm({
       title: `Change settings of ${full}`,
       button: `Save ${many(changes.length, "change")}`,
-      text: differences(changes),
+      danger: !!erasure,
+      text: [differences(changes), erasure && <p class="warning">{erasure}</p>],
       line: () => burrow("queue", "settings", full, ...form.words()),
       order: async () => {},
     });

@@ -2,6 +2,7 @@ import { admin, again, ask, queuePath } from "../ask";
 import type { admin as api, native } from "../api";
 import { confirm, tell } from "../dialog";
 import { h, say } from "../dom";
+import { purgeNote } from "../endings";
 import { brand, may, me } from "../me";
 import { backlog, fullName, snsSuffix } from "../names";
 import { burrow, command, empty, link, Part, type Place } from "../place";
@@ -183,7 +184,8 @@ export function queues(at: Place) {
         `Delete ${many(n, "message")} from ${all.slice(0, 5).map(name).join(", ")}` +
         (all.length > 5 ? " and other queues." : ".") +
         (claimed ? ` Workers have claimed ${count(claimed)} of them.` : "") +
-        " This cannot be undone.",
+        " This cannot be undone." +
+        purgeNote(held),
       line: () =>
         all
           .slice(0, 5)
