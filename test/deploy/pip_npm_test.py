@@ -34,17 +34,19 @@ with DevNode() as node:
     print(sums.result(job_id, timeout=60))
 '''
 CELERY_TEST = '''
+import pytest
 from celery import Celery
 from celery.contrib.testing.worker import start_worker
 
-def test_task(burrow_node):
-    url = f'burrow.{burrow_node.url}'
-    app = Celery('shop', broker=url, backend=url)
+app = Celery('shop')
 
-    @app.task
-    def add(a, b):
-        return a + b
+@app.task
+def add(a, b):
+    return a + b
 
+@pytest.mark.parametrize('when', ['first', 'after a reset'])
+def test_task(burrow_node, when):
+    app.conf.broker_url = app.conf.result_backend = f'burrow.{burrow_node.url}'
     with start_worker(app, perform_ping_check=False, shutdown_timeout=60):
         assert add.delay(2, 40).get(timeout=60) == 42
 '''
@@ -127,7 +129,7 @@ def user_directory(checks):
 def celery(checks):
     with project({'conftest.py': "pytest_plugins = ['burrow.pytest_plugin']", 'test_task.py': CELERY_TEST}) as (_, shell):
         printed = shell(f'{VENV}; venv/bin/python -m pytest test_task.py')
-        checks.check("Debian's Celery runs a task, and gets its result", '1 passed' in printed, printed)
+        checks.check("Debian's Celery runs a task, and gets its result", '2 passed' in printed, printed)
         checks.check('the fixture is opt-in', 'burrow_node' not in shell('venv/bin/python -m pytest --noconftest --fixtures test_task.py'))
 
 
