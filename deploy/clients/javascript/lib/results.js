@@ -2,6 +2,8 @@
 //
 // The first waiters get a long poll each. The others are parked, and checked in rounds with one request per hundred
 // jobs. Rounds count towards the account's rate, so a waiter takes part in fewer of them as it gets older.
+//
+// In a crowd, every new waiter is parked: polls that end quickly would take the processor from the far cheaper rounds.
 'use strict';
 
 const { ConnectionLimit } = require('./connection_limit.js');
@@ -15,6 +17,7 @@ const values = require('./values.js');
 /** @typedef {import('../burrow.js').JobStatus} JobStatus */
 
 const MAX_POLLS = 64;
+const CROWD_SIZE = 2 * MAX_POLLS;
 const MAX_LOOKUPS = 8; // beside the polls
 const MAX_POLL_TIME = 10;
 const RESPONSE_TIME = 5; // after which the next node is tried
@@ -122,6 +125,7 @@ class Pace {
 class Results {
   #transport;
   #connections = new ConnectionLimit(MAX_POLLS + MAX_LOOKUPS);
+  #crowdedUntil = -Infinity;
   #polls = 0;
   /** @type {Set<Waiter>} */
   #parked = new Set();
@@ -145,7 +149,8 @@ class Results {
     const giveUp = () => waiter.finish();
     const timer = setTimeout(giveUp, timerDelay(Math.max(timeout, MIN_ATTEMPT_TIME)));
     signal?.addEventListener('abort', giveUp);
-    if (this.#polls < MAX_POLLS) this.#serve(waiter, true);
+    if (this.#polls + this.#parked.size >= CROWD_SIZE) this.#crowdedUntil = waiter.calledAt + SLOW_INTERVAL;
+    if (waiter.calledAt >= this.#crowdedUntil && this.#polls < MAX_POLLS) this.#serve(waiter, true);
     else this.#park(waiter);
     const error = await waiter.finished;
     this.#parked.delete(waiter);

@@ -83,8 +83,7 @@ class AsyncQueue:
         return await self._call(lambda: self._queue.statuses(ids))
 
     async def result(self, id: Name, timeout: Duration | None = None) -> Any:
-        with contextlib.closing(Waiter(id, timeout)) as waiter:
-            self._queue._result_waiters.get().add(waiter)
+        with contextlib.closing(Waiter(id, timeout)) as waiter, self._queue._result_waiters.get().serving(waiter):
             await asyncio.wait([asyncio.wrap_future(waiter.finished)], timeout=waiter.patience)
             return waiter.result()
 

@@ -2,6 +2,8 @@
 
 The first waiters get a long poll each. The others are parked, and checked in rounds with one request per hundred jobs.
 Rounds count towards the account's rate, so a waiter takes part in fewer of them as it gets older.
+
+In a crowd, every new waiter is parked: polls that end quickly would take the processor from the far cheaper rounds.
 """
 from __future__ import annotations
 
@@ -11,6 +13,7 @@ import functools
 import math
 import threading
 import time
+from collections.abc import Iterator
 from concurrent.futures import Future, InvalidStateError
 from typing import Any
 
@@ -25,6 +28,7 @@ from .status import JobStatus
 from .transport import MIN_ATTEMPT_TIME, Transport, back_off
 
 MAX_POLLS = 64
+CROWD_SIZE = 2 * MAX_POLLS
 MAX_LOOKUPS = 8  # beside the polls
 MAX_POLL_TIME = 10
 RESPONSE_TIME = 5  # after which the next node is tried
@@ -127,21 +131,32 @@ class Results:
         self._executor = DaemonExecutor(MAX_POLLS + MAX_LOOKUPS)
         self._watcher = DaemonExecutor(1)
         self._lock = threading.RLock()
+        self._calls: set[Waiter] = set()
+        self._crowded_until = -math.inf
         self._polls = 0
         self._parked: set[Waiter] = set()
         self._is_watching = False
         self._pace = Pace()
         self._failing_since = math.inf  # the first failure after the last success
 
-    def add(self, waiter: Waiter) -> None:
-        if not self._start_poll(waiter):
-            self._park(waiter)
+    @contextlib.contextmanager
+    def serving(self, waiter: Waiter) -> Iterator[None]:
+        """The caller waits within the block."""
+        try:
+            self._calls.add(waiter)
+            if len(self._calls) > CROWD_SIZE:
+                self._crowded_until = waiter.called_at + SLOW_INTERVAL
+            if waiter.called_at < self._crowded_until or not self._start_poll(waiter):
+                self._park(waiter)
+            yield
+        finally:
+            self._calls.discard(waiter)
 
     def wait(self, waiter: Waiter) -> None:
         """Blocks until the waiter has finished, or its patience is over."""
         if not locks_block_greenlets():
-            self.add(waiter)
-            concurrent.futures.wait([waiter.finished], waiter.patience)
+            with self.serving(waiter):
+                concurrent.futures.wait([waiter.finished], waiter.patience)
             return
         self._follow(waiter, may_poll=True)
         while not waiter.is_finished:  # the node has too many waiters
