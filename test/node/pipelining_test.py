@@ -4,12 +4,14 @@ and that their order survives a change of leader. Prints `N passed, N failed`.""
 import re
 import socket
 import sys
+import time
 
 from support import matrix
 from support.burrow_cluster import Cluster
 from support.burrow_node import SHIM, Checks, Client, Node, operator_token
 from support.pipelined import Pipeline, request
 from support.ports import free_ports
+from support.waiting import wait
 
 QUEUE = '/v1.0/shop/q'
 SLOW = {'LD_PRELOAD': SHIM, 'BURROW_SYNC_DELAY_MS': '20'}
@@ -111,6 +113,27 @@ def rights_and_rates(checks):
                      set(got) == {201, 429} and inserted == got.count(201) < 32, f'{inserted} of {got}')
 
 
+def slow_producer(checks):
+    """Each response arrives before the next request is written, so only the header says that none is read."""
+    def stored_after_retries(node, account, headers):
+        def send(n):
+            fields = {'Burrow-Producer': 'p', 'Burrow-Sequence': str(n), **headers}
+            return client.call('PUT', f'/v1.0/{account}/q/{n}', b'x', fields).status
+        client, probe = node.client(), node.client()
+        refused = next(n for n in range(1, 1000) if send(n) == 429)
+        time.sleep(0.5)  # the rate would allow the next request
+        send(refused + 1)
+        for n in (refused, refused + 1):
+            wait(lambda: send(n) < 300, 'the retry')
+        listed = wait(lambda: (page := probe.call('GET', f'/v1.0/{account}/q?detail=id')).status == 200 and page.json(), 'the list')
+        return [str(n) in listed for n in (refused, refused + 1)]
+    with Node(arguments=['--limits-requests', '5']) as node:
+        node.start()
+        checks.equal('a producer that declares pipelining loses nothing',
+                     stored_after_retries(node, 'declared', {'Prefer': 'pipelined'}), [True, True])
+        checks.equal('another one may still skip a refused message', stored_after_retries(node, 'plain', {}), [False, True])
+
+
 def through_a_follower(checks):
     with Cluster() as cluster:
         for member in cluster.members:
@@ -139,7 +162,7 @@ def through_a_follower(checks):
 
 def main():
     checks = Checks()
-    for part in (shared_syncs, rights_and_rates, through_a_follower):
+    for part in (shared_syncs, rights_and_rates, slow_producer, through_a_follower):
         part(checks)
     return checks.finish()
 

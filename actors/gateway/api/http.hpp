@@ -80,6 +80,11 @@ struct http_request {
       if (equal_ignoring_case(name, lower)) each(value);
     }
   }
+  [[nodiscard]] bool prefers(std::string_view preference) const {
+    bool found = false;
+    each_line("prefer", [&](std::string_view line) { found |= line.find(preference) != std::string_view::npos; });
+    return found;
+  }
 };
 
 /// An answer. Content-Length, Date, Connection and X-Request-Id are added by the connection.

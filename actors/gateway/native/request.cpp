@@ -69,12 +69,6 @@ void request::add_warnings(http_response& response) const {
               "Parameter " + name + " does not apply to this request, and was ignored.");
 }
 
-bool request::prefers(std::string_view preference) const {
-  bool found = false;
-  http.each_line("prefer", [&](std::string_view line) { found |= line.find(preference) != line.npos; });
-  return found;
-}
-
 bool request::has_json_type() const {
   const auto type = http.field("content-type");
   if (type.empty() || is_json(type)) return true;

@@ -68,7 +68,7 @@ struct request final : step_context {
     return query.detail.value_or(is_safe(http.method) ? detail_level::all : detail_level::none);
   }
   [[nodiscard]] bool shows_bodies() const { return detail() >= detail_level::body; }
-  [[nodiscard]] bool prefers(std::string_view preference) const;
+  [[nodiscard]] bool prefers(std::string_view preference) const { return http.prefers(preference); }
   /// Whether the Content-Type is absent or JSON, or for a PATCH a merge patch.
   [[nodiscard]] bool has_json_type() const;
 

@@ -254,7 +254,7 @@ void http_exchange::refuse_sender() {
   answer_ = access_.refuse_sender(*dialect_);
   auto& pipeline = connection_.pipeline();
   const bool is_retryable = answer_.status == 429 || answer_.status == 503;
-  if (is_retryable && parser_->done() && !dialect_->is_signed(request_) && pipeline.detect_pipelining()) {
+  if (is_retryable && parser_->done() && !dialect_->is_signed(request_) && pipeline.detect_pipelining(request_)) {
     plan_call(); // only the dialect can find the producers of a request that was refused after its headers
     const auto type = answer_.status == 429 ? problem_type::rate_limited : problem_type::unavailable;
     if (call_->plan.operation) pipeline.producers().note_refusal(*call_->plan.operation, type);

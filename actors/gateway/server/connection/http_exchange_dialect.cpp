@@ -107,7 +107,7 @@ io_task<bool> http_exchange::run_plan() {
   if (is_mergeable(call_->plan)) connection_.pipeline().gather(requested);
   const bool has_client = co_await calls_.carry_out_all();
   if (!has_client) co_return false; // the outcome may be under way: it is not ours to look at
-  connection_.pipeline().distribute(requested, *call_->outcome);
+  connection_.pipeline().distribute(request_, requested, *call_->outcome);
   co_return co_await follow_steps();
 }
 

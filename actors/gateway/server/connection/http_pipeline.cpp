@@ -28,9 +28,9 @@ io_task<void> http_pipeline::serve() {
 
 bool http_pipeline::has_next() const { return next_ || has_merged() || !connection_.input().unread().empty(); }
 
-bool http_pipeline::detect_pipelining() {
+bool http_pipeline::detect_pipelining(const http_request& current) {
   has_pipelined_ = has_pipelined_ || has_next() || connection_.read_available() > 0;
-  return has_pipelined_;
+  return has_pipelined_ || current.prefers("pipelined");
 }
 
 bool http_pipeline::is_over_share() const {
@@ -68,8 +68,9 @@ void http_pipeline::gather(operation& first) {
   if (has_merged()) home_.shared().metrics.pipelined(merged_.size());
 }
 
-void http_pipeline::distribute(const operation& merged, operation_result& outcome) {
-  if (producer_order::has_refusals(merged, outcome) && detect_pipelining()) producers_.note_outcome(merged, outcome);
+void http_pipeline::distribute(const http_request& current, const operation& merged, operation_result& outcome) {
+  if (producer_order::has_refusals(merged, outcome) && detect_pipelining(current))
+    producers_.note_outcome(merged, outcome);
   for (auto one = merged_.rbegin(); one != merged_.rend(); ++one)
     one->exchange->finish_merged(split_off(outcome, one->items));
 }

@@ -30,12 +30,13 @@ class http_pipeline {
   void gather(operation& first);
   /// Gives each merged request its part of the outcome, and leaves that of the current one. Records the
   /// sequences that were refused.
-  void distribute(const operation& merged, operation_result& outcome);
+  void distribute(const http_request& current, const operation& merged, operation_result& outcome);
   [[nodiscard]] bool has_merged() const { return !merged_.empty(); }
   /// Appends the responses of the merged requests. Returns whether the connection stays open, which needs `keep`.
   [[nodiscard]] bool append_responses(std::string& out, bool keep);
   /// Whether the client has ever sent a request without waiting for the previous response. May read from the socket.
-  [[nodiscard]] bool detect_pipelining();
+  /// A client that writes more slowly than the node responds cannot be noticed, so a request can also declare it.
+  [[nodiscard]] bool detect_pipelining(const http_request& current);
   [[nodiscard]] producer_order& producers() { return producers_; }
 
  private:
