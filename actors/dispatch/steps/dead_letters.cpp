@@ -51,7 +51,8 @@ bool complete_rule(queue::dead_letter_rule& rule, const operation_options& optio
   if ((options.rule_kept & rule_queue) != 0) rule.queue = stored->queue;
   if ((options.rule_kept & rule_max_claims) != 0) rule.max_claims = stored->max_claims;
   if ((options.rule_kept & rule_expired) != 0) rule.expired = stored->expired;
-  if ((options.rule_kept & rule_behavior) != 0) {
+  // A rule with another queue is a new one, and does not follow the dialect of the old rule.
+  if ((options.rule_kept & rule_behavior) != 0 && rule.queue == stored->queue) {
     rule.resets_claims = stored->resets_claims;
     rule.resets_ttl = stored->resets_ttl;
     rule.fallback_ttl_s = stored->fallback_ttl_s;

@@ -119,6 +119,19 @@ using names = std::vector<std::string>;
 
 } // namespace
 
+TEST_CASE("a patched rule keeps the behaviour of SQS only while it keeps its queue") {
+  rule_world world;
+  world.stored["jobs"].value.rules.dead_letter = queue::dead_letter_rule{"dead", {}, 5, false, false, false, 120};
+  const auto ttl_after = [&](const std::string& target, std::uint8_t kept) {
+    REQUIRE(code_of(world.set("jobs", {target, {}, 3, false, true, true, 345'600}, kept)) == errc::ok);
+    const auto rule = world.changed.at(0).to.values.rules.dead_letter.value();
+    return std::pair{rule.resets_ttl, static_cast<int>(rule.fallback_ttl_s)};
+  };
+  CHECK(ttl_after("", rule_behavior | rule_queue) == std::pair{false, 120});
+  CHECK(ttl_after("dead", rule_behavior) == std::pair{false, 120});
+  CHECK(ttl_after("other", rule_behavior) == std::pair{true, 345'600});
+}
+
 TEST_CASE("a rule is set with the shard of its target, after the target's own rules were read") {
   rule_world w;
   w.chain({"dead", "deader", "deadest"});
