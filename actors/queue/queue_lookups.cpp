@@ -5,8 +5,6 @@
 #include "actors/queue/queue_shell.hpp"
 #include "cluster/routing/jobs/job_lookup.hpp"
 
-#include <algorithm>
-
 namespace burrow {
 namespace {
 
@@ -51,15 +49,10 @@ void queue_shell::start_lookup_reads() {
 
 bool queue_shell::hold_lookup(key k, const queue::jobs_answer& found) {
   auto& request = at(k);
-  const duration time = now();
-  if (stopping_ || request.deadline <= time || !partitioning::has_ending_to_wait_for(found)) return false;
-  duration until = request.deadline;
-  // A lookup sees an expiry at once, but its notice comes only with the sweep.
-  if (const instant expires = found.items.front().value().expires; expires > found.now)
-    until = std::min(until, time + (expires - found.now));
+  if (stopping_ || request.deadline <= now() || !partitioning::has_ending_to_wait_for(found)) return false;
   request.stage = request_stage::waiting;
   request.retry_until = duration{0};
-  lookups_.hold(k, until);
+  lookups_.hold(k, request.deadline);
   return true;
 }
 

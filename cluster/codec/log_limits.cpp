@@ -185,7 +185,8 @@ bool fits(const queue::hold_arrivals& c) { return c.length >= duration{0} && c.l
 bool fits(const queue::purge& c) {
   return !c.overflow || (c.overflow->count >= 1 && c.overflow->count <= limits::entry_messages_max);
 }
-bool fits(const queue::retry_jobs&) { return true; }
+bool fits(const queue::retry_jobs& command) { return command.group.size() <= limits::name_bytes_max; }
+bool fits(const queue::erase_job& command) { return command.id.size() <= limits::name_bytes_max; }
 bool fits(const queue::clock&) { return true; }
 bool fits(const queue::set_version&) { return true; }
 

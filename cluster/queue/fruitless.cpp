@@ -155,8 +155,8 @@ answer_if_idle try_it(work& w, queue_state& q, const insert& what) {
 
 /// These are proposed without a trial.
 template <class Command>
-concept always_logged =
-    one_of<Command, unclaim, redrive_step, arrive, left, clock, registry_put, set_version, begin_life, hold_arrivals>;
+concept always_logged = one_of<Command, unclaim, erase_job, redrive_step, arrive, left, clock, registry_put,
+                               set_version, begin_life, hold_arrivals>;
 
 } // namespace
 

@@ -60,7 +60,7 @@ struct refusal {
     r.problem = problem;
     return r;
   }
-  reply operator()(const one_of<unclaim, change_schedule, retry_jobs> auto&) const {
+  reply operator()(const one_of<unclaim, change_schedule, retry_jobs, erase_job> auto&) const {
     return done_reply{.problem = problem, .changed = false, .value = {}};
   }
 

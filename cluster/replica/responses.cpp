@@ -32,8 +32,11 @@ void replica::impl::answer_reads() {
       stats->uncounted = rates.uncounted(now.steady);
     }
     const auto* const listing = std::get_if<queue::list_tenants>(&asked.what.what);
-    if (listing != nullptr && listing->failing_queues_max > 0 && listing->after.empty()) // only with the first page
-      std::get<queue::tenants_answer>(found).failing_queues = rates.failing(now.steady, listing->failing_queues_max);
+    if (listing != nullptr && listing->failing_queues_max > 0 && listing->after.empty()) { // only with the first page
+      auto& accounts = std::get<queue::tenants_answer>(found);
+      accounts.failing_queues = rates.failing(now.steady, listing->failing_queues_max);
+      accounts.active_queues = rates.active(now.steady, listing->failing_queues_max);
+    }
     discards.unstored.add_to(asked.what, found);
     to_dates(found, steps.offsets().date);
     answer_effect answer{asked.from, std::move(found), {}};

@@ -101,6 +101,8 @@ job_ptr known_queue::job_for(const operation& what) {
   if (!layout_.is_partitioned()) return make_home_job();
   if (is_one_of<queue::get_message>(what)) return make_get_message_job();
   if (is_one_of<queue::get_jobs>(what)) return make_get_jobs_job();
+  if (is_one_of<queue::list_endings>(what)) return make_list_endings_job();
+  if (is_one_of<queue::erase_job>(what)) return make_erase_ending_job();
   if (is_one_of<queue::queue_stats>(what)) return make_stats_job();
   if (is_one_of<queue::retry_jobs>(what)) return make_retry_job();
   if (is_one_of<queue::purge>(what)) return is_trim(what) ? make_trim_job() : make_purge_job();

@@ -37,6 +37,10 @@ inline void add_group_waits(queue::group_waits& sum, const queue::group_waits& m
   sum.limited = {sum.limited.count + more.limited.count,
                  earliest_of(sum.limited.first_until, more.limited.first_until)};
   if (more.backlog_since) sum.backlog_since = earliest_of(sum.backlog_since.value_or(no_instant), *more.backlog_since);
+  auto& holds = sum.first_holds;
+  holds.insert(holds.end(), more.first_holds.begin(), more.first_holds.end());
+  std::ranges::sort(holds);
+  holds.resize(std::min(holds.size(), queue::named_holds_max));
 }
 
 inline void add_stats(queue::stats_answer& total, const queue::stats_answer& more) {

@@ -102,8 +102,12 @@ void describe_operation(const operation& what, const operation_result* outcome, 
   } else if (const auto* const insert = std::get_if<queue::insert>(&what.what)) {
     line.event = "schedule-run";
     if (insert->scheduled) line.facts.emplace_back("schedule", insert->scheduled->name);
-  } else if (std::holds_alternative<queue::retry_jobs>(what.what)) {
+  } else if (const auto* const retry = std::get_if<queue::retry_jobs>(&what.what)) {
     line.event = "queue-retry";
+    if (!retry->group.empty()) line.facts.emplace_back("group", retry->group);
+  } else if (const auto* const erasure = std::get_if<queue::erase_job>(&what.what)) {
+    line.event = "job-erase";
+    line.facts.emplace_back("job", erasure->id);
   } else if (const auto* const queues = std::get_if<delete_queues>(&what.what)) {
     line.event = "account-purge";
     if (!queues->which.prefix.empty()) line.facts.emplace_back("prefix", queues->which.prefix);

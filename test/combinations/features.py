@@ -231,7 +231,7 @@ FEATURES = [
     Feature('back_off', settings={'retry_delay': 1, 'retry_delay_max': 1}, shape=sometimes(0.1, is_faulty=True)),
     Feature('take_rate', settings={'rate': 400, 'rate_period': 2, 'rate_burst': 8}),
     Feature('outcomes', options={'settles': True}, shape=sometimes(0.1, is_faulty=True)),
-    Feature('group_rate', enable=limit_groups(group_rate=120, group_rate_period=2), shapes='group',
+    Feature('group_rate', enable=limit_groups(group_rate=120, group_rate_period=2, group_rate_burst=8), shapes='group',
             shape=sometimes(0.9, group=any_group)),
     Feature('group_holds', needs=('outcomes',), options={'postpones': True}, enable=limit_groups(release_holds_group=True),
             shapes='group', shape=sometimes(0.9, group=any_group)),

@@ -59,6 +59,7 @@ REQUESTS: list[tuple[Any, ...]] = [
     ('setting-without-effect', 'PATCH', 'tuned/~settings', {'rate_period': 60}),
     ('setting-without-effect', 'PATCH', 'tuned/~settings', {'keep_finished_bytes': 10**6}),
     ('setting-without-effect', 'PATCH', 'ungrouped/~settings', {'group_rate_period': 60}),
+    ('setting-without-effect', 'PATCH', 'ungrouped/~settings', {'group_rate_burst': 5}),
     ('setting-without-effect', 'PATCH', 'ungrouped/~settings', {'group_rate': 5}),
     ('setting-without-effect', 'PATCH', 'ungrouped/~settings', {'release_holds_group': True}),
     (None, 'PATCH', 'ungrouped/~settings', {'groups': 'fifo'}),

@@ -26,6 +26,10 @@ void hide_in(const queue_visibility& visible, std::optional<queue::job_status>& 
   if (job) hide_dead_letter_queue(visible.patterns, *job);
 }
 
+void hide_in(const queue_visibility& visible, queue::listed_ending& ending) {
+  hide_dead_letter_queue(visible.patterns, ending.job);
+}
+
 void hide_in(const queue_visibility& visible, queue::task_view& task) {
   if (task.to && !identity::matches(visible.patterns, *task.to)) task.to = std::string{hidden_queue};
 }
@@ -205,8 +209,13 @@ bool confine_to_patterns(const std::vector<std::string>& patterns, plan& planned
   return (!move->to || covers(*move->to)) && (!planned.redrive || covers(planned.redrive->filter.from));
 }
 
+bool reads_jobs(const operation& requested) {
+  return std::holds_alternative<queue::get_jobs>(requested.what) ||
+         std::holds_alternative<queue::list_endings>(requested.what);
+}
+
 bool reveals_bodies(const operation& what) {
-  if (std::holds_alternative<queue::get_jobs>(what.what)) return true;
+  if (reads_jobs(what)) return true;
   if (const auto* const list = std::get_if<queue::list_schedules>(&what.what)) return list->with_messages;
   const auto* const subscribe = std::get_if<queue::subscribe>(&what.what);
   return what.want_bodies || (subscribe != nullptr && subscribe->options && !subscribe->options->url.empty());

@@ -17,6 +17,8 @@ namespace burrow {
 /// Whether the operation returns bodies, results or progress, or sets the options of a subscription that sends them to
 /// a URL.
 [[nodiscard]] bool reveals_bodies(const operation& what);
+/// Results, progress and errors count as bodies.
+[[nodiscard]] bool reads_jobs(const operation& requested);
 /// Whether it is an insert that bypasses subscribers or chooses where a redrive leads. That needs the right to manage.
 [[nodiscard]] bool uses_import_options(const operation& requested);
 /// Bounds that a tenant has of its own take the place of the node's.

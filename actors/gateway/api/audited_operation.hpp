@@ -17,13 +17,13 @@ struct audited_operation {
 };
 
 /// Whether the operation empties or configures a queue, starts or cancels a task, or changes a subscription or a
-/// schedule, or runs retries or a schedule now.
+/// schedule, runs retries or a schedule now, or erases a finished job.
 [[nodiscard]] inline bool is_audited(const operation& what) {
   const auto& body = what.what;
   if (const auto* const take = std::get_if<queue::take>(&body))
     return take->action == queue::take_action::remove && what.in_steps && what.steps_limit == 0;
   if (const auto* const insert = std::get_if<queue::insert>(&body)) return insert->scheduled.has_value();
-  if (std::holds_alternative<queue::retry_jobs>(body)) return true;
+  if (std::holds_alternative<queue::retry_jobs>(body) || std::holds_alternative<queue::erase_job>(body)) return true;
   return std::holds_alternative<queue::purge>(body) || std::holds_alternative<queue::configure>(body) ||
          std::holds_alternative<queue::redrive>(body) || std::holds_alternative<queue::cancel_task>(body) ||
          std::holds_alternative<delete_queues>(body) || std::holds_alternative<delete_tenants>(body) ||

@@ -10,13 +10,19 @@ std::string_view stored_json_or_null(std::string_view text) { return text.empty(
 } // namespace
 
 void write_job(json_writer& json, std::string_view id, const queue::job_status& job, bool with_result) {
-  json.begin_object();
+  write_job_members(json.begin_object(), id, job, with_result);
+  json.end_object();
+}
+
+void write_job_members(json_writer& json, std::string_view id, const queue::job_status& job, bool with_result) {
   json.member("id", id);
   json.member("state", queue::name_of(job.state));
   json.member("attempts", job.attempts);
   json.member("created", job.created);
   json.member("ended", job.ended);
   if (job.state == queue::job_state::delayed && job.due != no_instant) json.member("due", job.due);
+  if (job.state == queue::job_state::claimed && job.first_claimed != no_instant)
+    json.member("first_claimed", job.first_claimed);
   if (job.state == queue::job_state::dead)
     json.begin_object("dead_letter").member("queue", job.dead_queue).member("reason", job.dead_reason).end_object();
   json.key("progress").raw(stored_json_or_null(job.progress));
@@ -24,7 +30,6 @@ void write_job(json_writer& json, std::string_view id, const queue::job_status& 
   if (job.result_omitted != queue::result_omission::none)
     json.member("result_omitted", queue::name_of(job.result_omitted));
   if (with_result) json.key("result").raw(stored_json_or_null(job.result));
-  json.end_object();
 }
 
 void write_job_error(json_writer& json, const std::optional<queue::job_error>& failure) {
@@ -39,7 +44,7 @@ std::string unknown_job_detail(const queue::jobs_answer& found) {
     return "The queue holds no job with this id. It does not remember jobs that have ended, because keep_finished is "
            "off or the queue does not exist.";
   return "The queue holds no job with this id, and no job with this id has ended since " +
-         format_time(found.kept_since) + ". Earlier endings and purged jobs are not kept.";
+         format_time(found.kept_since) + ". Earlier endings, and purged or erased jobs, are not kept.";
 }
 
 } // namespace burrow

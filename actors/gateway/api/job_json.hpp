@@ -7,6 +7,8 @@
 namespace burrow {
 
 void write_job(json_writer& json, std::string_view id, const queue::job_status& job, bool with_result);
+/// The same inside an open object.
+void write_job_members(json_writer& json, std::string_view id, const queue::job_status& job, bool with_result);
 void write_job_error(json_writer& json, const std::optional<queue::job_error>& failure);
 /// Says why a lookup may not have found a job.
 [[nodiscard]] std::string unknown_job_detail(const queue::jobs_answer& found);

@@ -31,6 +31,7 @@ constexpr std::array problem_table = {
     problem_facts{404, "subscription-not-found", "No such subscription", false},
     problem_facts{404, "schedule-not-found", "No such schedule", false},
     problem_facts{404, "job-not-found", "No such job", false},
+    problem_facts{409, "job-not-finished", "Job has not finished", false},
     problem_facts{405, "method-not-allowed", "Method not allowed", false},
     problem_facts{406, "not-acceptable", "No acceptable media type", false},
     problem_facts{415, "unsupported-media-type", "Unsupported Content-Type", false},

@@ -34,6 +34,7 @@ enum class problem_type : std::uint8_t {
   subscription_not_found,
   schedule_not_found,
   job_not_found,
+  job_not_finished,
   method_not_allowed,
   not_acceptable,
   unsupported_media_type,

@@ -6,6 +6,7 @@
 #include "cluster/base/assert.hpp"
 #include "cluster/base/bytes.hpp"
 #include "cluster/queue/types/command.hpp"
+#include "cluster/queue/types/jobs/ending_list.hpp"
 
 #include <openssl/crypto.h>
 
@@ -213,6 +214,22 @@ std::optional<claim_ref> sealer::open_claim(const queue_ref& queue, std::string_
 
 std::optional<std::string> sealer::open_name(std::string_view tenant, std::string_view text) const {
   return opened(kind::of_name, tenant, {}, text);
+}
+
+std::string sealer::seal_ending(const queue_ref& queue, const queue::ending_position& position) const {
+  std::string payload;
+  byte_writer out{payload};
+  out.u64(static_cast<std::uint64_t>(position.ended.ms));
+  out.u32(position.bytes);
+  out.raw(position.id);
+  return sealed(kind::of_ending, queue.tenant, queue.queue, payload);
+}
+
+std::optional<queue::ending_position> sealer::open_ending(const queue_ref& queue, std::string_view text) const {
+  const auto payload = opened(kind::of_ending, queue.tenant, queue.queue, text);
+  if (!payload) return std::nullopt;
+  byte_reader in{*payload};
+  return queue::ending_position{{static_cast<std::int64_t>(in.u64())}, in.u32(), std::string(in.rest())};
 }
 
 std::string sealer::sign(std::string_view tenant, std::string_view text) const {

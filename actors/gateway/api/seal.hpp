@@ -18,7 +18,8 @@ namespace burrow {
 
 namespace queue {
 struct condition;
-}
+struct ending_position;
+} // namespace queue
 
 /// Seals receipts and cursors (native.md section 7.7). The last one seals; all of them open.
 struct seal_key {
@@ -66,6 +67,7 @@ class sealer {
 
   [[nodiscard]] std::string seal(const queue_ref& queue, const receipt& what) const;
   [[nodiscard]] std::string seal(const queue_ref& queue, const place_cursor& what) const;
+  [[nodiscard]] std::string seal_ending(const queue_ref& queue, const queue::ending_position& position) const;
   [[nodiscard]] std::string seal_claim(const queue_ref& queue, const claim_ref& what) const;
   /// A cursor of a list of queues (`tenant` set) or of tenants (empty): the last name shown.
   [[nodiscard]] std::string seal_name(std::string_view tenant, std::string_view last) const;
@@ -73,6 +75,7 @@ class sealer {
   /// Nothing if it was changed, is another queue's, or its key is gone.
   [[nodiscard]] std::optional<receipt> open_receipt(const queue_ref& queue, std::string_view text) const;
   [[nodiscard]] std::optional<place_cursor> open_cursor(const queue_ref& queue, std::string_view text) const;
+  [[nodiscard]] std::optional<queue::ending_position> open_ending(const queue_ref& queue, std::string_view text) const;
   [[nodiscard]] std::optional<claim_ref> open_claim(const queue_ref& queue, std::string_view text) const;
   [[nodiscard]] std::optional<std::string> open_name(std::string_view tenant, std::string_view text) const;
 
@@ -83,7 +86,14 @@ class sealer {
 
  private:
   struct keys;
-  enum class kind : std::uint8_t { of_receipt = 1, of_place = 2, of_name = 3, of_signature = 4, of_claim = 5 };
+  enum class kind : std::uint8_t {
+    of_receipt = 1,
+    of_place = 2,
+    of_name = 3,
+    of_signature = 4,
+    of_claim = 5,
+    of_ending = 6
+  };
   [[nodiscard]] static std::string_view prefix_of(kind what);
   [[nodiscard]] std::string sealed(kind what, std::string_view tenant, std::string_view queue,
                                    std::string_view payload) const;

@@ -1,5 +1,6 @@
 #include "actors/gateway/native/batch_json.hpp"
 
+#include "actors/gateway/api/setting_advice.hpp"
 #include "actors/text/base64.hpp"
 #include "actors/text/json_scan.hpp"
 #include "actors/text/timestamp.hpp"
@@ -227,7 +228,7 @@ void trace_of(const raw_message& raw, queue::message_attributes& out) {
 std::optional<problem_type> interpret(const raw_message& raw, batch_message& out) {
   const auto wrong = [&](std::string why) { return out.why = std::move(why), problem_type::invalid_parameter; };
   const auto seconds = [](std::int64_t most) {
-    return " must be a whole number of seconds from 0 to " + std::to_string(most) + ".";
+    return " must be " + allowed_seconds(0, static_cast<std::uint64_t>(most)) + ".";
   };
   if (!string_of(raw.id, out.id)) return wrong("Field id must be a string.");
   if (!raw.id.empty()) out.why = name_problem(out.id);

@@ -86,6 +86,9 @@ constexpr native_answer of_job[] = {
     {200, "The state of the job", media::json, "Job", out_no_store | out_keep_finished}};
 constexpr native_answer of_jobs[] = {
     {200, "One entry per id, in request order", media::json, "Jobs", out_no_store | out_keep_finished}};
+constexpr native_answer of_job_erased[] = {{204, "The job is erased", media::none, {}, out_durability}};
+constexpr native_answer of_finished[] = {{200, "A page, newest first; it may be empty before the end", media::json,
+                                          "FinishedJobs", out_no_store | out_keep_finished | out_link}};
 constexpr native_answer of_stats[] = {{200, "Counts, ages and rates", media::json, "Stats"}};
 constexpr native_answer of_limits[] = {
     {200, "Each limit in effect and its current usage", media::json, "Limits", out_no_store}};
@@ -128,6 +131,8 @@ constexpr native_answer of_schedule_gone[] = {{204, "Deleted", media::none, {}, 
 constexpr native_answer of_schedule_run[] = {{201, "The message was sent", media::json, "Inserted", out_durability}};
 constexpr native_answer of_retry_jobs[] = {
     {202, "The messages are being made visible", media::none, {}, out_durability}};
+constexpr native_answer of_retry_group[] = {
+    {202, "The hold has ended, and the jobs are being made visible", media::json, "GroupRetry", out_durability}};
 constexpr native_answer of_openapi[] = {{200, "This document", media::json, "Document", out_etag}, not_modified};
 constexpr native_answer of_problem[] = {
     {200, "The meaning of the problem and what to do about it", media::html, "ProblemPage"}};
@@ -180,6 +185,8 @@ constexpr problem_type for_receipts[] = {invalid_name, invalid_parameter, invali
 constexpr problem_type for_ack[] = {invalid_name, invalid_parameter, invalid_cursor, invalid_json, batch_too_large};
 constexpr problem_type for_job[] = {invalid_name, invalid_parameter, job_not_found, too_many_waiters};
 constexpr problem_type for_jobs[] = {invalid_name, invalid_parameter, batch_too_large};
+constexpr problem_type for_job_erase[] = {invalid_name, invalid_parameter, job_not_found, job_not_finished};
+constexpr problem_type for_finished[] = {invalid_name, invalid_parameter, invalid_cursor};
 constexpr problem_type for_queue[] = {invalid_name, invalid_parameter};
 constexpr problem_type for_limits[] = {invalid_name, invalid_parameter};
 constexpr problem_type for_settings_read[] = {invalid_name, invalid_parameter, etag_mismatch};
@@ -283,11 +290,16 @@ constexpr native_method at_extend[] = {
      "Set hide of up to 100 messages by receipt; 0 releases them",
      0, in_prefer, media::json, "Extend", of_receipts, for_receipts}};
 constexpr native_method at_jobs[] = {
-    {get, native::show_jobs, right::read, "getJobs", "Get the states of up to 100 jobs, without their results",
-     with_id, in_prefer, media::none, {}, of_jobs, for_jobs}};
+    {get, native::show_jobs, right::read, "getJobs", "Get the states of up to 100 jobs; detail=full adds their results",
+     with_id | with_detail, in_prefer, media::none, {}, of_jobs, for_jobs}};
 constexpr native_method at_job[] = {
     {get, native::show_job, right::read, "getJob", "Get a job's state, progress and result; `wait` waits for its end",
-     with_wait, in_prefer, media::none, {}, of_job, for_job, out_keep_finished}};
+     with_wait, in_prefer, media::none, {}, of_job, for_job, out_keep_finished},
+    {delete_, native::erase_finished_job, right::manage, "eraseJob", "Erase the state and result of a finished job",
+     0, in_prefer, media::none, {}, of_job_erased, for_job_erase}};
+constexpr native_method at_finished[] = {
+    {get, native::list_finished_jobs, right::read, "listFinishedJobs", "List up to 100 finished jobs, with results",
+     with_state | with_limit | with_cursor, in_prefer, media::none, {}, of_finished, for_finished}};
 constexpr native_method at_stats[] = {
     {get, native::show_stats, right::read, "queueStats", "Get a queue's depth, ages and rates",
      0, in_prefer, media::none, {}, of_stats, for_queue}};
@@ -370,6 +382,10 @@ constexpr native_method at_retry_jobs[] = {
     {post, native::retry_messages, right::manage, "retryMessages",
      "Make the messages that wait for a retry visible now",
      0, in_prefer, media::none, {}, of_retry_jobs, for_queue}};
+constexpr native_method at_retry_group[] = {
+    {post, native::retry_group, right::manage, "retryGroup",
+     "End a group's hold, and the delays of its jobs after a failure or release",
+     with_group, in_prefer, media::none, {}, of_retry_group, for_queue}};
 constexpr native_method at_openapi[] = {
     {get, native::show_openapi, right::open, "openapi", "Get the OpenAPI document of this listener",
      0, in_prefer | in_if_match | in_if_none_match, media::none, {}, of_openapi, for_openapi}};
@@ -408,8 +424,10 @@ constexpr native_route routes[] = {
     {place_kind::extend, "/v1.0/{account}/{queue}/~extend", "extend", at_extend},
     {place_kind::settle, "/v1.0/{account}/{queue}/~settle", "settle", at_settle},
     {place_kind::retry_jobs, "/v1.0/{account}/{queue}/~retry", "retry", at_retry_jobs},
+    {place_kind::retry_group, "/v1.0/{account}/{queue}/~retry-group", "retry", at_retry_group},
     {place_kind::jobs, "/v1.0/{account}/{queue}/~jobs", "jobs", at_jobs},
     {place_kind::job, "/v1.0/{account}/{queue}/~jobs/{message}", "jobs", at_job},
+    {place_kind::finished, "/v1.0/{account}/{queue}/~finished", "jobs", at_finished},
     {place_kind::stats, "/v1.0/{account}/{queue}/~stats", "stats", at_stats},
     {place_kind::settings, "/v1.0/{account}/{queue}/~settings", "settings", at_settings},
     {place_kind::redrive, "/v1.0/{account}/{queue}/~redrive", "redrive", at_redrive},

@@ -1,6 +1,7 @@
 #include "actors/gateway/native/parameters.hpp"
 
 #include "actors/common/http_limits.hpp"
+#include "actors/gateway/api/setting_advice.hpp"
 #include "actors/text/json_scan.hpp"
 #include "actors/text/json_write.hpp"
 #include "actors/text/timestamp.hpp"
@@ -47,9 +48,11 @@ constexpr std::array known_names = {
     name_bit{"name", with_name},
     name_bit{"role", with_role},
     name_bit{"id", with_id},
+    name_bit{"state", with_state},
+    name_bit{"group", with_group},
 };
-/// No client shares a query between ~resolve or ~jobs and other requests, so there these names are mistakes.
-constexpr std::uint32_t unshared_names = with_name | with_role | with_id;
+/// No client shares a query between the routes that have these names and other requests, so there they are mistakes.
+constexpr std::uint32_t unshared_names = with_name | with_role | with_id | with_state | with_group;
 constexpr std::uint32_t repeatable_names = with_match_meta | with_id;
 
 /// Its place in `known_names`; their size: there is none.
@@ -137,6 +140,8 @@ bool set(std::uint32_t bit, std::string& value, std::uint32_t known, parameters&
   case with_id: out.ids.push_back(std::move(value)); return true;
   case with_name: out.name = std::move(value); return true;
   case with_role: out.role = std::move(value); return true;
+  case with_state: out.state = std::move(value); return true;
+  case with_group: out.group = std::move(value); return true;
   case with_prefix: out.prefix = std::move(value); return true;
   case with_include_empty: return set_bool(value, out.include_empty);
   case with_take: return set_bool(value, out.take);
@@ -152,7 +157,7 @@ bool set(std::uint32_t bit, std::string& value, std::uint32_t known, parameters&
 /// What the value may be, for who has sent another.
 std::string allowed(std::uint32_t bit, std::uint32_t known) {
   const auto seconds = [](std::int64_t most) {
-    return "must be a whole number of seconds from 0 to " + std::to_string(most) + ".";
+    return "must be " + allowed_seconds(0, static_cast<std::uint64_t>(most)) + ".";
   };
   switch (bit) {
   case with_ttl: return seconds(limits::ttl_s_max);

@@ -50,13 +50,15 @@ enum parameter_name : std::uint32_t {
   with_name = 1U << 27U,
   with_role = 1U << 28U,
   with_id = 1U << 29U,
+  with_state = 1U << 30U,
+  with_group = 1U << 31U,
 };
 
 struct parameters {
   std::optional<std::int64_t> ttl, hide; ///< seconds
   std::optional<instant> at;
   std::optional<std::uint64_t> limit;
-  std::optional<std::string> marker, cursor, receipt, role;
+  std::optional<std::string> marker, cursor, receipt, role, state, group;
   std::string prefix, name;
   bool match_hidden = false;
   std::optional<detail_level> detail;

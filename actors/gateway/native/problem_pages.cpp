@@ -53,10 +53,12 @@ constexpr std::array pages = {
                  "with it.",
                  "List the queue's subscriptions."},
     problem_page{"The queue has no schedule with this name.", "List the queue's schedules."},
-    problem_page{
-        "The queue has no job with this id, and keeps no ending of one. It was never sent, was purged, or has ended "
-        "without keep_finished or before kept_since.",
-        "Check the id. To look up jobs that have ended, set or raise keep_finished."},
+    problem_page{"The queue has no job with this id, and keeps no ending of one. It was never sent, was purged or "
+                 "erased, or has "
+                 "ended without keep_finished or before kept_since.",
+                 "Check the id. To look up jobs that have ended, set or raise keep_finished."},
+    problem_page{"Only a finished job can be erased, and this one is still in the queue.",
+                 "Wait for its end, or delete its message. Then erase it."},
     problem_page{"The path does not support this method.", "Use one of the methods in the Allow header."},
     problem_page{"The Accept header allows none of the available media types.",
                  "Accept a different media type, or */*."},

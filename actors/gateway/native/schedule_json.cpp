@@ -2,6 +2,7 @@
 
 #include "actors/common/time_zones.hpp"
 #include "actors/gateway/api/schedule_table.hpp"
+#include "actors/gateway/api/setting_advice.hpp"
 #include "actors/gateway/native/batch_json.hpp"
 #include "actors/text/json_members.hpp"
 #include "actors/text/json_write.hpp"
@@ -125,8 +126,8 @@ std::optional<problem> read_schedule_timing(const schedule_fields& fields, insta
   if (fields.contains("time_zone")) return invalid_schedule("time_zone", "`time_zone` can be used only with `cron`.");
   const auto seconds = json_natural(schedule_field(fields, "every")).value_or(0);
   if (seconds < queue::schedule_every_s_min || seconds > queue::schedule_every_s_max)
-    return invalid_schedule("every", "`every` must be a whole number of seconds from 10 to " +
-                                         std::to_string(queue::schedule_every_s_max) + ".");
+    return invalid_schedule(
+        "every", "`every` must be " + allowed_seconds(queue::schedule_every_s_min, queue::schedule_every_s_max) + ".");
   command.timing.every_s = static_cast<std::uint32_t>(seconds);
   return std::nullopt;
 }

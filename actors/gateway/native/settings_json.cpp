@@ -2,10 +2,10 @@
 
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/api/references.hpp"
+#include "actors/gateway/api/setting_advice.hpp"
 #include "actors/text/hex.hpp"
 #include "actors/text/json_members.hpp"
 #include "cluster/base/bytes.hpp"
-#include "cluster/base/nearest.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 
 namespace burrow {
@@ -32,15 +32,6 @@ constexpr std::string_view label_wanted =
 static_assert(limits::dead_letter_claims_max == 1000 && limits::labels_max == 32);
 static_assert(limits::label_name_bytes_max == 64 && limits::label_bytes_max == 255);
 
-/// The error for an unknown name, with the closest known one.
-std::string no_such(std::string_view name) {
-  std::vector<std::string> all;
-  for (const auto& row : queue::setting_rows)
-    if (!row.is_nested()) all.emplace_back(row.name);
-  const auto near = nearest(name, all);
-  return near ? "There is no such setting; did you mean " + *near + "?" : "There is no such setting.";
-}
-
 /// Nothing if the JSON value is not allowed for this row.
 std::optional<std::uint64_t> parse_scalar(const setting_row& row, std::string_view value) {
   if (row.type == setting_type::boolean) {
@@ -63,8 +54,8 @@ std::optional<std::uint64_t> parse_scalar(const setting_row& row, std::string_vi
 std::string scalar_wanted(const setting_row& row) {
   if (row.type == setting_type::boolean) return "Must be true or false.";
   const auto allowed = row.values();
-  if (row.type != setting_type::choice)
-    return "Must be an integer from " + std::to_string(allowed.low) + " to " + std::to_string(allowed.high) + ".";
+  if (row.type == setting_type::seconds) return "Must be " + allowed_seconds(allowed.low, allowed.high) + ".";
+  if (row.type != setting_type::choice) return "Must be " + allowed_count(row.name, allowed.low, allowed.high) + ".";
   std::string text = "Must be one of ";
   for (std::uint64_t i = 0; i <= allowed.high; ++i) text.append(i == 0 ? "" : ", ").append(row.choices[i]);
   return text + ".";
@@ -86,7 +77,7 @@ class reader {
     if (name == "dialect_data" && !patch_) return dialect_data = value, true;
     for (const auto& row : queue::setting_rows)
       if (row.name == name && !row.is_nested()) return read_row(row, value);
-    if (errors_.size() < faults_max) fault(pointer(name), no_such(name));
+    unknown(name);
     return true;
   }
 
@@ -139,7 +130,8 @@ class reader {
                               scalar(row, at + pointer(name), one);
                             return true;
                           }
-                          return fault(at + pointer(name), "There is no such setting."), true;
+                          unknown(name, parent.name);
+                          return true;
                         });
     if (!shaped) fault(at, "Must be null or an object with the boolean fields " + names + ".");
     return true;
@@ -160,7 +152,7 @@ class reader {
                           else if (name == "max_claims")
                             given |= rule_max_claims, rule_claims(*rule, one);
                           else if (name != "expired")
-                            fault("/dead_letter" + pointer(name), "There is no such setting.");
+                            unknown(name, "dead_letter");
                           else if (one == "true" || one == "false" || one == "null")
                             given |= rule_expired, rule->expired = one == "true";
                           else
@@ -234,6 +226,10 @@ class reader {
         text += c;
     }
     return utf8_is_valid(text) ? text : "/?";
+  }
+  void unknown(std::string_view name, std::string_view parent = {}) {
+    if (errors_.size() == faults_max) return; // the advice is costly
+    fault((parent.empty() ? "" : pointer(parent)) + pointer(name), unknown_setting_text(name, parent));
   }
   void fault(std::string_view at, std::string_view why) {
     if (errors_.size() < faults_max) errors_.push_back({std::string{at}, std::string{why}});

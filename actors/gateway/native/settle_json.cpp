@@ -1,5 +1,6 @@
 #include "actors/gateway/native/settle_json.hpp"
 
+#include "actors/gateway/api/setting_advice.hpp"
 #include "actors/gateway/native/job_values.hpp"
 #include "actors/text/json_members.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
@@ -143,7 +144,7 @@ std::string outcome_fields::read_into(queue::settle_target& target) const {
       return "Field after applies only to the outcomes retry and release.";
     const auto seconds = json_natural(after);
     if (!seconds || *seconds > limits::hide_s_max)
-      return "Field after must be a whole number of seconds from 0 to " + std::to_string(limits::hide_s_max) + ".";
+      return "Field after must be " + allowed_seconds(0, limits::hide_s_max) + ".";
     target.after = std::chrono::seconds(*seconds);
   }
   if (error.empty()) return {};

@@ -3,6 +3,7 @@
 #include "actors/gateway/api/names.hpp"
 #include "actors/filters/policy_text.hpp"
 #include "actors/gateway/api/references.hpp"
+#include "actors/gateway/api/setting_advice.hpp"
 #include "actors/gateway/api/written_arns.hpp"
 #include "actors/text/json_members.hpp"
 #include "actors/text/json_write.hpp"
@@ -57,6 +58,7 @@ field_problem read_headers_field(std::string_view json, subscription_fields& out
 
 struct number_range {
   std::uint64_t min = 0, max = 0, standard = 0;
+  bool is_duration = false;
 };
 
 template <class Number>
@@ -65,7 +67,8 @@ field_problem read_number_field(std::string_view field, std::string_view json, n
   // A negative result becomes larger than any maximum.
   const auto number = json == "null" ? range.standard : static_cast<std::uint64_t>(json_natural(json).value_or(-1));
   if (number < range.min || number > range.max)
-    return field_must_be(field, "an integer from " + std::to_string(range.min) + " to " + std::to_string(range.max));
+    return field_must_be(field, range.is_duration ? allowed_seconds(range.min, range.max)
+                                                  : allowed_count(field, range.min, range.max));
   out = static_cast<Number>(number);
   return std::nullopt;
 }
@@ -78,7 +81,7 @@ field_problem read_flag_field(std::string_view field, std::string_view json, std
 
 field_problem read_control_field(const subscription_row& row, std::string_view json, subscription_fields& out) {
   const std::string_view name = row.name;
-  const number_range range{row.min, row.max, row.default_value()};
+  const number_range range{row.min, row.max, row.default_value(), row.type == queue::setting_type::seconds};
   if (name == "rate") return read_number_field(name, json, range, out.rate);
   if (name == "rate_period") return read_number_field(name, json, range, out.rate_period_s);
   std::optional<bool> flag;
@@ -91,8 +94,7 @@ field_problem read_control_field(const subscription_row& row, std::string_view j
 
 field_problem read_ttl_field(std::string_view json, subscription_fields& out) {
   const std::int64_t seconds = json == "null" ? 0 : json_natural(json).value_or(-1);
-  if (seconds < 0 || seconds > limits::ttl_s_max)
-    return field_must_be("ttl", "an integer from 0 to " + std::to_string(limits::ttl_s_max));
+  if (seconds < 0 || seconds > limits::ttl_s_max) return field_must_be("ttl", allowed_seconds(0, limits::ttl_s_max));
   out.ttl = std::chrono::seconds{seconds};
   return std::nullopt;
 }

@@ -12,7 +12,8 @@ queue::action read_action(reader& r, const proto::command& in) {
   case proto::command::kChange: return read(r, in.change());
   case proto::command::kRemove: return read(in.remove());
   case proto::command::kSettle: return read(r, in.settle());
-  case proto::command::kRetryJobs: return queue::retry_jobs{};
+  case proto::command::kRetryJobs: return queue::retry_jobs{in.retry_jobs().group()};
+  case proto::command::kEraseJob: return queue::erase_job{in.erase_job().id()};
   case proto::command::kRenew: return read(r, in.renew());
   case proto::command::kPurge: return read(in.purge());
   case proto::command::kUnclaim: return read(in.unclaim());
@@ -40,6 +41,7 @@ decltype(queue::query::what) read_query_body(reader& r, const proto::query& in) 
   case proto::query::kListMessages: return read(r, in.list_messages());
   case proto::query::kGetMessage: return read(r, in.get_message());
   case proto::query::kGetJobs: return read(r, in.get_jobs());
+  case proto::query::kListEndings: return read(r, in.list_endings());
   case proto::query::kGetClaim: return read(in.get_claim());
   case proto::query::kQueueStats: return queue::queue_stats{};
   case proto::query::kLook: return read(r, in.look());
@@ -153,6 +155,7 @@ queue::answer read(reader& r, const proto::answer& in) {
   case proto::answer::kMessages: return read(r, in.messages());
   case proto::answer::kMessage: return read(r, in.message());
   case proto::answer::kJobs: return read(r, in.jobs());
+  case proto::answer::kEndings: return read(r, in.endings());
   case proto::answer::kStats: return read(r, in.stats());
   case proto::answer::kLook: return read(in.look());
   case proto::answer::kQueues: return read(r, in.queues());

@@ -31,7 +31,7 @@ queue::redirected_move read(reader& r, const proto::redirected_move& in) {
 }
 
 void write(proto::moved_message& out, const queue::moved_message& in) {
-  const auto& [number, to, item, ttl, keeps_ttl_start, needs_queue, delayed_until, is_copy, route] = in;
+  const auto& [number, to, item, ttl, keeps_ttl_start, needs_queue, delayed_until, is_copy, route, naming] = in;
   write(*out.mutable_number(), number);
   out.set_tenant(to.tenant);
   out.set_queue(to.queue);
@@ -65,6 +65,7 @@ void write(proto::moved_message& out, const queue::moved_message& in) {
   out.set_delayed_until_ms(delayed_until.ms);
   out.set_due_date_ms(due_date.ms);
   out.set_is_copy(is_copy);
+  out.set_naming(static_cast<std::uint32_t>(naming));
   if (last_error) write(*out.mutable_last_error(), *last_error);
   if (route.revision != 0) write_route(*out.mutable_route(), route);
 }
@@ -97,6 +98,7 @@ queue::moved_message read(reader& r, const proto::moved_message& in) {
   out.delayed_until = {in.delayed_until_ms()};
   m.due_date = {in.due_date_ms()};
   out.is_copy = in.is_copy();
+  out.naming = r.one_of(in.naming(), queue::dead_letter_name::lost);
   if (in.has_last_error()) m.last_error = read(in.last_error());
   if (in.has_route()) out.route = read_route(r, in.route());
   out.needs_queue = in.needs_queue();

@@ -43,6 +43,11 @@ void write(proto::query& out, const queue::get_jobs& in);
 [[nodiscard]] queue::get_jobs read(reader& r, const proto::get_jobs& in);
 void write(proto::answer& out, const queue::jobs_answer& in);
 [[nodiscard]] queue::jobs_answer read(reader& r, const proto::jobs_answer& in);
+void write(proto::query& out, const queue::list_endings& in);
+[[nodiscard]] queue::list_endings read(reader& r, const proto::list_endings& in);
+void write(proto::answer& out, const queue::endings_answer& in);
+[[nodiscard]] queue::endings_answer read(reader& r, const proto::endings_answer& in);
+void write(proto::command& out, const queue::erase_job& in);
 
 // inserts.cpp
 void write(proto::defaults& out, const queue::defaults& in);
@@ -79,7 +84,7 @@ void write(proto::reply& out, const queue::targets_reply& in);
 void write(proto::command& out, const queue::unclaim& in);
 void write(proto::unclaim& out, const queue::unclaim& in);
 [[nodiscard]] queue::unclaim read(const proto::unclaim& in);
-void write(proto::command& out, const queue::retry_jobs&);
+void write(proto::command& out, const queue::retry_jobs& in);
 
 // settings.cpp
 void write(proto::command& out, const queue::configure& in);

@@ -105,7 +105,7 @@ queue::queue_summary read(reader& r, const proto::queue_summary& in) {
 }
 
 void write(proto::group_waits& out, const queue::group_waits& in) {
-  const auto& [held, limited, backlog_since] = in;
+  const auto& [held, limited, backlog_since, first_holds] = in;
   const auto& [held_count, held_until] = held;
   const auto& [limited_count, limited_until] = limited;
   out.set_held(held_count);
@@ -113,11 +113,18 @@ void write(proto::group_waits& out, const queue::group_waits& in) {
   out.set_limited(limited_count);
   out.set_first_limited_until_ms(limited_until.ms);
   if (backlog_since) out.set_backlog_since_ms(backlog_since->ms);
+  for (const auto& [until, group] : first_holds) {
+    auto& added = *out.add_first_holds();
+    added.set_until_ms(until.ms);
+    added.set_group(group);
+  }
 }
 
-queue::group_waits read(reader&, const proto::group_waits& in) {
+queue::group_waits read(reader& r, const proto::group_waits& in) {
   queue::group_waits out{{in.held(), {in.first_held_until_ms()}}, {in.limited(), {in.first_limited_until_ms()}}};
   if (in.has_backlog_since_ms()) out.backlog_since = instant{in.backlog_since_ms()};
+  bounded(r, in.first_holds_size(), queue::named_holds_max);
+  for (const auto& hold : in.first_holds()) out.first_holds.push_back({{hold.until_ms()}, read_name(r, hold.group())});
   return out;
 }
 
@@ -246,8 +253,8 @@ void write(proto::query& out, const queue::tenant_total& in) {
 queue::tenant_total read(reader& r, const proto::tenant_total& in) { return {read_name(r, in.tenant())}; }
 
 void write(proto::answer& out, const queue::tenants_answer& in) {
-  const auto& [items, more, wide, failing_queues] = in;
-  stays_local(failing_queues);
+  const auto& [items, more, wide, failing_queues, active_queues] = in;
+  stays_local(failing_queues, active_queues);
   auto& encoded = *out.mutable_tenants();
   for (const auto& one : items) {
     const auto& [name, queues, messages, bytes, subscriptions, schedules] = one;

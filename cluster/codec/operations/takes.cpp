@@ -292,9 +292,9 @@ queue::unclaim read(const proto::unclaim& in) {
   return out;
 }
 
-void write(proto::command& out, const queue::retry_jobs&) {
-  static_assert(std::is_empty_v<queue::retry_jobs>);
-  out.mutable_retry_jobs();
+void write(proto::command& out, const queue::retry_jobs& in) {
+  const auto& [group] = in;
+  out.mutable_retry_jobs()->set_group(group);
 }
 
 } // namespace burrow::codec

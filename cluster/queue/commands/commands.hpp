@@ -13,6 +13,7 @@ namespace burrow::queue {
 [[nodiscard]] targets_reply run(work& txn, queue_state& queue, const settle& command);
 [[nodiscard]] targets_reply run(work& w, queue_state& q, const renew& what);
 [[nodiscard]] done_reply run(work& txn, queue_state& queue, const retry_jobs& command);
+[[nodiscard]] done_reply run(work& txn, queue_state& queue, const erase_job& command);
 [[nodiscard]] purge_reply run(work& w, queue_state& q, const purge& what);
 [[nodiscard]] done_reply run(work& w, queue_state& q, const unclaim& what);
 [[nodiscard]] settings_reply run(work& w, queue_state& q, const configure& what);

@@ -39,8 +39,8 @@ struct key_collector {
   void operator()(const take& request) const { add_queue(!request.idempotency_key.empty() || request.named); }
   void operator()(const redrive& request) const { add_queue(!request.idempotency_key.empty()); }
   void operator()(const renew&) const { add_queue(true); }
-  void operator()(
-      const one_of<change, remove, settle, purge, retry_jobs, subscribe, cancel_task, redrive_step> auto&) const {
+  void operator()(const one_of<change, remove, settle, purge, retry_jobs, erase_job, subscribe, cancel_task,
+                               redrive_step> auto&) const {
     add_queue(false);
   }
   void operator()(const change_schedule& command) const {
@@ -106,8 +106,8 @@ class prefetcher {
     load_messages(queue, places);
   }
   void add(const queue_ref& ref, const unclaim& request) { load_messages(txn_.open(ref), request.places); }
-  void add(const queue_ref& ref, const one_of<renew, purge, retry_jobs, configure, subscribe, change_schedule, redrive,
-                                              cancel_task, redrive_step> auto&) {
+  void add(const queue_ref& ref, const one_of<renew, purge, retry_jobs, erase_job, configure, subscribe,
+                                              change_schedule, redrive, cancel_task, redrive_step> auto&) {
     static_cast<void>(txn_.open(ref));
   }
   void add(const queue_ref&, const arrive& batch) {

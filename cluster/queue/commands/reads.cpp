@@ -2,6 +2,7 @@
 // would, by the same code, and changes nothing.
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/commands/commands.hpp"
+#include "cluster/queue/commands/ending_list.hpp"
 #include "cluster/queue/commands/job_lookup.hpp"
 #include "cluster/queue/commands/moves/tasks.hpp"
 #include "cluster/queue/commands/partitions/layout_changes.hpp"
@@ -148,6 +149,9 @@ answer read_queue(work& w, queue_state& q, const get_message& what) {
 answer read_queue(work& w, queue_state& q, const get_claim& what) { return read_named_claim(w, q, what.claim); }
 
 answer read_queue(work& txn, queue_state& queue, const get_jobs& request) { return read_jobs(txn, queue, request); }
+answer read_queue(work& txn, queue_state& queue, const list_endings& request) {
+  return read_endings(txn, queue, request);
+}
 
 queue_summary summary_of(const queue_state& q, instant now) {
   queue_summary s;
@@ -436,12 +440,13 @@ concept shard_query = requires(work& txn, const Query& request) {
 };
 
 /// Whether the query first processes the queue's due deadlines. A `look` must be cheap, and says "maybe" instead.
-constexpr bool needs_deadlines(
-    const one_of<list_messages, get_message, get_jobs, get_claim, queue_stats, look_ahead, names_taken> auto&) {
+/// A lookup decides by the queue's settings (job_lookup.hpp).
+constexpr bool
+needs_deadlines(const one_of<list_messages, get_message, get_claim, queue_stats, look_ahead, names_taken> auto&) {
   return true;
 }
-constexpr bool
-needs_deadlines(const one_of<look, get_settings, list_tasks, get_task, list_subscriptions, list_schedules> auto&) {
+constexpr bool needs_deadlines(const one_of<look, get_settings, list_tasks, get_task, list_subscriptions,
+                                            list_schedules, get_jobs, list_endings> auto&) {
   return false;
 }
 

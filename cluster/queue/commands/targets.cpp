@@ -144,7 +144,11 @@ targets_reply run(work& txn, queue_state& queue, const settle& command) {
   });
 }
 
-done_reply run(work& txn, queue_state& queue, const retry_jobs&) {
+done_reply run(work& txn, queue_state& queue, const retry_jobs& command) {
+  if (!command.group.empty()) {
+    if (!retry_group(txn, queue, command.group)) return {.problem = errc::busy, .changed = false, .value = {}};
+    return {.problem = errc::ok, .changed = end_group_hold(txn, queue, command.group), .value = {}};
+  }
   const delivery_health health = queue.record.fanout.health;
   if (queue.exists()) retry_backlog(txn, queue);
   end_group_holds(txn, queue);

@@ -153,6 +153,15 @@ waiting_groups groups_waiting_for(work& txn, const queue_record& record, timer_k
   return {index.count, first.empty() ? no_instant : index.due_of(first.front().time, txn.now())};
 }
 
+std::vector<group_hold> first_holds_of(work& txn, const queue_record& record) {
+  const timer_index& index = record.group_timers.of(timer_kind::hold);
+  std::vector<group_hold> holds;
+  if (index.count == 0) return holds;
+  for (auto& timer : first_timers(txn, record, timer_kind::hold, named_holds_max))
+    holds.push_back({index.due_of(timer.time, txn.now()), std::move(timer.group)});
+  return holds;
+}
+
 } // namespace
 
 void hold_group(work& txn, queue_state& queue, const std::string& name, duration delay) {
@@ -169,6 +178,12 @@ void spend_group_rate(work& txn, queue_state& queue, const std::string& name) {
 void end_group_holds(work& txn, queue_state& queue) {
   make_timers_due(queue, timer_kind::hold);
   fire_some_timers(txn, queue);
+}
+
+bool end_group_hold(work& txn, queue_state& queue, const std::string& name) {
+  if (wait_of_group(txn, queue, name).held_until == no_instant || !txn.ok()) return false;
+  timed_group(txn, queue, queue.record.rules.grouping(), name).end_hold();
+  return true;
 }
 
 void adapt_group_limits(work& txn, queue_state& queue, const queue_rules& before) {
@@ -203,6 +218,7 @@ group_waits waits_of_groups(work& txn, const queue_state& queue, instant oldest_
   const queue_record& record = queue.record;
   group_waits waits{groups_waiting_for(txn, record, timer_kind::hold),
                     groups_waiting_for(txn, record, timer_kind::limit)};
+  waits.first_holds = first_holds_of(txn, record);
   if (!record.rules.limits_groups()) return waits;
   if (record.takeable() > 0)
     waits.backlog_since = std::max(oldest_visible_since, earlier(record.group_timers.takeable_since, txn.now()));

@@ -23,6 +23,8 @@ void hold_group(work& txn, queue_state& queue, const std::string& name, duration
 void spend_group_rate(work& txn, queue_state& queue, const std::string& name);
 
 void end_group_holds(work& txn, queue_state& queue);
+/// Returns whether the group was held.
+bool end_group_hold(work& txn, queue_state& queue, const std::string& name);
 /// Call it after the rules have changed. It ends the holds, or forgets the debts, if their settings differ.
 void adapt_group_limits(work& txn, queue_state& queue, const queue_rules& before);
 /// Fires due timers until the budget falls to `floor`. False if some are left.

@@ -135,6 +135,15 @@ bool apply_ending_change(work& txn, queue_endings& endings, ending_change& chang
   return true;
 }
 
+/// What apply_ending_change() will store.
+std::optional<job_status> ending_after(std::optional<job_status> before, const ending_change& change) {
+  if (!change.is_correction || !change.ending) return change.ending;
+  if (!before || before->id != change.ending->id) return before;
+  job_status corrected = *change.ending;
+  corrected.ended = before->ended;
+  return corrected;
+}
+
 /// Takes constant time, like a purge.
 void forget_endings(work& txn, queue_state& queue) {
   set_sweep_time(txn, queue, no_instant);
@@ -173,7 +182,11 @@ void correct_ending(queue_state& queue, const message& job, job_state state) {
 }
 
 void erase_ending(queue_state& queue, const message& job) {
-  if (queue.record.rules.keeps_endings()) queue.endings.changes.push_back({.id = job.shown_id()});
+  if (queue.record.rules.keeps_endings()) erase_ending(queue, job.shown_id());
+}
+
+void erase_ending(queue_state& queue, std::string id) {
+  if (queue.record.rules.keeps_endings()) queue.endings.changes.push_back({.id = std::move(id)});
 }
 
 bool add_result(work& txn, queue_state& queue, const settle_target& report, const defaults& account) {
@@ -192,19 +205,14 @@ bool add_result(work& txn, queue_state& queue, const settle_target& report, cons
   return true;
 }
 
-std::size_t apply_ending_changes(work& txn, queue_state& queue) {
-  if (queue.endings.changes.empty()) return 0;
+void store_endings(work& txn, queue_state& queue) {
+  if (queue.endings.changes.empty()) return;
   queue_endings& endings = queue.record.endings;
   if (endings.number.value == 0) endings.number = {txn.number()};
   queue.passed = true;
   std::size_t written = 0;
   // After a failed read the loop continues, to request the other keys.
   for (ending_change& change : queue.endings.changes) written += apply_ending_change(txn, endings, change) ? 1 : 0;
-  return written;
-}
-
-void store_endings(work& txn, queue_state& queue) {
-  const std::size_t written = apply_ending_changes(txn, queue);
   if (written > 0 && txn.ok()) limit_endings(txn, queue, written);
 }
 
@@ -230,10 +238,11 @@ void report_endings(queue_state& queue, std::vector<effect>& effects) {
 std::optional<job_status> find_ending(work& txn, const queue_state& queue, std::string_view id) {
   const queue_endings& endings = queue.record.endings;
   const auto stored = endings.count > 0 ? txn.state().get(key::ending(endings.number, id)) : std::nullopt;
-  if (!stored) return std::nullopt;
-  auto ending = decode_ending(*stored);
-  BURROW_ASSERT(ending);
-  if (ending->ended < horizon_under(queue.record.rules, endings, txn.now())) return std::nullopt;
+  auto ending = stored ? decode_ending(*stored) : std::nullopt;
+  BURROW_ASSERT(ending || !stored);
+  for (const ending_change& change : queue.endings.changes)
+    if (change.id == id) ending = ending_after(std::move(ending), change);
+  if (ending && ending->ended < horizon_under(queue.record.rules, endings, txn.now())) return std::nullopt;
   return ending;
 }
 

@@ -21,12 +21,12 @@ job_status* note_ending(work& txn, queue_state& queue, const stored_message& job
 void correct_ending(queue_state& queue, const message& job, job_state state);
 /// A message with this id has entered the queue.
 void erase_ending(queue_state& queue, const message& job);
+/// The same on request.
+void erase_ending(queue_state& queue, std::string id);
 /// Adds the result to the ending that was noted last. Returns false if it is left out. Check txn.ok().
 [[nodiscard]] bool add_result(work& txn, queue_state& queue, const settle_target& report, const defaults& account);
 
-/// Applies the listed changes, and returns how many endings it has written. Check txn.ok().
-std::size_t apply_ending_changes(work& txn, queue_state& queue);
-/// The same at the end of an entry, which also enforces the limit of bytes and schedules the sweep.
+/// Applies the listed changes at the end of an entry, enforces the limit of bytes and schedules the sweep.
 void store_endings(work& txn, queue_state& queue);
 /// Call it after every change of the queue's rules.
 void adapt_endings(work& txn, queue_state& queue, const queue_rules& before);
@@ -35,7 +35,7 @@ void report_endings(queue_state& queue, std::vector<effect>& effects);
 
 // ---- reads ----------------------------------------------------------------------------------------------------------
 
-/// Nothing if there is none, or if it is too old. Check txn.ok().
+/// It includes the changes that this entry has listed. Nothing if there is none, or if it is too old. Check txn.ok().
 [[nodiscard]] std::optional<job_status> find_ending(work& txn, const queue_state& queue, std::string_view id);
 [[nodiscard]] ending_totals totals_of_endings(const queue_record& queue, instant now);
 

@@ -66,6 +66,24 @@ std::uint8_t flags_of(const leaving_message& x) {
       (moved.is_copy && moved.needs_queue ? is_required_copy : 0));
 }
 
+/// Comes before the prefix, from version_0_7. It differs from that, whose flags are never 0.
+constexpr std::string_view naming_marker("\0\0", 2);
+
+void write_naming(byte_writer& out, dead_letter_name naming) {
+  if (naming == dead_letter_name::none) return;
+  out.raw(naming_marker);
+  out.u8(static_cast<std::uint8_t>(naming));
+}
+
+/// Removes it from the front of `bytes`, if it is there. False if it is malformed.
+bool take_naming(std::string_view& bytes, dead_letter_name& naming) {
+  if (!bytes.starts_with(naming_marker)) return true;
+  byte_reader in(bytes.substr(naming_marker.size()));
+  naming = static_cast<dead_letter_name>(in.u8());
+  bytes = in.rest();
+  return naming == dead_letter_name::kept || naming == dead_letter_name::lost;
+}
+
 void write_leaving_prefix(byte_writer& out, const leaving_message& x) {
   const std::uint8_t flags = flags_of(x);
   if (flags == 0) return;
@@ -277,6 +295,7 @@ std::optional<move_number> decode_move(std::string_view bytes) {
 std::string encode(const leaving_message& x) {
   std::string bytes;
   byte_writer out(bytes);
+  write_naming(out, x.moved.naming);
   write_leaving_prefix(out, x);
   out.sized(x.from.tenant);
   out.sized(x.from.queue);
@@ -290,8 +309,9 @@ std::string encode(const leaving_message& x) {
   return bytes;
 }
 std::optional<leaving_message> decode_leaving(const move_number& number, std::string_view bytes) {
-  byte_reader in(bytes);
   leaving_message x;
+  if (!take_naming(bytes, x.moved.naming)) return std::nullopt;
+  byte_reader in(bytes);
   x.moved.number = number;
   if (bytes.starts_with('\0') && !read_leaving_prefix(in, x)) return std::nullopt;
   x.from.tenant = in.sized();

@@ -20,7 +20,7 @@ leaky_bucket leaky_bucket::of_group(const queue_rules& rules) {
   if (!rules.has_group_rate()) return {};
   const std::uint32_t rate = rules.group_rate.value_or(1), period_s = rules.group_rate_period_s.value_or(1);
   const std::uint64_t cost = std::uint64_t{period_s} * 1000;
-  return {rate, cost, default_burst(rate, period_s) * cost};
+  return {rate, cost, rules.group_rate_burst.value_or(default_burst(rate, period_s)) * cost};
 }
 
 duration leaky_bucket::time_to_pay(std::uint64_t amount) const {

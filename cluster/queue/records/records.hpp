@@ -201,11 +201,20 @@ struct forward_target {
   bool operator==(const forward_target&) const = default;
 };
 
+/// Whose delays a running retry ends (version_0_7).
+struct retry_scope {
+  static constexpr std::size_t groups_max = 64;
+  std::vector<std::string> groups{}; ///< their released jobs are included
+  bool only_groups = false;          ///< other jobs keep their back-off; then `groups` is not empty
+  bool operator==(const retry_scope&) const = default;
+};
+
 /// Work on a backlog that can take many entries (commands/subscriptions/upkeep.hpp). Any queue can have a retry.
 struct delivery_upkeep {
   std::uint64_t max_backlog = 0; ///< 0 = no limit
   place retry_next, retry_end;   ///< messages in [next, end) that wait for a retry are still to be made visible
   instant due{};                 ///< when the work continues; no_instant = there is none
+  retry_scope scope{};
   bool operator==(const delivery_upkeep&) const = default;
 };
 

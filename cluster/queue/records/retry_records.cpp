@@ -297,7 +297,7 @@ struct most_kept {
   std::uint64_t operator()(const one_of<purge, unclaim, configure, subscribe, redrive, cancel_task> auto&) const {
     return fixed;
   }
-  std::uint64_t operator()(const one_of<change_schedule, retry_jobs> auto&) const { return fixed; }
+  std::uint64_t operator()(const one_of<change_schedule, retry_jobs, erase_job> auto&) const { return fixed; }
   // The replies to these are never kept.
   template <one_of<redrive_step, arrive, left, clock, registry_put, set_version, begin_life, hold_arrivals> Command>
   std::uint64_t operator()(const Command&) const {

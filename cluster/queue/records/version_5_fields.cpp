@@ -241,6 +241,24 @@ bool read_queue_endings(byte_reader& in, queue_endings& endings) {
   return endings.horizon != no_instant;
 }
 
+constexpr std::uint8_t retry_scope_marker = 0x8b;
+
+void write_retry_scope(byte_writer& out, const retry_scope& scope) {
+  out.u8(retry_scope_marker);
+  out.u8(scope.only_groups ? 1 : 0);
+  out.u8(static_cast<std::uint8_t>(scope.groups.size()));
+  for (const auto& group : scope.groups) out.sized(group);
+}
+
+bool read_retry_scope(byte_reader& in, retry_scope& scope) {
+  static_cast<void>(in.u8());
+  const std::uint8_t only_groups = in.u8();
+  scope.only_groups = only_groups == 1;
+  scope.groups.resize(in.u8());
+  for (auto& group : scope.groups) group = in.sized();
+  return only_groups <= 1 && !scope.groups.empty() && scope.groups.size() <= retry_scope::groups_max;
+}
+
 } // namespace
 
 void write_version_5_fields(byte_writer& out, const queue_record& x) {
@@ -263,6 +281,7 @@ void write_version_5_fields(byte_writer& out, const queue_record& x) {
   if (!x.setbacks.empty()) write_setbacks(out, x.setbacks);
   if (x.group_timers.is_stored()) write_group_timers(out, x.group_timers);
   if (x.endings.horizon != no_instant) write_queue_endings(out, x.endings);
+  if (!x.fanout.upkeep.scope.groups.empty()) write_retry_scope(out, x.fanout.upkeep.scope);
   if (x.fanout.is_used()) write_fanout(out, x.fanout);
 }
 
@@ -282,6 +301,7 @@ bool read_version_5_fields(byte_reader& in, queue_record& x) {
   if (is_next(in, setbacks_marker) && !read_setbacks(in, x.setbacks)) return false;
   if (is_next(in, group_timers_marker) && !read_group_timers(in, x.group_timers)) return false;
   if (is_next(in, queue_endings_marker) && !read_queue_endings(in, x.endings)) return false;
+  if (is_next(in, retry_scope_marker) && !read_retry_scope(in, x.fanout.upkeep.scope)) return false;
   return !in.ok() || in.left() == 0 || read_fanout(in, x.fanout);
 }
 

@@ -234,6 +234,9 @@ struct settle {
 /// ~retry: ends the back-off of the queue's messages (version_job_progress). Later entries do the work. Reply:
 /// done_reply.
 struct retry_jobs {
+  /// If not empty: ends only this group's hold, and the delays of its jobs after a failure or a release (version_0_7).
+  /// The reply's `changed` says whether it was held. Its problem is busy if too many groups are being retried.
+  std::string group{};
   bool operator==(const retry_jobs&) const = default;
 };
 
@@ -394,7 +397,7 @@ concept one_of = (std::same_as<Type, Alternatives> || ...);
 using action =
     large_variant<std::variant<insert, take, change, remove, purge, unclaim, clock, registry_put, set_version,
                                configure, redrive, cancel_task, redrive_step, arrive, left, begin_life, hold_arrivals,
-                               renew, subscribe, settle, change_schedule, retry_jobs>>;
+                               renew, subscribe, settle, change_schedule, retry_jobs, erase_job>>;
 
 struct command {
   queue_ref queue; ///< both empty for commands of the whole shard

@@ -66,6 +66,14 @@ struct redirected_move {
   bool operator==(const redirected_move&) const = default;
 };
 
+/// What became of a redriven dead letter's name in its dead-letter queue (commands/moves/job_names.hpp). Part of the
+/// disk and log formats: never renumber.
+enum class dead_letter_name : std::uint8_t {
+  none = 0, ///< it never had one, or this is another kind of move
+  kept = 1,
+  lost = 2, ///< another message had it there
+};
+
 /// A message as it is to arrive: claims, origin and so on are set already, place and deadline of hiding are not.
 struct moved_message {
   move_number number;
@@ -77,6 +85,7 @@ struct moved_message {
   instant delayed_until{};      ///< of a restored message or a subscription's copy; no_instant = visible
   bool is_copy = false;         ///< it comes from a subscription (version_arrivals)
   move_route route{};           ///< empty unless a layout chose the shard (version_arrivals)
+  dead_letter_name naming = dead_letter_name::none; ///< from version_0_7
   bool operator==(const moved_message&) const = default;
 };
 

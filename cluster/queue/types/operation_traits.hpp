@@ -87,6 +87,7 @@ BURROW_OPERATION(remove,        writes, on_queue,   refused_last,  deduplicated,
 BURROW_OPERATION(settle,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target,  version_of);
 BURROW_OPERATION(renew,         writes, on_queue,   refused_last,  deduplicated, no_growth, work_of,     version_of);
 BURROW_OPERATION(retry_jobs,    writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
+BURROW_OPERATION(erase_job,     writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
 BURROW_OPERATION(purge,         writes, on_queue,   refused_next,  deduplicated, no_growth, work_of,     version_of);
 BURROW_OPERATION(unclaim,       writes, on_queue,   refused_last,  deduplicated, no_growth, work_of,     any_version);
 BURROW_OPERATION(configure,     writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
@@ -105,6 +106,7 @@ BURROW_OPERATION(list_messages, reads,  on_queue,   refused_next,  runs_again,  
 BURROW_OPERATION(get_claim,     reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  version_of);
 BURROW_OPERATION(get_message,   reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(get_jobs,      reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  version_of);
+BURROW_OPERATION(list_endings,  reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  version_of);
 BURROW_OPERATION(queue_stats,   reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(look,          reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
 BURROW_OPERATION(get_settings,  reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);

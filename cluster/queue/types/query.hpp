@@ -5,6 +5,7 @@
 #include "cluster/base/large_variant.hpp"
 #include "cluster/queue/types/command.hpp"
 #include "cluster/queue/types/effect.hpp"
+#include "cluster/queue/types/jobs/ending_list.hpp"
 
 namespace burrow::queue {
 
@@ -74,7 +75,7 @@ struct list_tenants {
   std::uint32_t limit = 1000;
   bool include_empty = false;         ///< also tenants whose queues have only settings
   bool include_discards = false;      ///< also tenants with counts of discarded messages
-  std::size_t failing_queues_max = 0; ///< for tenants_answer::failing_queues. Never forwarded
+  std::size_t failing_queues_max = 0; ///< for each list of queues in the result. Never forwarded
   bool operator==(const list_tenants&) const = default;
 };
 /// What one tenant holds on this shard, as its record says: one item, or none.
@@ -130,7 +131,7 @@ struct query {
   large_variant<std::variant<list_messages, get_message, queue_stats, look, list_queues, list_tenants, tenant_total,
                              registry_get, get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken,
                              get_claim, list_subscriptions, list_shard_subscriptions, list_purges, list_schedules,
-                             list_due_schedules, get_jobs>>
+                             list_due_schedules, get_jobs, list_endings>>
       what;
   std::uint64_t revision = 0; ///< as in a command
   bool operator==(const query&) const = default;
@@ -149,12 +150,22 @@ struct waiting_groups {
   bool operator==(const waiting_groups&) const = default;
 };
 
+inline constexpr std::size_t named_holds_max = 10;
+
+struct group_hold {
+  instant until{};
+  std::string group{};
+  auto operator<=>(const group_hold&) const = default;
+};
+
 /// Of a queue. A group that is both held and limited counts twice.
 struct group_waits {
   waiting_groups held{}, limited{};
   /// Set if the queue has either setting. It is like queue_summary::oldest_visible_since, but starts again whenever the
   /// workers have taken all that the limits allow. no_instant means that they have.
   std::optional<instant> backlog_since{};
+  std::vector<group_hold>
+      first_holds{}; ///< at most named_holds_max, ascending. Empty if the leader is older than 0.7.0
   bool operator==(const group_waits&) const = default;
 
   [[nodiscard]] bool any() const { return held.count + limited.count > 0; }
@@ -249,6 +260,7 @@ struct tenants_answer {
   bool wide = false; ///< of tenant_total: as in queues_answer
   /// Queues with failed attempts or refused inserts in the last minute, even if they are empty. Never forwarded.
   std::vector<queue_ref> failing_queues{};
+  std::vector<queue_ref> active_queues{}; ///< likewise, the others in which anything happened
   bool operator==(const tenants_answer&) const = default;
 };
 struct registry_answer {
@@ -322,6 +334,6 @@ using answer =
     large_variant<std::variant<messages_answer, message_answer, stats_answer, look_answer, queues_answer,
                                tenants_answer, registry_answer, settings_answer, tasks_answer, task_answer,
                                leaving_answer, look_ahead_answer, names_answer, subscriptions_answer, layout_mismatch,
-                               purges_answer, schedules_answer, due_schedules_answer, jobs_answer>>;
+                               purges_answer, schedules_answer, due_schedules_answer, jobs_answer, endings_answer>>;
 
 } // namespace burrow::queue

@@ -59,6 +59,7 @@ enum class setting : std::uint8_t {
   group_rate_period = 30,
   keep_finished = 31,
   keep_finished_bytes = 32,
+  group_rate_burst = 33,
 };
 /// A set of settings. It is stored and logged as a varint, so its width is not part of a format.
 using setting_bits = std::uint64_t;
@@ -90,6 +91,7 @@ struct queue_rules {
   std::optional<bool> topic;                                     ///< topic.hpp; the machine stores false as unset
   std::optional<bool> release_holds_group;                       ///< indexes/group_limits.hpp
   std::optional<std::uint32_t> group_rate, group_rate_period_s;  ///< likewise; a rate of 0 = no limit
+  std::optional<std::uint32_t> group_rate_burst;
   std::optional<std::uint32_t> expected_wait_s;                  ///< only the verdict and the alerts use it
   std::optional<std::uint32_t> keep_finished_s;                  ///< records/endings.hpp; 0 = off
   std::optional<std::uint64_t> keep_finished_bytes;              ///< 0 = no limit

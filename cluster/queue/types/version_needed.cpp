@@ -88,6 +88,7 @@ std::uint16_t version_of(const arrive& command) {
     if (item.is_copy || item.route.revision != 0) version = std::max(version, version_arrivals);
     if (item.what.due_date != no_instant) version = std::max(version, version_0_4);
     if (item.what.redriven.count != 0) version = std::max(version, version_0_5);
+    if (item.naming != dead_letter_name::none) version = std::max(version, version_0_7);
     if (item.what.last_error) version = std::max(version, version_jobs);
   }
   return version;
@@ -131,13 +132,17 @@ std::uint16_t version_of(const change_schedule& command) {
 std::uint16_t version_of(const list_schedules&) { return version_schedules; }
 std::uint16_t version_of(const get_claim&) { return version_named_claims; }
 std::uint16_t version_of(const get_jobs&) { return version_0_6; }
+std::uint16_t version_of(const list_endings&) { return version_0_7; }
 std::uint16_t version_of(const list_messages& read) {
   return version_if(read.filter != message_filter{}, version_list_filters);
 }
 std::uint16_t version_of(const change& command) {
   return std::max(version_if(command.due.has_value(), version_long_delays), version_for(command.targets));
 }
-std::uint16_t version_of(const retry_jobs&) { return version_job_progress; }
+std::uint16_t version_of(const retry_jobs& command) {
+  return command.group.empty() ? version_job_progress : version_0_7;
+}
+std::uint16_t version_of(const erase_job&) { return version_0_7; }
 std::uint16_t version_of(const settle& command) {
   if (command.has_results()) return version_0_6;
   const auto has_receipt = [](const settle_target& one) { return one.guard.receipt.has_value(); };

@@ -66,16 +66,22 @@ queue::activity rate_table::of(duration now, const queue_ref& queue) const {
   return out;
 }
 
-std::vector<queue_ref> rate_table::failing(duration now, std::size_t limit) const {
+std::vector<queue_ref> rate_table::failing(duration now, std::size_t limit) const { return choose(now, limit, true); }
+
+std::vector<queue_ref> rate_table::active(duration now, std::size_t limit) const { return choose(now, limit, false); }
+
+std::vector<queue_ref> rate_table::choose(duration now, std::size_t limit, bool with_failures) const {
   struct candidate {
     const queue_ref* name;
     std::uint64_t failed;
     std::size_t rank = 0; ///< within its account
   };
   std::vector<candidate> found;
-  for (const entry* const one : turns_)
-    if (const auto minute = of(now, one->first); minute.failed > 0 || minute.refused_by != 0)
-      found.push_back({&one->first, minute.failed});
+  for (const entry* const one : turns_) {
+    const auto minute = of(now, one->first);
+    const bool has_failures = minute.failed > 0 || minute.refused_by != 0;
+    if (minute != queue::activity{} && has_failures == with_failures) found.push_back({&one->first, minute.failed});
+  }
   std::ranges::sort(found, [](const candidate& a, const candidate& b) {
     return std::tie(a.name->tenant, b.failed, a.name->queue) < std::tie(b.name->tenant, a.failed, b.name->queue);
   });

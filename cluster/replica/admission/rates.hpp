@@ -39,6 +39,8 @@ public:
   /// At most `limit` queues with a failed attempt or a refused insert in the last 60 s. Accounts take turns, each
   /// starting with its most failures, so that one cannot hide the others.
   [[nodiscard]] std::vector<queue_ref> failing(duration now, std::size_t limit) const;
+  /// Likewise, the other queues in which anything happened. They are chosen by name, so that the choice is stable.
+  [[nodiscard]] std::vector<queue_ref> active(duration now, std::size_t limit) const;
   /// Lets go of queues that were quiet for the whole window.
   void forget_quiet(duration now);
   /// When forget_quiet() next has something to do.
@@ -61,6 +63,7 @@ private:
     std::pmr::list<entry*>::iterator turn;
   };
   void forget_front();
+  [[nodiscard]] std::vector<queue_ref> choose(duration now, std::size_t limit, bool with_failures) const;
 
   std::size_t queues_max_;
   std::uint64_t refusals_ = 0;

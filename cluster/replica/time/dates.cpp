@@ -63,11 +63,17 @@ class time_shift {
   void operator()(queue::message_answer& found) const {
     all(found.item, found.now, found.group.held_until, found.group.limited_until);
   }
-  void operator()(queue::job_status& job) const { all(job.created, job.ended, job.due, job.expires, job.last_error); }
+  void operator()(queue::job_status& job) const {
+    all(job.created, job.ended, job.due, job.first_claimed, job.last_error);
+  }
   void operator()(queue::jobs_answer& found) const { all(found.items, found.now, found.kept_since); }
+  void operator()(queue::ending_position& position) const { all(position.ended); }
+  void operator()(queue::listed_ending& ending) const { all(ending.position, ending.job); }
+  void operator()(queue::endings_answer& page) const { all(page.items, page.next, page.kept_since); }
+  void operator()(queue::group_hold& hold) const { all(hold.until); }
   void operator()(queue::stats_answer& stats) const {
     all(stats.summary, stats.now, stats.groups.held.first_until, stats.groups.limited.first_until,
-        stats.groups.backlog_since);
+        stats.groups.backlog_since, stats.groups.first_holds);
   }
   void operator()(queue::look_answer& peek) const { all(peek.next_visible); }
   /// The start of the parent identifies a part, so it must not change with a step.

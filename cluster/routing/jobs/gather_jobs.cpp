@@ -1,4 +1,5 @@
-// Requests that run once on each partition: statistics, purge, retry, and the search for a message or for jobs.
+// Requests that run once on each partition: statistics, purge, retry, and those about a message or jobs whose
+// partition is unknown.
 #include "cluster/base/assert.hpp"
 #include "cluster/routing/inserts/keys.hpp"
 #include "cluster/routing/jobs/job_lookup.hpp"
@@ -113,10 +114,48 @@ class purge_job final : public gather_job {
 /// It can be repeated, so any failure is that of the whole request.
 class retry_job final : public gather_job {
   [[nodiscard]] result_ptr join(const queue::layout& layout) const override {
-    for (const shard_id shard : layout.shards)
-      if (!std::holds_alternative<queue::done_reply>(result_of(shard)->what))
-        return failure(error_of(*result_of(shard)));
-    return result_of(layout.shards.front());
+    result_ptr chosen = result_of(layout.shards.front());
+    for (const shard_id shard : layout.shards) {
+      auto outcome = result_of(shard);
+      const auto* const reply = std::get_if<queue::done_reply>(&outcome->what);
+      if (reply == nullptr) return failure(error_of(*outcome));
+      if (reply->problem != errc::ok) return outcome;
+      if (reply->changed) chosen = outcome;
+    }
+    return chosen;
+  }
+};
+
+/// A reused name can have an ending in several partitions. If it is live in one, the others still erase theirs, which
+/// no lookup shows.
+class erase_ending_job final : public gather_job {
+  [[nodiscard]] result_ptr join(const queue::layout& layout) const override {
+    result_ptr live, erased;
+    for (const shard_id shard : layout.shards) {
+      const auto outcome = result_of(shard);
+      const auto* const reply = std::get_if<queue::done_reply>(&outcome->what);
+      if (reply == nullptr)
+        return failure({errc::unavailable, "Some partitions may still have the job. Repeat the request."});
+      if (reply->problem == errc::already_exists) live = outcome;
+      if (reply->changed) erased = outcome;
+    }
+    if (live) return live;
+    return erased ? erased : result_of(layout.shards.front());
+  }
+};
+
+class list_endings_job final : public gather_job {
+  [[nodiscard]] result_ptr join(const queue::layout& layout) const override {
+    queue::endings_answer total;
+    for (const shard_id shard : layout.shards) {
+      const auto outcome = result_of(shard);
+      const auto* const page = std::get_if<queue::endings_answer>(&outcome->what);
+      if (page == nullptr) return failure(read_error(*outcome));
+      merge_endings(total, *page, std::get<queue::list_endings>(requested().what).limit);
+    }
+    auto joined = std::make_shared<operation_result>();
+    joined->what = std::move(total);
+    return joined;
   }
 };
 
@@ -203,6 +242,10 @@ class get_jobs_job final : public gather_job {
 } // namespace
 
 job_ptr make_get_jobs_job() { return std::make_shared<get_jobs_job>(); }
+
+job_ptr make_list_endings_job() { return std::make_shared<list_endings_job>(); }
+
+job_ptr make_erase_ending_job() { return std::make_shared<erase_ending_job>(); }
 
 job_ptr make_get_message_job() { return std::make_shared<get_message_job>(); }
 

@@ -14,4 +14,8 @@ namespace burrow::partitioning {
 /// `total` may be empty.
 void merge_jobs(queue::jobs_answer& total, const queue::jobs_answer& more);
 
+/// Adds another partition's page of the same list. The result has only endings that no unexamined one can precede, and
+/// obeys the limits of a single page. `total` may be empty.
+void merge_endings(queue::endings_answer& total, const queue::endings_answer& more, std::size_t limit);
+
 } // namespace burrow::partitioning

@@ -23,6 +23,8 @@ inline constexpr unsigned reroutes_max = 16;
 [[nodiscard]] job_ptr make_targets_job();
 [[nodiscard]] job_ptr make_get_message_job();
 [[nodiscard]] job_ptr make_get_jobs_job();
+[[nodiscard]] job_ptr make_list_endings_job();
+[[nodiscard]] job_ptr make_erase_ending_job();
 [[nodiscard]] job_ptr make_stats_job();
 [[nodiscard]] job_ptr make_purge_job();
 [[nodiscard]] job_ptr make_retry_job();

@@ -9,7 +9,7 @@ bool job_lookups::job::explains(const std::optional<queue::job_status>& found) c
   if (!found) return may_be_trimmed || (!is_live && !ending);
   if (found->id != id) return false;
   if (!found->has_ended()) return is_live;
-  return (found->state == ending && found->result == result) || (found->state == queue::job_state::dead && may_be_dead);
+  return found->state == ending && found->result == result;
 }
 
 std::span<const job_lookups::job_version> job_lookups::job_history::from(moment start) const {
@@ -62,7 +62,6 @@ void job_lookups::applied(shard_id shard, const queue_ref& name, const state_rea
     const bool may_be_dead = item.claimed && rules.dead_letter && item.claims >= rules.dead_letter->max_claims;
     here.jobs[item.shown_id()].current = {.id = item.id,
                                           .is_live = true,
-                                          .may_be_dead = may_be_dead,
                                           .may_be_trimmed = may_be_dead && !rules.keeps_endings()};
     listed.insert(item.shown_id());
   }
@@ -85,7 +84,7 @@ bool job_lookups::is_explained(const queue_ref& name, const std::string& id,
   const auto yields = [&](const job_version& version) {
     const job& other = version.state;
     if (other.explains(std::nullopt)) return true;
-    return found && (!found->has_ended() || other.may_be_dead || (other.ending && other.ended <= found->ended));
+    return found && (!found->has_ended() || (other.ending && other.ended <= found->ended));
   };
   bool has_source = !found;
   for (const auto& [shard, here] : followed->second) {

@@ -1,6 +1,9 @@
 // A lookup gives a state that its job has had between the request and the response, and never that of another job with
 // its id. The states follow from the logged commands and from the list of messages, not from the stored endings. These
 // queues have no ttl and drop nothing, so a message that leaves without a request has become a dead letter.
+//
+// Only a log entry ends a job. So an ending that was reported before its entry, and could still be undone, is an error,
+// and so is any later change that no entry explains.
 #pragma once
 
 #include "cluster/queue/types/query.hpp"
@@ -34,8 +37,7 @@ class job_lookups {
     std::optional<queue::job_state> ending{};
     std::string result{};
     instant ended{};
-    bool may_be_dead = false;    ///< its claim can run out before the next entry
-    bool may_be_trimmed = false; ///< it has ended at the horizon or earlier
+    bool may_be_trimmed = false; ///< it has ended at the horizon or earlier, or can leave without an ending
     bool operator==(const job&) const = default;
     [[nodiscard]] bool explains(const std::optional<queue::job_status>& found) const;
   };

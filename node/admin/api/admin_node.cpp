@@ -13,6 +13,7 @@
 #include "node/base/files/durable_file.hpp"
 #include "node/base/settings/brand.hpp"
 #include "node/base/text.hpp"
+#include "node/base/url_passwords.hpp"
 
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
@@ -34,7 +35,7 @@ http_response serve_config(admin_context& admin, const admin_request&) {
   const auto table = settings_table();
   for (std::size_t i = 0; i < table.size(); ++i) {
     out.push_back({{"key", table[i].key},
-                   {"value", value_of(table[i], admin.facts.with.values)},
+                   {"value", mask_url_passwords(value_of(table[i], admin.facts.with.values))},
                    {"source", admin.facts.with.sources[i]}});
   }
   return json_response(200, out);

@@ -54,6 +54,8 @@ constexpr versioned_feature versioned_features[] = {
     {9, "the states, progress and results of jobs, and the queue setting keep_finished"},
     {9, "pauses in exports, and a fix to the ttl of imported messages"},
     {9, "the queue setting expected_wait, and verdicts on jobs that keep failing or are only handed back"},
+    {10, "listing and erasing finished jobs, and a fix to the names of redriven jobs"},
+    {10, "burrow queue retry --group, and the queue setting group_rate_burst"},
 };
 
 template <class T>

@@ -29,7 +29,8 @@ std::optional<queue::jobs_answer> read_job_statuses(const shard_client& shards, 
 }
 
 ending_lookup describe_ending(queue::job_status job, const lookup_request& request) {
-  if (!job.has_ended()) return {.summary = "A job with this id has just arrived; repeat the request."};
+  if (!job.has_ended())
+    return {.summary = "A job with this id has just arrived, or is just ending; repeat the request."};
   hide_dead_letter_queue(request.access.patterns, job);
   if (!request.access.shows_content) {
     job.progress.clear();

@@ -50,10 +50,14 @@ result<instant> add_group_waits(json& reasons, const message_scanner& scanner, c
       found.holder.query(found.partition, queue::get_message{found.message.shown_id()}));
   if (!stored) return errc::not_leader;
   const auto [held_until, limited_until] = stored->group;
-  if (held_until != no_instant) reasons.push_back(reason_json("group_held", at_text(held_until)));
+  if (held_until != no_instant) {
+    reasons.push_back(reason_json("group_held", at_text(held_until)));
+    reasons.back()["group"] = found.message.attributes.group;
+  }
   if (limited_until != no_instant) {
     reasons.push_back(reason_json("group_rate", at_text(limited_until), rules.group_rate.value_or(0)));
     reasons.back()["period"] = rules.group_rate_period_s.value_or(1);
+    reasons.back()["group"] = found.message.attributes.group;
   }
   return std::max(held_until, limited_until);
 }
@@ -81,6 +85,7 @@ json inspected_message_json(const queue::message& m, instant now) {
            {"priority", m.attributes.priority},
            {"type", m.attributes.content_type.empty() ? "application/octet-stream" : m.attributes.content_type},
            {"size", m.body.size}};
+  if (m.first_claimed != no_instant) out["first_claimed"] = at_text(m.first_claimed);
   out["dead_letter"] = dead_letter_source_json(m);
   put_worker_reports(out, m);
   return out;

@@ -56,5 +56,14 @@ TEST_CASE_FIXTURE(running_job, "job waiters: they outlive a restart of the repli
   CHECK(state_in(waiter) == queue::job_state::done);
 }
 
+TEST_CASE_FIXTURE(running_job, "job waiters: on an idle shard they learn of an expiry within a second") {
+  send(jobs, queue::change{{{claim.items.at(0).shown_id(), {}}}, 40s, {}});
+  const auto waiter = wait_for_end(60s);
+  run(39s);
+  CHECK(result_of(waiter) == nullptr);
+  run(2s);
+  CHECK(state_in(waiter) == queue::job_state::expired);
+}
+
 } // namespace
 } // namespace burrow::test

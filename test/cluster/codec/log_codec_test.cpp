@@ -236,7 +236,9 @@ queue::action any_action(dice& r, std::vector<raft::body_part>& bodies) {
   case 4: return queue::purge{r.chance(500), r.chance(500)};
   case 5:
     return queue::unclaim{{r.next()}, {{r.next()}, {r.next()}}, text(r, 9), static_cast<std::uint32_t>(r.below(3))};
-  case 6: return queue::clock{};
+  case 6:
+    if (r.chance(300)) return queue::erase_job{text(r, 20)};
+    return r.chance(500) ? queue::action{queue::retry_jobs{text(r, 20)}} : queue::action{queue::clock{}};
   case 8: return any_configure(r);
   case 9: case 10: case 11: return any_move(r, bodies);
   case 7: {

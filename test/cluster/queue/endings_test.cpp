@@ -1,67 +1,8 @@
 // What the reference model does not know of endings: limits, the sweep, quotas, and moves that have to wait.
 #include "cluster/queue/types/version_needed.hpp"
-#include "test/cluster/queue/moves/sqs_fixture.hpp"
+#include "test/cluster/queue/endings_fixture.hpp"
 
 namespace burrow::test {
-namespace {
-
-using queue::job_state;
-
-struct endings_fixture : sqs_fixture {
-  static constexpr std::uint64_t plain_bytes = 96 + 2 * 26; ///< of the ending of a job without a name
-
-  endings_fixture() {
-    upgrade();
-    keep(60);
-  }
-  static queue::configure keeping(std::uint32_t seconds, std::optional<std::uint64_t> bytes = {}) {
-    queue::configure change;
-    change.action = queue::configure_action::merge;
-    change.to.named = bit_of(queue::setting::keep_finished) | bit_of(queue::setting::keep_finished_bytes);
-    change.to.values.rules.keep_finished_s = seconds;
-    change.to.values.rules.keep_finished_bytes = bytes;
-    return change;
-  }
-  void keep(std::uint32_t seconds, std::optional<std::uint64_t> bytes = {}) { configure(ref, keeping(seconds, bytes)); }
-
-  queue::settle_target start(const std::string& id, std::string result_text = {}) {
-    put(named({id}));
-    queue::settle_target report{.id = id, .guard = {}, .result = std::move(result_text)};
-    report.guard.receipt = claim(1, 30s).items.at(0).claim;
-    return report;
-  }
-  queue::targets_reply settle(const queue::settle& command) { return run_one<queue::targets_reply>(command); }
-  void report_progress(const queue::settle_target& job, const std::string& text) {
-    run_one<queue::targets_reply>(queue::change{{{job.id, job.guard, text}}, {}, 30s});
-  }
-  void finish_many(std::uint32_t count) {
-    put_many(count);
-    while (take_away(500).queue_exists) {
-    }
-  }
-  std::optional<queue::job_status> job(const std::string& id) {
-    return ask<queue::jobs_answer>(queue::get_jobs{{id}, true}).items.at(0);
-  }
-  std::string state_of(const std::string& id) {
-    const auto found = job(id);
-    return std::string(found ? name_of(found->state) : "unknown");
-  }
-  std::uint64_t account_bytes() { return ask<queue::tenants_answer>(queue::tenant_total{"ann"}).items.at(0).bytes; }
-  /// Leaves no room to move, and the job "late" expired and waiting to move.
-  void block_moves() {
-    rule(1, far, true);
-    keep(60);
-    put_many(limits::moves_open_max, 1s);
-    auto late = named({"late"});
-    late.items[0].ttl = 1s;
-    put(late);
-    pass(2s);
-    work_off();
-    REQUIRE(record().moves.lined == 1);
-  }
-};
-
-} // namespace
 
 TEST_CASE_FIXTURE(endings_fixture, "endings: a job has its progress, then its result, until its id is used again") {
   auto report = start("export", "[1e999]");
@@ -249,6 +190,31 @@ TEST_CASE_FIXTURE(endings_fixture, "endings: a refused move corrects the ending"
   refuse_all();
   CHECK(state_of(id) == expected);
   CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(endings_fixture, "endings: an overdue job is live until an entry ends it") {
+  const auto id = put(items(1, 2s)).items.at(0).id.text26();
+  const instant claimed_at = now + 1999ms;
+  pass(2s);
+  CHECK(state_of(id) == "visible");
+  CHECK(list(true).items.empty());
+  SUBCASE("a claim was already on its way") {
+    now = claimed_at;
+    CHECK(claim(1, 30s).count == 1);
+    CHECK(job(id).value().first_claimed == claimed_at);
+  }
+  SUBCASE("the sweep is due") {
+    CHECK(queue::pending(state).earliest == now);
+    tick();
+    CHECK(state_of(id) == "expired");
+  }
+}
+
+TEST_CASE_FIXTURE(endings_fixture, "endings: without the setting, an overdue job is gone at once") {
+  keep(0);
+  const auto id = put(items(1, 2s)).items.at(0).id.text26();
+  pass(2s);
+  CHECK(state_of(id) == "unknown");
 }
 
 TEST_CASE_FIXTURE(endings_fixture, "endings: a hundred jobs load in a few rounds") {

@@ -9,13 +9,13 @@ struct group_limits_fixture : machine_fixture {
   queue::queue_rules rules;
 
   group_limits_fixture() {
-    run({{{}, {}, queue::set_version{queue::version_0_6}}});
+    run({{{}, {}, queue::set_version{queue::version_supported}}});
     rules.release_holds_group = true;
   }
 
   void store_rules() {
     queue::configure command;
-    command.to.named = ~std::uint32_t{0};
+    command.to.named = ~std::uint32_t{0} | bit_of(queue::setting::group_rate_burst);
     command.to.values.rules = rules;
     REQUIRE(run_one<queue::settings_reply>(command).problem == errc::ok);
   }
@@ -43,6 +43,10 @@ struct group_limits_fixture : machine_fixture {
     const auto job = claim(1, 30s).items.at(0);
     report(job, queue::job_outcome::release, delay);
     run_one<queue::targets_reply>(queue::remove{{{job.shown_id(), {}}}});
+  }
+  void postpone(const std::string& group, queue::job_outcome outcome) {
+    send(group);
+    report(claim(1, 30s).items.at(0), outcome, 600s);
   }
   /// Each of them has a second message.
   void limit_groups(std::size_t count) {
@@ -154,6 +158,62 @@ TEST_CASE_FIXTURE(group_limits_fixture, "group limits: retry_jobs ends holds, bu
   CHECK(take_away(1).count == 0);
   pass(10s);
   CHECK(take_away(1).count == 1);
+}
+
+TEST_CASE_FIXTURE(group_limits_fixture, "group limits: the retry of a group spares other groups and sent delays") {
+  start(0);
+  postpone("a", queue::job_outcome::release);
+  postpone("b", queue::job_outcome::release);
+  postpone("c", queue::job_outcome::retry);
+  auto later = items(1);
+  later.items[0].attributes.group = "a";
+  later.items[0].hide = 600s;
+  put(later);
+  CHECK(run_one<queue::done_reply>(queue::retry_jobs{"a"}).changed);
+  catch_up();
+  CHECK(waits().first_holds == std::vector<queue::group_hold>{{now + 600s, "b"}});
+  CHECK(stats().delayed == 3);
+  CHECK(take_away(10).items.at(0).attributes.group == "a");
+  CHECK_FALSE(run_one<queue::done_reply>(queue::retry_jobs{"c"}).changed);
+  catch_up();
+  CHECK(take_away(10).items.at(0).attributes.group == "c");
+  CHECK(stats().delayed == 2);
+  CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(group_limits_fixture, "group limits: overlapping retries of a deep queue all finish") {
+  start(0);
+  hold("deep", 600s);
+  for (int batch = 0; batch < 10; ++batch) send("deep", 100);
+  for (const auto* const group : {"a", "b", "spared"}) postpone(group, queue::job_outcome::release);
+  postpone("failed", queue::job_outcome::retry);
+  for (const auto* const group : {"a", "", "b"}) run_one<queue::done_reply>(queue::retry_jobs{group});
+  CHECK(stats().delayed == 4);
+  CHECK(check() == "");
+  catch_up();
+  CHECK(stats().delayed == 1);
+}
+
+TEST_CASE_FIXTURE(group_limits_fixture, "group limits: one retry too many is refused, and changes nothing") {
+  start(0);
+  postpone("last", queue::job_outcome::release);
+  std::vector<queue::command> retries(queue::retry_scope::groups_max + 1, {ref, {}, queue::retry_jobs{"last"}});
+  for (std::size_t n = 0; n + 1 < retries.size(); ++n) retries[n].what = queue::retry_jobs{std::to_string(n)};
+  run(retries);
+  CHECK(std::get<queue::done_reply>(last.replies.back()).problem == errc::busy);
+  catch_up();
+  CHECK(run_one<queue::done_reply>(queue::retry_jobs{"last"}).changed);
+}
+
+TEST_CASE_FIXTURE(group_limits_fixture, "group limits: an idle group gets its burst at once") {
+  rules.group_rate_burst = 3;
+  start(100, 3600);
+  send("a", 10);
+  CHECK(take_away(10).count == 3);
+  pass(36s);
+  CHECK(take_away(10).count == 1);
+  pass(3600s);
+  CHECK(take_away(10).count == 3);
 }
 
 TEST_CASE_FIXTURE(group_limits_fixture, "group limits: a new rate frees more groups than one entry can") {

@@ -170,6 +170,16 @@ class life {
     return request;
   }
 
+  /// An entry with an earlier time could still undo such an ending.
+  [[nodiscard]] bool ends_by_time_alone(const queue_ref& ref, instant later) {
+    const auto* const live = model_.of(ref);
+    if (live == nullptr || !model_.rules_of(ref).keeps_endings()) return false;
+    get_jobs request;
+    for (const auto& one : *live) request.ids.push_back(one.m.shown_id());
+    const auto found = std::get<jobs_answer>(ask_cold(later, {ref, request}));
+    return std::ranges::any_of(found.items, [](const auto& job) { return !job || job->has_ended(); });
+  }
+
   /// What is said to do nothing gets the same reply from an entry, which leaves all messages as one without it does.
   std::string idle(const apply_meta& meta, command c) {
     c.request = {};
@@ -331,11 +341,13 @@ class life {
     }
     for (const auto& q : asked) {
       // What is about to move within the shard is counted here or there by whoever counts several queues.
-      const instant at = q.queue.queue.empty() ? now_ : later;
+      const bool shows_endings = std::holds_alternative<get_jobs>(q.what) && model_.rules_of(ref).keeps_endings();
+      const instant at = q.queue.queue.empty() || shows_endings ? now_ : later;
       const auto wanted = test::to_text(model_.ask(at, q));
       const auto real = test::to_text(ask_cold(at, q));
       if (wanted != real && !same_but_more(wanted, real)) return "answer should be\n" + wanted + "\nbut is\n" + real;
     }
+    if (endings_ && ends_by_time_alone(ref, later)) return "a lookup reports an ending that no entry has stored";
     look_answer seen = std::get<look_answer>(ask_cold(later, {ref, look{false, "A"}}));
     if (model_.is_remembered(later, ref, "A") && !seen.maybe) return "look does not see a remembered claim";
     seen = std::get<look_answer>(ask_cold(later, {ref, look{}}));

@@ -125,8 +125,8 @@ TEST_CASE("a record with settings is read back as it was, and only its owner's b
   CHECK(decode_queue(encode(q)) == q);
   q.raised = 3;
   q.raised_ready = 2;
-  const std::vector<std::uint64_t> values{1, 2, 3,  4,  1ULL << 40, 6,  0, 1, 0, 1,    10, 0,  600, 1,     0,
-                                          2, 5, 64, 10, 60,         20, 1, 5, 1, 5400, 1,  10, 60,  86400, 1ULL << 33};
+  const std::vector<std::uint64_t> values{1, 2,  3,  4,  1ULL << 40, 6, 0, 1, 0,    1, 10, 0,  600,   1,          0, 2,
+                                          5, 64, 10, 60, 20,         1, 5, 1, 5400, 1, 10, 60, 86400, 1ULL << 33, 7};
   std::size_t n = 0;
   each_rule([&]<class T>(setting which, std::optional<T> queue_rules::*member) {
     queue_record one;

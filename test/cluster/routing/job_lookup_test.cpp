@@ -1,3 +1,4 @@
+#include "cluster/routing/jobs/job_lookup.hpp"
 #include "test/cluster/routing/routed_queue.hpp"
 
 namespace burrow::test {
@@ -68,6 +69,41 @@ TEST_CASE_FIXTURE(queue_with_endings, "job lookup: it waits only in the job's pa
   settle();
   REQUIRE(result_of(waiting) != nullptr);
   CHECK(job_in(*result_of(waiting)).state == queue::job_state::deleted);
+}
+
+TEST_CASE_FIXTURE(queue_with_endings, "job lookup: an erasure reaches every partition, or fails") {
+  for (const std::size_t partition : {1U, 3U}) {
+    send_to(partition);
+    cancel();
+  }
+  SUBCASE("all respond") {
+    CHECK(expect<queue::endings_answer>(run_body(own, queue::list_endings{})).items.size() == 2);
+    CHECK(expect<queue::done_reply>(run_body(own, queue::erase_job{job_id})).problem == errc::ok);
+    CHECK(expect<queue::endings_answer>(run_body(own, queue::list_endings{})).items.empty());
+  }
+  SUBCASE("one is silent") {
+    fail_at<queue::erase_job>(shard(3), {});
+    CHECK(error_code(run_body(own, queue::erase_job{job_id})) == errc::unavailable);
+  }
+  SUBCASE("the job is live in another") {
+    send_to(2);
+    CHECK(expect<queue::done_reply>(run_body(own, queue::erase_job{job_id})).problem == errc::already_exists);
+  }
+}
+
+TEST_CASE_FIXTURE(queue_with_endings, "job lookup: a list fails if a partition is silent") {
+  fail_at<queue::list_endings>(shard(3), {});
+  CHECK(error_code(run_body(own, queue::list_endings{})) == errc::not_leader);
+}
+
+TEST_CASE("job lookup: a list does not pass the partition that has examined least") {
+  const auto ending_at = [](std::int64_t ms) { return queue::listed_ending{{{ms}}, {}}; };
+  queue::endings_answer total;
+  partitioning::merge_endings(total, {{ending_at(9), ending_at(2)}}, 10);
+  partitioning::merge_endings(total, {{ending_at(7)}, ending_at(5).position}, 10);
+  CHECK(total == queue::endings_answer{{ending_at(9), ending_at(7)}, ending_at(5).position});
+  partitioning::merge_endings(total, {{ending_at(8)}}, 2);
+  CHECK(total == queue::endings_answer{{ending_at(9), ending_at(8)}, ending_at(8).position});
 }
 
 } // namespace

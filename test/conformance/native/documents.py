@@ -109,16 +109,17 @@ def both_ways(t):
         allow = t.call('OPTIONS', path).headers['allow']
         eq({m.strip().lower() for m in allow.split(',')}, methods, f'Allow of {template}')
     for (template, method), names in read.items():
-        known = NAMES + {'~resolve': ['name', 'role'], '~jobs': ['id']}.get(template.rpartition('/')[2], [])  # unknown elsewhere
+        unshared = {'~resolve': ['name', 'role'], '~jobs': ['id'], '~finished': ['state'], '~retry-group': ['group']}
+        known = NAMES + unshared.get(template.rpartition('/')[2], [])
         eq(names - set(known), set(), f'{method} {template}')
         # A value that is broken is refused where it is read, and only there.
-        enabling = 'take=true&' if 'take' in names else 'name=q&' if 'name' in names else 'id=a&' if 'id' in names else ''
+        enabling = ''.join(f'{name}=true&' for name in ('take', 'name', 'id', 'group') if name in names)
         for name in known:
             answer = t.call(method.upper(), f'{path_in(t, template)}?{enabling}{name}=%zz', b'')
             said = answer.status == 400 and (method == 'head' or answer.json().get('parameter') == name)
             # A DELETE of many messages also reads the selections that it cannot apply, in order to refuse them.
             # So does every change with `at` and `if_claimed`.
-            refuses = method == 'delete' and '{message}' not in template and name in ('receipt', 'prefix', 'match_meta')
+            refuses = method == 'delete' and not template.endswith('{queue}/{message}') and name in ('receipt', 'prefix', 'match_meta')
             refuses = refuses or (method not in ('get', 'head', 'options') and name in ('at', 'if_claimed'))
             eq(said, name in names or refuses, f'{method} {template} reads {name}')
 

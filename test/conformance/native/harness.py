@@ -24,7 +24,8 @@ KNOWN = set('''invalid-name invalid-parameter invalid-cursor invalid-json invali
     receipt-required body-too-large request-too-large batch-too-large uri-too-long headers-too-large
     idempotency-key-reused batch-rejected rate-limited too-many-waiters dedupe-full quota-exceeded queue-full internal
     no-leader draining overloaded no-space unavailable commit-unknown cross-origin misdirected-request
-    subscription-not-found subscription-exists no-dead-letter message-claimed schedule-not-found job-not-found'''.split())
+    subscription-not-found subscription-exists no-dead-letter message-claimed schedule-not-found job-not-found
+    job-not-finished'''.split())
 # Those that no check here can bring about, and the test that does.
 ELSEWHERE = {
     'request-timeout': 'test/node/bad_input_test.py',

@@ -176,3 +176,55 @@ def refusals(t):
     that('keep_finished' in topic.json()['detail'], topic.body)
     delivery = t.post(t.q + '/~subscriptions', {'queue': 'copies'}).json()['delivery_queue']
     want(t.call('PATCH', f'{t.a}/{delivery}/~settings', {'keep_finished': 60}), 400, 'invalid-settings')
+
+
+@check('a lookup with detail=full has results up to 1 MiB, and says which')
+def listed_results(t):
+    keep(t)
+    names = [f'j{n}' for n in range(19)]
+    t.put_all(names)
+    *large, small = t.claim('&limit=18')
+    for message in large:
+        settle(t, message, result='x' * 65000)
+    settle(t, small, result=[1])
+    path = t.q + '/~jobs?id=never&' + '&'.join(f'id={name}' for name in names)
+    listed = want(t.get(path + '&detail=full'), 200).json()['jobs']
+    eq([one['id'] for one in listed if not one['result_included']], ['j16'])
+    that('result' not in listed[17], listed[17].keys())
+    eq(listed[18], {**job(t, 'j17'), 'result_included': True})
+    that(b'"result' not in t.get(path).body, 'a plain lookup has results')
+
+
+@check('finished jobs are listed by state and in pages, and can be erased')
+def finished(t):
+    path = t.q + '/~finished'
+    eq(want(t.get(path), 200).json(), {'jobs': [], 'next': None, 'keep_finished': 0, 'kept_since': None})
+    keep(t)
+    t.put_all('ab')
+    t.delete(t.q + '/a')
+    claimed, = t.claim()
+    that(job(t, 'b')['first_claimed'] >= job(t, 'b')['created'], job(t, 'b'))
+    want(t.delete(t.q + '/~jobs/b'), 409, 'job-not-finished')
+    settle(t, claimed, result={'name': 'Ann'})
+    first = want(t.get(path + '?limit=1'), 200).json()
+    second = want(t.get(f'{path}?cursor={first["next"]}'), 200).json()
+    eq((first['jobs'], second['jobs'], second['next']), ([job(t, 'b')], [job(t, 'a')], None))
+    eq(t.get(path + '?state=deleted').json()['jobs'], second['jobs'])
+    want(t.get(path + '?state=claimed'), 400, 'invalid-parameter')
+    want(t.get(f'{t.q}-other/~finished?cursor={first["next"]}'), 400, 'invalid-cursor')
+    want(t.delete(t.q + '/~jobs/b'), 204)
+    want(t.delete(t.q + '/~jobs/b'), 404, 'job-not-found')
+    eq(t.get(path).json()['jobs'], second['jobs'])
+
+
+@check('a held group is named, and can be retried alone')
+def group_retry(t):
+    keep(t, groups='fifo', release_holds_group=True)
+    for name in 'ab':
+        t.put(f'{t.q}/{name}', headers={'Burrow-Group': name})
+        settle(t, t.claim()[0], 'release', after=3600)
+    eq([hold['group'] for hold in t.get(t.q + '/~stats').json()['held_groups']['first']], ['a', 'b'])
+    want(t.post(t.q + '/~retry-group'), 400, 'invalid-parameter')
+    eq([want(t.post(t.q + '/~retry-group?group=b'), 202).json()['was_held'] for _ in range(2)], [True, False])
+    eq([message['id'] for message in t.claim('&wait=60')], ['b'])
+    eq(job(t, 'a')['state'], 'delayed')

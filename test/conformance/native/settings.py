@@ -15,7 +15,7 @@ SHIPPED = {
     'paused': {'insert': False, 'take': False}, 'labels': {}}
 OTHER = {
     'retry_delay': 3, 'retry_delay_max': 9, 'rate': 1000, 'rate_period': 2, 'rate_burst': 500, 'expected_wait': 5400,
-    'group_rate': 10, 'group_rate_period': 60, 'release_holds_group': True, 'keep_finished': 60, 'keep_finished_bytes': 10**10,
+    'group_rate': 10, 'group_rate_burst': 4, 'group_rate_period': 60, 'release_holds_group': True, 'keep_finished': 60, 'keep_finished_bytes': 10**10,
     'default_ttl': 60, 'default_hide': 5, 'max_ttl': 3600, 'max_body': 2000, 'max_messages': 100, 'max_bytes': 10**17,
     'max_claimed': 7, 'overflow': 'drop_oldest', 'durability': 'local', 'order': 'lifo', 'priorities': 10,
     'require_receipt': True, 'dead_letter': {'queue': 'déad', 'max_claims': 1000, 'expired': True}, 'dedupe_window': 0, 'zone': 'b', 'paused': {'insert': True, 'take': True},
@@ -86,7 +86,7 @@ def bad_values(t):
         'default_ttl': [-1, 315360001, 1.5, '60', True, [], {}], 'default_hide': [1209601],
         'retry_delay': [-1, 86401], 'retry_delay_max': [0, 1209601], 'rate': [1000001, 0.5], 'rate_period': [0, 86401],
         'rate_burst': [0, 1000001], 'expected_wait': [0, 315360001, '1h'], 'topic': ['true', 1], 'max_ttl': [315360001],
-        'group_rate': [-1, 1000001, 0.5], 'group_rate_period': [0, 86401], 'release_holds_group': ['true', 1],
+        'group_rate': [-1, 1000001, 0.5], 'group_rate_period': [0, 86401], 'group_rate_burst': [0, 1000001], 'release_holds_group': ['true', 1],
         'keep_finished': [-1, 1209601, '1h'], 'keep_finished_bytes': [-1, 10**18],
         'max_body': [0, 16777217], 'max_messages': [-1, '1'], 'max_bytes': [10**18], 'max_claimed': [-5],
         'overflow': ['drop', '', 0, True], 'durability': ['disk', 2], 'order': ['LIFO', 1], 'priorities': [0, 11],

@@ -142,16 +142,19 @@ struct drawing {
     const setback_counts setbacks{number(), number(), number(), duration{small()}};
     group_waits groups{{number(), time()}, {number(), time()}};
     if (yes()) groups.backlog_since = time();
+    if (yes()) groups.first_holds = {{time(), text()}, {time(), text()}};
     return {summary(), minute, yes(), time(), number(), duration{small()}, setbacks, groups};
   }
   job_status a_job() {
     job_status out{static_cast<job_state>(chance.below(8)), {number(), number()}, small()};
-    for (instant* field : {&out.created, &out.ended, &out.due, &out.expires}) *field = time();
+    for (instant* field : {&out.created, &out.ended, &out.due, &out.first_claimed}) *field = time();
+    out.lacks_result = yes();
     for (auto* field : {&out.progress, &out.result, &out.dead_queue, &out.dead_reason}) *field = text();
     out.result_omitted = static_cast<result_omission>(chance.below(5));
     if (yes()) out.last_error = job_error{"failed " + text(), time()};
     return out;
   }
+  ending_position an_ending() { return {time(), small(), text()}; }
   position from() {
     position out;
     if (yes()) out.after = place{number()};
@@ -175,6 +178,7 @@ struct drawing {
     m = kept;
     out.delayed_until = time();
     out.is_copy = yes();
+    out.naming = static_cast<dead_letter_name>(chance.below(3));
     if (yes()) out.route = {shard(), 1 + number(), time()};
     out.keeps_ttl_start = yes();
     out.needs_queue = yes();
@@ -202,7 +206,7 @@ query some_query(random& chance) {
   drawing d{chance};
   query out{{"t" + d.text(), "q" + d.text()}, queue_stats{}, d.yes() ? d.number() : 0};
   const auto limit = static_cast<std::uint32_t>(chance.below(257));
-  switch (chance.below(21)) {
+  switch (chance.below(22)) {
   case 0: {
     list_messages list;
     list.limit = limit;
@@ -238,6 +242,7 @@ query some_query(random& chance) {
   case 17: out.what = list_schedules{d.text(), d.text(), limit, d.yes()}; break;
   case 18: out.what = list_due_schedules{d.time(), d.number()}; break;
   case 19: out.what = get_jobs{{d.text(), d.text()}, d.yes()}; break;
+  case 20: out.what = d.yes() ? list_endings{} : list_endings{job_state::dead, d.an_ending(), limit % 101}; break;
   default: out.what = names_taken{{d.text(), d.text()}};
   }
   return out;
@@ -289,7 +294,7 @@ reply some_reply(random& chance) {
 
 answer some_answer(random& chance) {
   drawing d{chance};
-  switch (chance.below(19)) {
+  switch (chance.below(20)) {
   case 0: {
     messages_answer out{d.messages(), {d.number()}, d.yes(), d.yes(), std::nullopt, d.time(), d.yes(), d.yes(),
                         d.digit(), d.problem(), d.yes()};
@@ -328,6 +333,7 @@ answer some_answer(random& chance) {
   case 15: return schedules_answer{{d.a_schedule(), d.a_schedule()}, d.yes(), d.time()};
   case 16: return due_schedules_answer{{{{d.text(), d.text()}, d.text(), d.time(), d.number()}}, d.yes()};
   case 17: return jobs_answer{{d.a_job(), std::nullopt, job_status{}}, d.time(), d.time(), d.small()};
+  case 18: return endings_answer{{{d.an_ending(), d.a_job()}}, d.an_ending(), d.time(), d.small()};
   default: return names_answer{{d.yes(), d.yes(), d.yes()}, {{2}, {7}}};
   }
 }

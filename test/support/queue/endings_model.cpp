@@ -42,6 +42,13 @@ void endings_model::correct(const queue::message& job, queue::job_state state) {
   stored->second.progress.clear();
 }
 
+std::string endings_model::name_after_redrive(const queue::message& letter, instant now) const {
+  const std::string original = letter.name.empty() && letter.dead_letter ? letter.dead_letter->id : letter.name;
+  const auto ending = look_up({{original}}, {}, now).items.front();
+  if (!ending || ending->state != queue::job_state::dead || original == letter.id.text26()) return letter.name;
+  return ending->id == letter.id ? original : "";
+}
+
 queue::jobs_answer endings_model::look_up(const queue::get_jobs& request, const std::vector<queue::message>& live,
                                           instant now) const {
   queue::jobs_answer found{{}, now, kept_since(now)};

@@ -16,6 +16,8 @@ class endings_model {
   /// A move of this job was refused, and it cannot return.
   void correct(const queue::message& job, queue::job_state state);
   void arrive(const queue::message& job) { endings_.erase(job.shown_id()); }
+  /// The name with which a redriven dead letter arrives, from version 10.
+  [[nodiscard]] std::string name_after_redrive(const queue::message& letter, instant now) const;
 
   [[nodiscard]] queue::jobs_answer look_up(const queue::get_jobs& request, const std::vector<queue::message>& live,
                                            instant now) const;

@@ -20,7 +20,10 @@ void group_limits_model::configure(const queue::queue_rules& rules, instant now)
   if (!holds_) end_holds();
   const std::int64_t rate = has_groups ? rules.group_rate.value_or(0) : 0;
   const std::int64_t period_ms = std::int64_t{1000} * rules.group_rate_period_s.value_or(1);
-  if (rate != rate_ || period_ms != period_ms_) used_.clear();
+  const std::int64_t burst =
+      rules.group_rate_burst ? *rules.group_rate_burst : (rate * 100 + period_ms - 1) / period_ms;
+  if (rate != rate_ || period_ms != period_ms_ || burst != burst_) used_.clear();
+  burst_ = burst;
   rate_ = rate;
   period_ms_ = period_ms;
 }

@@ -25,11 +25,11 @@ class group_limits_model {
   [[nodiscard]] queue::group_waits waits() const;
 
  private:
-  [[nodiscard]] std::int64_t whole_burst() const { return (rate_ * 100 + period_ms_ - 1) / period_ms_ * period_ms_; }
+  [[nodiscard]] std::int64_t whole_burst() const { return burst_ * period_ms_; }
 
   queue::group_mode mode_ = queue::group_mode::none;
   bool holds_ = false;
-  std::int64_t rate_ = 0, period_ms_ = 1000;
+  std::int64_t rate_ = 0, period_ms_ = 1000, burst_ = 0;
   instant now_;
   std::map<std::string, instant> held_until_;
   std::map<std::string, std::int64_t> used_; ///< in messages times the milliseconds of the period

@@ -59,7 +59,7 @@ instant draw_due_time(instant now, random& chance) {
   return now + offset + std::chrono::seconds(chance.chance(50) ? limits::delay_s_max : 0);
 }
 
-queue::configure draw_group_limits(random& chance) {
+queue::configure draw_group_limits(std::uint16_t version, random& chance) {
   using queue::setting;
   queue::configure change;
   change.action = queue::configure_action::merge;
@@ -74,6 +74,10 @@ queue::configure draw_group_limits(random& chance) {
   const bool has_burst = chance.chance(300);
   rules.group_rate = static_cast<std::uint32_t>(has_burst ? chance.between(11, 30) : chance.below(4));
   rules.group_rate_period_s = static_cast<std::uint32_t>(has_burst ? 1 : chance.between(1, 30));
+  if (version >= queue::version_0_7) {
+    change.to.named |= bit_of(setting::group_rate_burst);
+    if (chance.chance(400)) rules.group_rate_burst = static_cast<std::uint32_t>(chance.between(1, 4));
+  }
   return change;
 }
 
@@ -119,7 +123,7 @@ void use_group_limits(queue::command& drawn, const queue_model& model, random& c
   if (model.version < queue::version_0_6 || drawn.request != queue::request_id{}) return;
   if (!std::holds_alternative<queue::clock>(drawn.what) && !std::holds_alternative<queue::take>(drawn.what)) return;
   if (chance.chance(model.rules_of(drawn.queue).limits_groups() ? 50 : 700)) {
-    drawn.what = draw_group_limits(chance);
+    drawn.what = draw_group_limits(model.version, chance);
   } else if (const auto* const job = draw_received(model.of(drawn.queue), chance);
              job != nullptr && chance.chance(600)) {
     queue::settle_target release{job->shown_id(), {}, queue::job_outcome::release, duration(chance.below(5) * 4000)};

@@ -323,6 +323,12 @@ void queue_model::redrive_one(turn& t, model_task& task, messages::iterator at, 
   if (version >= 8 && task.what.needs_queue) e.m.redriven = e.m.redriven.next(t.now());
   e.m.ttl_from = ttl_source::unknown;
   e.m.claims = 0;
+  if (version >= 10 && e.m.dead_letter) {
+    if (shard == own_shard)
+      e.m.name = endings[*to].name_after_redrive(e.m, t.now());
+    else if (e.m.name.empty() && e.m.dead_letter->id != e.m.id.text26())
+      e.m.name = e.m.dead_letter->id;
+  }
   e.m.dead_letter.reset();
   if (shard != own_shard) ++task.open;
   ++task.view.moved;

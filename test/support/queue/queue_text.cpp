@@ -42,7 +42,8 @@ constexpr const char* setting_names[] = {"default_ttl",
                                          "group_rate",
                                          "group_rate_period",
                                          "keep_finished",
-                                         "keep_finished_bytes"};
+                                         "keep_finished_bytes",
+                                         "group_rate_burst"};
 constexpr const char* settled_state_names[] = {"", " deleted", " delayed", " visible", " dead"};
 
 std::string left(instant deadline, instant now) {
@@ -142,6 +143,10 @@ struct answer_writer {
   void operator()(const jobs_answer& found) const {
     out << "jobs since " << left(found.kept_since, found.now);
     for (const auto& job : found.items) out << "\n  " << (job ? job_text(*job, found.now) : "unknown");
+  }
+  void operator()(const endings_answer& page) const {
+    out << "endings";
+    for (const auto& [position, job] : page.items) out << "\n  " << position.id << ' ' << name_of(job.state);
   }
   void operator()(const stats_answer& a) const {
     const auto& s = a.summary;

@@ -52,6 +52,10 @@ list_operation(const request& r, std::uint64_t items_max, std::uint64_t bytes_ma
 [[nodiscard]] step show_job(request& r);
 [[nodiscard]] step show_jobs(request& r);
 
+// finished_jobs.cpp
+[[nodiscard]] step list_finished_jobs(request& r);
+[[nodiscard]] step erase_finished_job(request& r);
+
 // stats.cpp
 [[nodiscard]] step show_stats(request& r);
 
@@ -67,6 +71,7 @@ list_operation(const request& r, std::uint64_t items_max, std::uint64_t bytes_ma
 [[nodiscard]] step show_task(request& r);
 [[nodiscard]] step cancel_task(request& r);
 [[nodiscard]] step retry_messages(request& r);
+[[nodiscard]] step retry_group(request& r);
 
 // subscriptions.cpp
 [[nodiscard]] step list_subscriptions(request& r);

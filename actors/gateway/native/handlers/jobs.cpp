@@ -66,14 +66,20 @@ http_response known_job_response(const request& r, const queue::job_status& job)
   return uncached_json(200, json.take());
 }
 
-http_response jobs_response(const std::vector<std::string>& ids, const queue::jobs_answer& found) {
+http_response jobs_response(const queue::get_jobs& query, queue::jobs_answer found) {
+  found.limit_results(); // each partition has limited only its own
   json_writer json;
   json.begin_object().begin_array("jobs");
-  for (std::size_t i = 0; i < ids.size(); ++i) {
-    if (const auto& job = found.items[i])
-      write_job(json, ids[i], *job, false);
+  for (std::size_t i = 0; i < query.ids.size(); ++i) {
+    const auto& job = found.items[i];
+    const bool is_complete = query.with_results && !(job && job->lacks_result);
+    json.begin_object();
+    if (job)
+      write_job_members(json, query.ids[i], *job, is_complete);
     else
-      json.begin_object().member("id", ids[i]).member("state", "unknown").end_object();
+      json.member("id", query.ids[i]).member("state", "unknown");
+    if (query.with_results) json.member("result_included", is_complete);
+    json.end_object();
   }
   write_retention(json.end_array(), found);
   auto response = uncached_json(200, json.end_object().take());
@@ -102,7 +108,8 @@ step show_jobs(request& r) {
     return refusal(problem_type::batch_too_large, "A lookup can have at most 100 ids.");
   for (const auto& id : ids)
     if (const auto why = name_problem(id); !why.empty()) return refusal(problem_type::invalid_name, std::string{why});
-  return look_up_jobs(r, {.ids = ids}, [&ids](const queue::jobs_answer& found) { return jobs_response(ids, found); });
+  const queue::get_jobs query{.ids = ids, .with_results = r.detail() == detail_level::full};
+  return look_up_jobs(r, query, [query](const queue::jobs_answer& found) { return jobs_response(query, found); });
 }
 
 } // namespace burrow::native

@@ -140,6 +140,8 @@ void warn_of_idle_settings(http_response& response, const queue::configure& chan
   if (rules.group_rate_period_s.value_or(1) > 1 && rules.group_rate.value_or(0) == 0)
     warn(setting::group_rate_period, setting::group_rate_period,
          "group_rate_period has no effect without a group_rate.");
+  if (rules.group_rate_burst.value_or(1) > 1 && rules.group_rate.value_or(0) == 0)
+    warn(setting::group_rate_burst, setting::group_rate_burst, "group_rate_burst has no effect without a group_rate.");
   if (rules.keep_finished_bytes.value_or(queue::keep_finished_bytes_default) != queue::keep_finished_bytes_default &&
       !rules.keeps_endings())
     warn(setting::keep_finished_bytes, setting::keep_finished_bytes,

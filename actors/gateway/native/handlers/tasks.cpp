@@ -2,6 +2,7 @@
 #include "actors/gateway/native/handlers/handlers.hpp"
 #include "actors/gateway/native/idempotency.hpp"
 #include "actors/gateway/native/redrive_json.hpp"
+#include "actors/text/json_scan.hpp"
 #include "actors/text/json_write.hpp"
 #include "actors/text/uuid.hpp"
 #include "cluster/queue/types/version_needed.hpp"
@@ -104,6 +105,20 @@ step retry_messages(request& r) {
   if (!r.with.runs_version(queue::version_job_progress)) return queue::upgrade_required(queue::version_job_progress);
   return perform<queue::done_reply>(r.queue, queue::retry_jobs{},
                                     [](const queue::done_reply&) { return with_durability(empty_response(202)); });
+}
+
+step retry_group(request& r) {
+  const std::string group = r.query.group.value_or("");
+  // SQS allows names of groups that a native insert does not.
+  if (!queue::is_name(group) || !utf8_is_valid(group)) return bad_parameter("group", "must be the name of a group.");
+  if (!r.with.runs_version(queue::version_0_7)) return queue::upgrade_required(queue::version_0_7);
+  return perform<queue::done_reply>(r.queue, queue::retry_jobs{group}, [](const queue::done_reply& reply) -> step {
+    if (reply.problem != errc::ok)
+      return refusal(problem_of(reply.problem), "The queue is still retrying many other groups. Retry later.");
+    json_writer json;
+    json.begin_object().member("was_held", reply.changed).end_object();
+    return with_durability(json_response(202, json.take()));
+  });
 }
 
 } // namespace burrow::native

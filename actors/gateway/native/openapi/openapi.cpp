@@ -58,6 +58,9 @@ constexpr named_bit parameter_rows[] = {
      "Store the `default_ttl` and `original_deduplication_id` of each message"},
     {with_id, "id", R"({"type": "array", "items": {"type": "string"}, "minItems": 1, "maxItems": 100})",
      "The id or SQS MessageId of a job; required and repeatable"},
+    {with_state, "state", R"({"type": "string", "enum": ["done", "dead", "deleted", "expired", "dropped"]})",
+     "Match only jobs that ended in this way"},
+    {with_group, "group", R"({"type": "string"})", "The name of a group; required"},
     {with_match_meta, "match_meta", R"({"type": "array", "items": {"type": "string", "pattern": "^[^:]+:"}})",
      "`name:value`, repeatable: match only messages whose meta has all of these pairs"},
 };
@@ -72,7 +75,8 @@ constexpr std::string_view text_schema = R"({"type": "string"})";
 constexpr named_bit field_rows[] = {
     {in_prefer, "Prefer", text_schema,
      "With `handling=strict`, unknown parameters also cause 400 on reads. A claim with `one-per-group` gets "
-     "one message of each fifo group, and one with `outlive-ttl` can last up to 12 hours past the ttl"},
+     "one message of each fifo group, and one with `outlive-ttl` can last up to 12 hours past the ttl. "
+     "`pipelined` declares that a producer with sequences does not wait for responses"},
     {in_if_match, "If-Match", text_schema, "Proceed only if the ETag is one of these"},
     {in_if_none_match, "If-None-Match", text_schema, "Return 304 if the ETag is one of these"},
     {in_none_match, "If-None-Match", text_schema,

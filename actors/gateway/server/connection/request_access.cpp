@@ -524,8 +524,7 @@ bool request_access::authorize(plan& next) {
     return false;
   }
   if (const auto& tell = home_.shared().options.bodies_read;
-      tell && (what.want_bodies || std::holds_alternative<queue::get_jobs>(what.what)) &&
-      who.role == identity::role::operator_)
+      tell && (what.want_bodies || reads_jobs(what)) && who.role == identity::role::operator_)
     tell(what.queue, identity::shown_name(who), request_.client);
   if (!confine_to_patterns(who.queues, next, home_.shared().options.redrive_part != nullptr)) {
     admitted_.why = identity::refusal::forbidden;

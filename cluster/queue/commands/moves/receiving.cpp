@@ -6,6 +6,7 @@
 #include "cluster/queue/commands/commands.hpp"
 #include "cluster/queue/commands/moves/departure.hpp"
 #include "cluster/queue/commands/moves/hold.hpp"
+#include "cluster/queue/commands/moves/job_names.hpp"
 #include "cluster/queue/commands/subscriptions/backlog_limit.hpp"
 #include "cluster/queue/commands/topics/missing_targets.hpp"
 
@@ -108,6 +109,8 @@ move_number latest_restored(work& txn) {
 } // namespace
 
 void store_moved(work& txn, queue_state& target, moved_message moved, const body_ref& body, arrival_kind kind) {
+  settle_job_name(txn, target, moved);
+  if (!txn.ok()) return;
   arrival in{.kind = kind,
              .item = std::move(moved.what),
              .keeps_id = true,

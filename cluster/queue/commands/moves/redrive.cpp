@@ -2,6 +2,7 @@
 // partition, and moves or deletes those that the task selects. The position is stored with the result, so no message is
 // handled twice, whatever becomes of leaders.
 #include "cluster/queue/commands/commands.hpp"
+#include "cluster/queue/commands/moves/job_names.hpp"
 #include "cluster/queue/commands/moves/moving.hpp"
 #include "cluster/queue/commands/moves/task_parts.hpp"
 #include "cluster/queue/commands/moves/tasks.hpp"
@@ -53,6 +54,13 @@ shard_id shard_to_return_to(work& w, const queue_ref& to, shard_id origin) {
   const queue_partition& own = w.open(to).record.partition;
   return own.is_retired() ? own.layout.shards.front() : origin;
 }
+move_route route_redrive(work& txn, const queue_ref& to, shard_id shard, const message& item) {
+  const auto lost = lost_name_of(txn, item);
+  if (lost.empty()) return route_move(txn, to, shard, item, arrival_kind::redrive);
+  message named = item;
+  named.name = lost;
+  return route_move(txn, to, shard, named, arrival_kind::redrive);
+}
 verdict judge(work& w, const queue_state& q, const task_record& t, const message& m) {
   if (!shows(q.record, m, w.now())) return {};
   verdict v;
@@ -66,7 +74,7 @@ verdict judge(work& w, const queue_state& q, const task_record& t, const message
   } else {
     return {};
   }
-  v.route = route_move(w, v.to, v.route.shard, m, arrival_kind::redrive);
+  v.route = route_redrive(w, v.to, v.route.shard, m);
   v.what = verdict::kind::move;
   return v;
 }
@@ -160,6 +168,7 @@ bool step_one(work& w, queue_state& q, task_record& t, const held& h, const std:
   moved_message moved;
   moved.to = v.to;
   moved.what = m;
+  carry_job_name(w, moved);
   moved.what.claims = 0;
   moved.what.dead_letter.reset();
   moved.what.first_claimed = no_instant;

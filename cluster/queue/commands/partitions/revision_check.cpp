@@ -36,8 +36,10 @@ struct depends_on_layout {
   bool operator()(const list_subscriptions&) const { return false; }
   // Schedules live in the home.
   bool operator()(const one_of<change_schedule, list_schedules, list_due_schedules> auto&) const { return false; }
-  bool operator()(const one_of<insert, purge, redrive, retry_jobs> auto&) const { return true; }
-  bool operator()(const one_of<list_messages, get_message, get_jobs, queue_stats, look> auto&) const { return true; }
+  bool operator()(const one_of<insert, purge, redrive, retry_jobs, erase_job> auto&) const { return true; }
+  bool operator()(const one_of<list_messages, get_message, get_jobs, list_endings, queue_stats, look> auto&) const {
+    return true;
+  }
   // These name no queue.
   bool operator()(const one_of<arrive, left, clock, registry_put, set_version, begin_life, hold_arrivals> auto&) const {
     return false;

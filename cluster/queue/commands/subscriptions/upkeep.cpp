@@ -48,6 +48,37 @@ bool waits_for_retry(const queue_record& delivery, const held& loaded) {
          !loaded.now.lined && !is_doomed(delivery, item);
 }
 
+/// A release takes its attempt off `claims`, but not off `claims_total`. A due date comes from a request instead.
+bool waits_after_release(const held& loaded) {
+  const message& item = loaded.item();
+  return item.hidden_until != no_instant && !item.claimed && item.claims_total > 0 && item.due_date == no_instant &&
+         !loaded.now.lined;
+}
+
+bool has_retried_group(const retry_scope& scope, const std::string& group) {
+  return std::ranges::find(scope.groups, group) != scope.groups.end();
+}
+
+bool is_retried(const queue_record& record, const held& loaded) {
+  const retry_scope& scope = record.fanout.upkeep.scope;
+  if (has_retried_group(scope, loaded.item().attributes.group))
+    return waits_for_retry(record, loaded) || waits_after_release(loaded);
+  return !scope.only_groups && waits_for_retry(record, loaded);
+}
+
+bool may_have_retries(const queue_record& record) {
+  return !record.fanout.target && record.delayed + record.claimed > 0;
+}
+
+/// A retry that is running starts again, so that all requests share one pass over the backlog.
+void start_retry_pass(work& txn, queue_state& queue) {
+  delivery_upkeep& upkeep = queue.record.fanout.upkeep;
+  upkeep.retry_next = queue.record.first;
+  upkeep.retry_end = {txn.number()};
+  upkeep.due = txn.now();
+  queue.changed = true;
+}
+
 /// False if it has to continue in a later entry.
 bool end_retry_delays(work& txn, queue_state& delivery, std::size_t floor) {
   const queue_record& record = delivery.record;
@@ -60,13 +91,14 @@ bool end_retry_delays(work& txn, queue_state& delivery, std::size_t floor) {
     if (!txn.ok() || (!next && messages.stopped())) return false;
     if (!next) break;
     upkeep.retry_next = {next->item().place.value + 1};
-    if (!waits_for_retry(record, *next)) continue;
+    if (!is_retried(record, *next)) continue;
     if (record.fanout.is_delivery) next->item().claim = {};
     ++next->item().revision;
     set_hide(txn, delivery, *next, no_instant, false);
     save(txn, delivery, *next);
   }
   upkeep.retry_next = upkeep.retry_end = {};
+  upkeep.scope = {};
   return true;
 }
 
@@ -109,10 +141,21 @@ void retry_backlog(work& txn, queue_state& delivery) {
   queue_fanout& fanout = delivery.record.fanout;
   fanout.health = {};
   delivery.changed = true;
-  if (fanout.target || delivery.record.delayed + delivery.record.claimed == 0) return;
-  fanout.upkeep.retry_next = delivery.record.first;
-  fanout.upkeep.retry_end = {txn.number()};
-  fanout.upkeep.due = txn.now();
+  if (!may_have_retries(delivery.record)) return;
+  fanout.upkeep.scope.only_groups = false;
+  start_retry_pass(txn, delivery);
+}
+
+bool retry_group(work& txn, queue_state& queue, const std::string& group) {
+  if (!may_have_retries(queue.record)) return true;
+  delivery_upkeep& upkeep = queue.record.fanout.upkeep;
+  if (!has_retried_group(upkeep.scope, group)) {
+    if (upkeep.scope.groups.size() == retry_scope::groups_max) return false;
+    upkeep.scope.groups.push_back(group);
+  }
+  if (upkeep.retry_end == place{}) upkeep.scope.only_groups = true;
+  start_retry_pass(txn, queue);
+  return true;
 }
 
 bool continue_upkeep(work& txn, queue_state& delivery, std::size_t floor) {

@@ -13,6 +13,8 @@ void schedule_trim(const work& txn, queue_state& delivery);
 void trim_backlog(work& txn, queue_state& delivery);
 /// Ends the delay of each message that waits for a retry, and forgets earlier failures. It works on any queue.
 void retry_backlog(work& txn, queue_state& delivery);
+/// Ends the delays of one group's jobs that have failed or were released. False if too many groups are being retried.
+[[nodiscard]] bool retry_group(work& txn, queue_state& queue, const std::string& group);
 /// Continues both kinds of work, if they are due, until the budget falls to `floor`. False if it stopped for that
 /// reason.
 [[nodiscard]] bool continue_upkeep(work& txn, queue_state& delivery, std::size_t floor);

@@ -12,6 +12,8 @@ namespace burrow::queue {
 inline constexpr std::size_t job_result_bytes_max = 64 * limits::kib;
 inline constexpr std::size_t job_progress_bytes_max = limits::kib;
 inline constexpr std::size_t job_lookup_ids_max = 100;
+/// Of the results in the response to one lookup.
+inline constexpr std::size_t job_lookup_bytes_max = limits::mib;
 
 /// Part of the disk format: never renumber.
 enum class job_state : std::uint8_t {
@@ -43,12 +45,13 @@ struct job_status {
   std::uint32_t attempts = 0; ///< message::claims
   instant created{};
   instant ended{};          ///< no_instant while it is live
-  instant due{}, expires{}; ///< while it is live: message::hidden_until and message::expires
+  instant due{}, first_claimed{}; ///< while it is live: message::hidden_until and message::first_claimed
   std::string progress{};   ///< empty = none
   std::string result{};     ///< likewise
   result_omission result_omitted = result_omission::none;
   std::optional<job_error> last_error{};
   std::string dead_queue{}, dead_reason{}; ///< if it is dead; the reason as in dead_letter_origin
+  bool lacks_result = false;               ///< it has a result, which jobs_answer::limit_results() has left out
   bool operator==(const job_status&) const = default;
 
   [[nodiscard]] bool has_ended() const { return state >= job_state::done; }
@@ -67,6 +70,26 @@ struct jobs_answer {
   instant kept_since{}; ///< as in ending_totals
   std::uint32_t keep_finished_s = 0;
   bool operator==(const jobs_answer&) const = default;
+
+  /// Leaves out the results that do not fit into job_lookup_bytes_max.
+  void limit_results() {
+    std::size_t room = job_lookup_bytes_max;
+    for (auto& job : items) {
+      if (!job) continue;
+      if (job->result.size() > room) {
+        std::string().swap(job->result);
+        job->lacks_result = true;
+      }
+      room -= job->result.size();
+    }
+  }
+};
+
+/// DELETE ~jobs/ID: erases the ending of a job (version_0_7). Reply: done_reply. Its problem is already_exists if the
+/// job is live, and message_not_found if the id is unknown.
+struct erase_job {
+  std::string id;
+  bool operator==(const erase_job&) const = default;
 };
 
 /// The endings that a queue stores.
