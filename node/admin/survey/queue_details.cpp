@@ -41,6 +41,7 @@ void take_settings(surveyed_queue& to, const queue::settings& stored) {
   to.settings.take_paused = rules.pause_take.value_or(false);
   to.settings.dead_letters = rules.dead_letter ? rules.dead_letter->queue : std::string{};
   to.settings.is_unattended = has_no_worker_mark(stored) && !rules.expected_wait_s;
+  to.settings.has_group_rate = rules.has_group_rate();
   to.settings.expected_wait =
       rules.expected_wait_s ? std::optional(duration(std::chrono::seconds(*rules.expected_wait_s))) : std::nullopt;
   to.settings.max_messages = refuses ? rules.max_messages.value_or(0) : 0;

@@ -54,6 +54,7 @@ void keep_details(surveyed_queue& listed, const surveyed_queue& previous) {
   const bool has_changed = !has_same_counts(summary, before);
   listed.is_outdated = previous.is_outdated || has_changed;
   listed.kept_until = std::max(listed.kept_until, previous.kept_until);
+  listed.active_until = std::max(listed.active_until, previous.active_until);
   if (!previous.has_details || summary.has_settings != before.has_settings) return;
 
   // These two members of the summary are details too.
@@ -77,6 +78,7 @@ surveyed_queue emptied_queue(const surveyed_queue& previous) {
   emptied.stats.summary.partitions = previous.summary().partitions;
   emptied.stats.last_minute = previous.stats.last_minute;
   emptied.kept_until = previous.kept_until;
+  emptied.active_until = previous.active_until;
   return emptied;
 }
 
@@ -104,7 +106,7 @@ struct queue_lister::pass {
     std::optional<std::uint64_t> commands_applied{};
     queue_list queues{};
     std::map<tenant_id, account_total> accounts{};
-    std::set<queue_ref> failing{}; ///< those that no page has had yet
+    std::set<queue_ref> failing{}, active{}; ///< those that no page has had yet
   };
 
   clock_reading now;
@@ -174,7 +176,7 @@ void queue_lister::list_shards(pass& current) {
   queue::list_tenants all_accounts;
   all_accounts.limit = listed_accounts_per_page;
   all_accounts.include_empty = all_accounts.include_discards = true;
-  // A scrape does not list empty queues, of which there may be many. The leader knows the few that have a problem.
+  // A scrape does not list empty queues, of which there may be many. The leader knows those that are in use.
   all_accounts.failing_queues_max = is_local() ? options_.limit : 0;
   for (const auto& [shard, listing] : current.listings) current.cursor.add(shard, all_accounts);
   read_pages(current);
@@ -189,6 +191,8 @@ void queue_lister::list_shards(pass& current) {
     states_[shard] = {listing.commands_applied, current.now.steady};
     accounts_[shard] = std::move(listing.accounts);
     for (const auto& name : listing.failing) listing.queues.emplace_back(unread_queue(name, shard)).has_failures = true;
+    for (const auto& name : listing.active)
+      listing.queues.emplace_back(unread_queue(name, shard)).active_until = current.now.steady + empty_queue_kept;
     if (is_local()) trim(listing.queues, current.now);
   }
 }
@@ -228,6 +232,7 @@ void queue_lister::request(pass& current, shard_id shard, const tenant_id& accou
 void queue_lister::read_pages(pass& current) {
   const auto on_accounts = [&](shard_id shard, const queue::tenants_answer& page) {
     current.listings.at(shard).failing.insert(page.failing_queues.begin(), page.failing_queues.end());
+    current.listings.at(shard).active.insert(page.active_queues.begin(), page.active_queues.end());
     for (const auto& account : page.items) {
       current.queue_count += account.queues;
       request(current, shard, account.name);
@@ -252,6 +257,8 @@ void queue_lister::add_page(pass& current, shard_id shard, const tenant_id& acco
     // A listing has only this estimate.
     record.stats.summary.oldest_visible_since = summary.visible > 0 ? summary.oldest_created : no_instant;
     record.has_failures = !listing.failing.empty() && listing.failing.erase(record.ref()) > 0;
+    if (!listing.active.empty() && listing.active.erase(record.ref()) > 0)
+      record.active_until = current.now.steady + empty_queue_kept;
     if (!is_local() || record.messages() == 0) continue;
     record.kept_until = current.now.steady + empty_queue_kept;
     const std::uint64_t queues = summary.partition == 0 ? 1 : 0;
@@ -316,7 +323,8 @@ queue_list queue_lister::merge(pass& current) const {
     if (next != listed.end() && !is_listed_before(previous, **next)) {
       keep_details(merged.emplace_back(std::move(**next++)), previous);
     } else if (current.listings.contains(previous.shard)) {
-      const bool keeps_series = previous.is_sampled && current.now.steady < previous.kept_until;
+      const bool keeps_series =
+          previous.is_sampled && current.now.steady < std::max(previous.kept_until, previous.active_until);
       if (keeps_series) merged.push_back(emptied_queue(previous));
     } else if (states_.contains(previous.shard)) {
       merged.emplace_back(previous).is_silent = current.cursor.failed().contains(previous.shard);
@@ -353,11 +361,12 @@ bool queue_lister::read_sampled(queue_list& parts, const pass& current) const {
   std::erase_if(chosen, [](const surveyed_queue* part) { return part->is_silent || !needs_reading(*part); });
   const bool all_responded = read_queue_details(shards_, chosen);
   for (auto* const part : chosen) {
-    if (part->is_active()) part->kept_until = current.now.steady + empty_queue_kept;
+    const bool is_light = part->messages() == 0 && !part->has_failures && part->kept_until <= current.now.steady;
+    if (part->is_active() && !is_light) part->kept_until = current.now.steady + empty_queue_kept;
     // The former partitions of a deleted queue would all have the labels of its home.
     if (part->messages() == 0 && !part->is_partitioned() && part->shard != shards_.home_of(part->ref())) {
       part->is_sampled = part->has_failures = false;
-      part->kept_until = {};
+      part->kept_until = part->active_until = {};
     }
   }
   return all_responded;

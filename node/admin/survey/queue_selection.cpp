@@ -15,7 +15,7 @@ void choose_for_reading(std::vector<surveyed_queue*>& queues, std::size_t limit)
 }
 
 void choose_sampled(std::vector<surveyed_queue*>& queues, std::size_t limit, duration now) {
-  std::vector<surveyed_queue*> filled, failing, active, idle;
+  std::vector<surveyed_queue*> filled, failing, active, idle, light;
   for (auto* const one : queues) {
     if (one->messages() > 0)
       filled.push_back(one);
@@ -23,10 +23,12 @@ void choose_sampled(std::vector<surveyed_queue*>& queues, std::size_t limit, dur
       failing.push_back(one);
     else if (now < one->kept_until)
       (one->is_active() ? active : idle).push_back(one);
+    else if (now < one->active_until)
+      light.push_back(one);
   }
   std::ranges::stable_sort(filled, [](const auto* a, const auto* b) { return a->messages() > b->messages(); });
   queues.clear();
-  for (auto* const group : {&filled, &failing, &active, &idle}) {
+  for (auto* const group : {&filled, &failing, &active, &idle, &light}) {
     interleave_accounts(*group);
     queues.insert(queues.end(), group->begin(), group->end());
   }

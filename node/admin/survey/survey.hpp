@@ -29,6 +29,7 @@ struct surveyed_settings {
   bool insert_paused = false, take_paused = false, has_deny_policy = false;
   bool needs_receivers = false; ///< its copies or dead letters do not create their queue
   bool is_unattended = false;   ///< it has the label workers=none, and no expected_wait
+  bool has_group_rate = false;
   std::optional<duration> expected_wait{};
   std::uint64_t max_messages = 0, max_bytes = 0, max_claimed = 0; ///< limits that refuse requests; 0 = none
   std::shared_ptr<const delivery_target> target{};                ///< of a delivery queue
@@ -56,6 +57,7 @@ struct surveyed_queue {
   bool is_sampled = false;   ///< it is within the limit, and gets series
   bool has_failures = false; ///< its leader reported failed attempts or refused inserts in the last minute
   duration kept_until{0};    ///< until this steady time it can be sampled even if it is empty
+  duration active_until{0};  ///< likewise, but after all others: only its leader has seen it in use
 
   [[nodiscard]] const queue::queue_summary& summary() const { return stats.summary; }
   [[nodiscard]] const std::string& name() const { return stats.summary.name; }

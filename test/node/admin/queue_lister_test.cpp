@@ -162,6 +162,23 @@ TEST_CASE_FIXTURE(listed_node, "lister: an emptied queue keeps its series for te
   CHECK(sampled().empty());
 }
 
+TEST_CASE_FIXTURE(listed_node, "lister: queues that no scrape catches with a message get the remaining series") {
+  shards.put({"shop", "seen"}, {"a"});
+  pass_of(for_metrics);
+  shards.work({"shop", "seen"}, queue::job_outcome::done);
+  for (int round = 0; round < 5; ++round) {
+    for (const char* const light : {"a", "b", "c"}) {
+      shards.put({"shop", light}, {"a"});
+      shards.work({"shop", light}, queue::job_outcome::done);
+    }
+    CHECK(sampled() == sampled_names{"shop/a", "shop/b", "shop/seen"});
+    shards.pass(61s);
+    CHECK(exports(R"(burrow_queue_bytes{account="shop",queue="a"} 0)"));
+  }
+  shards.pass(600s);
+  CHECK(sampled().empty());
+}
+
 TEST_CASE_FIXTURE(listed_node, "lister: a queue whose jobs are all rejected has series, unlike idle ones") {
   for (const char* const idle : {"a", "b", "c", "d"}) {
     shards.configure({"shop", idle}, {});
