@@ -74,6 +74,17 @@ std::string step_for_backlog(const surveyed_queue& queue, instant now) {
   return "Add workers, or find those that are stuck: " + command_for("takers", queue);
 }
 
+/// The limits of groups are the cause if the workers alone would have met the expected_wait.
+std::string step_for_long_wait(const surveyed_queue& queue, instant now) {
+  const auto& expected = queue.settings.expected_wait;
+  if (!expected || queue.waited_for_workers(now) >= *expected) return step_for_backlog(queue, now);
+  const std::string for_holds = "Find the groups that release_holds_group holds: " + command_for("show", queue);
+  const std::string for_rate = "Raise group_rate, which limits each group, or raise expected_wait.";
+  const bool is_held = queue.stats.groups.held.count > 0, is_limited = queue.stats.groups.limited.count > 0;
+  if (is_held && is_limited) return for_rate + ' ' + for_holds;
+  return is_held || !queue.settings.has_group_rate ? for_holds : for_rate;
+}
+
 health_text explain_no_workers(const surveyed_queue& queue, instant now) {
   auto cause = fmt::format("No worker has taken a message in the last minute, and the oldest has waited {}.",
                            wait_text(queue, now));
@@ -197,7 +208,7 @@ health_text explain_warning(health_state state, const survey& all, const surveye
   case health_state::behind:
     return {wait_text(queue, all.at) + " behind",
             fmt::format("The oldest visible message has waited {}.", wait_text(queue, all.at)),
-            step_for_backlog(queue, all.at)};
+            step_for_long_wait(queue, all.at)};
   case health_state::growing:
     return {"growing", fmt::format("The queue grew by {:.0f} messages in the last minute.", queue.rise()),
             step_for_backlog(queue, all.at)};

@@ -10,8 +10,10 @@
 namespace burrow {
 namespace {
 
-/// One or two failures, or one or two bad jobs, do not make a queue red.
+/// One or two failures do not make a queue red.
 constexpr std::uint64_t failures_min = 3;
+/// Nor do the few bad jobs that remain of a healthy batch. A partition remembers no more than this.
+constexpr std::uint64_t failing_jobs_min = 8;
 /// A console receives up to this many messages and leaves them. That many errors from workers are no accident.
 constexpr std::uint64_t page_of_jobs = 10;
 /// A worker that stops releases its jobs too, but only once.
@@ -71,15 +73,14 @@ bool most_attempts_fail(const queue::activity& minute) {
 
 bool jobs_keep_failing(const surveyed_queue& queue, instant now) {
   const auto setbacks = lasting_setbacks(queue);
-  if (setbacks.failed_twice >= failures_min && (has_workers(queue) || queue.summary().delayed > 0)) return true;
+  if (setbacks.failed_twice >= failing_jobs_min && (has_workers(queue) || queue.summary().delayed > 0)) return true;
   // The alert must not wait for the end of a long back-off.
   return setbacks.failed > 0 && queue.stats.retrying >= page_of_jobs && has_full_minute(queue, now);
 }
 
 /// A single job may be waiting for something. But a worker with one slot gets the same job each time, while others
-/// wait. Releases that hold their groups are intended, and have a state of their own.
+/// wait.
 bool jobs_are_handed_back(const surveyed_queue& queue, instant now) {
-  if (queue.stats.groups.held.count > 0) return false;
   const auto setbacks = lasting_setbacks(queue);
   const bool runs_long_jobs = queue.summary().claimed > 0 && queue.stats.last_minute.claimed == 0;
   return setbacks.released_for >= handed_back_after && !runs_long_jobs &&
@@ -119,7 +120,9 @@ void add_backlog_states(queue_health& health, const surveyed_queue& queue, insta
   const bool is_at_claim_limit = settings.max_claimed > 0 && summary.claimed >= settings.max_claimed;
   const bool has_grown = queue.rise() >= static_cast<double>(growth_in_60_s);
   health.add_if(is_at_claim_limit && is_overdue(queue, now), health_state::claim_limit);
-  health.add_if(waited >= settings.expected_wait.value_or(old_queue_age), health_state::behind);
+  // An expected_wait applies whatever keeps the messages waiting.
+  health.add_if(settings.expected_wait ? queue.waited(now) >= *settings.expected_wait : waited >= old_queue_age,
+                health_state::behind);
   health.add_if(has_grown && waited >= settings.expected_wait.value_or(idle_queue_age), health_state::growing);
 }
 

@@ -63,7 +63,7 @@ struct watched_queue {
   }
 };
 
-/// From the first time to the second, the verdict has this name or severity, and its cause contains the text.
+/// From the first time to the second, the verdict has this name or severity, and its explanation contains the text.
 struct expected_verdict {
   int from, until;
   std::string verdict;
@@ -110,6 +110,23 @@ void fail_until_fixed(watched_queue& jobs) {
 void fail_all_but_the_last(watched_queue& jobs) {
   jobs.work(10, job_outcome::retry, 3600);
   jobs.work(1);
+}
+
+void fail_three_twice(watched_queue& jobs) {
+  if (jobs.time == 0) jobs.work(100);
+  if (jobs.time == 0) jobs.work(97);
+  jobs.work(3, job_outcome::retry, jobs.time == 0 ? 5 : 3600);
+}
+
+void hold_between_successes(watched_queue& jobs) {
+  jobs.put(1);
+  jobs.work(2);
+  jobs.work(2, job_outcome::release, 100);
+}
+
+void hold_fair_groups(queue::queue_rules& rules) {
+  rules.groups = queue::group_mode::fair;
+  rules.release_holds_group = true;
 }
 
 void send_too_much(watched_queue& jobs) {
@@ -172,12 +189,16 @@ void work_on_partitions(watched_queue& jobs) {
 
 // clang-format off
 const std::vector<queue_situation> queue_situations{
-    {"every SQS job fails, with a back-off", 5, fail_with_back_off, {{130, 230, "retrying"}, {260, 420, "failing"}}},
-    {"every SQS job times out", 5, [](auto& jobs) { jobs.claim(10, 300); },
+    {"every SQS job fails, with a back-off", 8, fail_with_back_off, {{130, 230, "retrying"}, {260, 420, "failing"}}},
+    {"every SQS job times out", 8, [](auto& jobs) { jobs.claim(10, 300); },
      {{310, 590, "retrying"}, {620, 900, "failing"}}},
-    {"two jobs keep failing", 2, fail_with_back_off, {{130, 600, "retrying"}}},
-    {"failures outlast a restart", 5, fail_across_restart, {{260, 420, "failing"}}},
-    {"the worker is fixed", 5, fail_until_fixed, {{260, 350, "failing"}, {450, 480, "ok"}}},
+    {"seven jobs keep failing", 7, fail_with_back_off, {{130, 600, "retrying"}}},
+    {"twenty jobs keep failing", 20, fail_with_back_off, {{260, 600, "failing"}}},
+    {"three jobs of a batch wait for their third attempt", 200, fail_three_twice, {{100, 420, "retrying"}}},
+    {"four long jobs run after two lost workers", 4, [](auto& jobs) { jobs.claim(4, jobs.time < 60 ? 30 : 900); },
+     {{150, 420, "retrying"}}},
+    {"failures outlast a restart", 8, fail_across_restart, {{260, 420, "failing"}}},
+    {"the worker is fixed", 8, fail_until_fixed, {{260, 350, "failing"}, {450, 480, "ok"}}},
     {"the failed job is deleted", 1, fail_until_deleted, {{130, 290, "retrying"}, {300, 420, "ok"}},
      [](auto& rules) { rules.retry_delay_s = 3600; }},
     {"many jobs report an error, and wait for an hour", 10, [](auto& jobs) { jobs.work(10, job_outcome::retry, 3600); },
@@ -208,8 +229,17 @@ const std::vector<queue_situation> queue_situations{
     {"steady work with fifo", 0, steady_work, {{0, 420, "ok"}},
      [](auto& rules) { rules.groups = queue::group_mode::fifo; }},
     {"every group is held again and again", 20, [](auto& jobs) { jobs.work(4, job_outcome::release, 100); },
-     {{0, 420, "groups_held", "2 groups are held"}},
-     [](auto& rules) { rules.groups = queue::group_mode::fair; rules.release_holds_group = true; }},
+     {{0, 90, "groups_held", "2 groups are held"}, {120, 420, "handed_back"}}, hold_fair_groups},
+    {"one long hold", 20, [](auto& jobs) { jobs.work(4, job_outcome::release, 3600); }, {{0, 420, "groups_held"}},
+     hold_fair_groups},
+    {"holds between successes", 20, hold_between_successes, {{0, 420, "ok"}}, hold_fair_groups},
+    {"a hold exceeds expected_wait", 20, [](auto& jobs) { jobs.work(4, job_outcome::release, 3600); },
+     {{0, 50, "groups_held"}, {70, 200, "behind", "release_holds_group"}},
+     [](auto& rules) { hold_fair_groups(rules); rules.expected_wait_s = 60; }},
+    {"group_rate exceeds expected_wait", 20, [](auto& jobs) { jobs.work(4); },
+     {{0, 50, "groups_limited"}, {70, 420, "behind", "Raise group_rate"}},
+     [](auto& rules) { rules.groups = queue::group_mode::fair; rules.group_rate = 1;
+                       rules.group_rate_period_s = 100; rules.expected_wait_s = 60; }},
     {"groups are limited, and then the workers stop", 20, [](auto& jobs) { if (jobs.time <= 400) jobs.work(4); },
      {{0, 490, "groups_limited", "until"}, {500, 550, "ok"}, {590, 620, "no_workers"}},
      [](auto& rules) { rules.groups = queue::group_mode::fifo; rules.group_rate = 1;
@@ -229,8 +259,9 @@ void check_verdict(const survey& all, const queue_ref& name, const expected_verd
   const health_state state = record != nullptr ? judge_queue(all, *record).verdict() : health_state::empty;
   if (health_name(severity_of(state)) != expected.verdict) CHECK(std::string(health_name(state)) == expected.verdict);
   if (record == nullptr) return;
-  const std::string cause = explain_health(state, all, *record).cause;
-  CHECK_MESSAGE(cause.find(expected.text) != std::string::npos, cause);
+  const health_text explanation = explain_health(state, all, *record);
+  const std::string text = explanation.cause + ' ' + explanation.next_step;
+  CHECK_MESSAGE(text.find(expected.text) != std::string::npos, text);
 }
 
 void watch_situation(const queue_situation& situation) {
