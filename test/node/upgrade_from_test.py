@@ -86,6 +86,34 @@ def use_version_8(c: Cluster, name: str) -> None:
         checks.equal('without their receipts', member.client().call('GET', f'/v1.0/{queue}/a').status, 404)
 
 
+def use_version_9(c: Cluster, name: str) -> None:
+    """A named job dies and is redriven, because version 10 sends more with such a move."""
+    def settle(**fields):
+        job, = client.call('POST', f'{queue}?hide=600&detail=full&wait=15').json()
+        client.call('POST', f'{queue}/~settle', {'messages': [{'id': 'a', 'receipt': job['receipt'], **fields}]})
+
+    for member in c.members:
+        client, queue = member.client(), f'/v1.0/{name}-{member.name}/results'
+        client.call('PATCH', f'{queue}/~settings', {'keep_finished': DAY, 'expected_wait': DAY, 'partitions': 3,
+                                                    'dead_letter': {'queue': 'results-dead', 'max_claims': 3}})
+        client.call('PUT', f'{queue}/a', b'x')
+        settle(outcome='reject')
+        c.wait(lambda: client.call('POST', f'{queue}-dead/~redrive', {}).status == 202, 60, 'the dead letter')
+        settle(outcome='done', result=42)
+        checks.equal('every node has the result', [m.client().call('GET', f'{queue}/~jobs/a').json()['result'] for m in c.members], [42] * 3)
+        listed, = client.call('GET', f'{queue}/~jobs?id=a&detail=full').json()['jobs']
+        checks.equal('the new program lists it', listed.get('result'), 42 if member.program == BINARY else None)
+
+
+def repair_jobs(c: Cluster, name: str) -> set[tuple[int, bool]]:
+    """The distinct outcomes of requests that need version 10."""
+    requests = (('PATCH', '~settings', {'group_rate_burst': 5}), ('GET', '~finished', None), ('DELETE', '~jobs/a', None),
+                ('POST', '~retry-group?group=a', None))
+    responses = [c[0].client().call(method, f'/v1.0/repaired{n}/{name}/{path}', body)
+                 for n in range(8) for method, path, body in requests]
+    return {(response.status, 'upgrade_pending' in response.json()) for response in responses}
+
+
 def exports_pauses(c: Cluster) -> bool:
     """Those of use_version_6. Releases before 0.6.0 cannot read such a file."""
     done = cli(c[0], 'export')
@@ -124,6 +152,8 @@ def use_version(c: Cluster, version: int, name: str) -> None:
     if version >= 8:
         use_version_8(c, name)
         checks.equal(f'{name}: pauses are exported only after the finalization', exports_pauses(c), version >= 9)
+    if version >= 9:
+        use_version_9(c, name)
 
 
 def backs_up(c, name, verifier):
@@ -237,7 +267,9 @@ def upgrade(c: Cluster, release: str, name: str) -> None:
     refused = cli(c[0], 'upgrade', 'finalize', '--yes')
     checks.check('finalize names an old node', refused.returncode == 5 and f'n2 runs {release}' in refused.stderr, refused)
     use_version(c, old_version, name + '-mixed')
-    checks.equal('limits of groups are refused with the reason', limit_groups(c, name), {(503, True)})
+    group_limits = {(200, False) if old_version >= 9 else (503, True)}
+    checks.equal('limits of groups need version 9', limit_groups(c, name), group_limits)
+    checks.equal('version 10 is refused with the reason', repair_jobs(c, name), {(503, True)})
     if old_version < 7:
         checks.equal('version 7 is refused with the reason', put_monthly_schedules(c, name), {(503, True)})
     if old_version < 6:
@@ -245,7 +277,8 @@ def upgrade(c: Cluster, release: str, name: str) -> None:
     replace(c, c[1], BINARY)
     replace(c, c[2], BINARY)
     use_version(c, old_version, name + '-pending')
-    checks.equal('limits of groups wait for the finalization', limit_groups(c, name), {(503, True)})
+    checks.equal('limits of groups still need version 9', limit_groups(c, name), group_limits)
+    checks.equal('version 10 waits for the finalization', repair_jobs(c, name), {(503, True)})
     repeated = c[0].admin_client().call('POST', '/admin/v1/upgrade', {'version': old_version})
     checks.check('repeating the last finalization succeeds', repeated.status == 200, repeated.body)
     state = c[0].ask('/admin/v1/upgrade')
@@ -276,6 +309,7 @@ def main(release: str, old_program: str) -> int:
                                                      for m in c.members))
         use_version(c, NEW_VERSION, 'new')
         checks.equal('limits of groups are accepted', limit_groups(c, 'new'), {(200, False)})
+        checks.equal('version 10 is accepted', repair_jobs(c, 'new'), {(200, False), (202, False), (404, False)})
         if old_version >= 6:
             runs = len(stored(c[0].http, 'old-n1', 'reports', 'body'))
             c.wait(lambda: len(stored(c[0].http, 'old-n1', 'reports', 'body')) > runs, 60, 'a run of an old schedule')
