@@ -3,6 +3,7 @@
 #include "actors/text/json_write.hpp"
 #include "node/base/control_characters.hpp"
 #include "node/base/exit_code.hpp"
+#include "node/base/url_passwords.hpp"
 
 #include <fmt/format.h>
 
@@ -114,7 +115,7 @@ int code_of(int why) { return why == EPIPE ? exit_no_reader : exit_failed; }
   static log_stream log(STDERR_FILENO);
   static control_filter filter;
   std::fflush(stdout);
-  const auto text = unescaped ? std::string(data, size) : filter.pass({data, size});
+  const auto text = unescaped ? std::string(data, size) : mask_url_passwords(filter.pass({data, size}));
   if (serves)
     log.write(text.data(), text.size());
   else if (const int why = write_all(STDERR_FILENO, text.data(), text.size()); why != 0 && errors_lost == 0)

@@ -2,6 +2,7 @@
 
 #include "actors/text/percent.hpp"
 #include "node/base/control_characters.hpp"
+#include "node/base/url_passwords.hpp"
 
 #include <fmt/format.h>
 
@@ -108,6 +109,9 @@ std::string table_text(const std::vector<std::string>& heads, const std::vector<
 }
 
 std::string one_line(std::string_view text, std::size_t columns) {
+  // A password cannot be recognized once its URL is cut.
+  const auto masked = mask_url_passwords(text);
+  text = masked;
   std::string out;
   for (std::size_t used = 0; !text.empty(); ++used) {
     if (used == columns) return out + "...";

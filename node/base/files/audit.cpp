@@ -4,6 +4,7 @@
 #include "cluster/identity/token.hpp"
 #include "node/base/control_characters.hpp"
 #include "node/base/files/durable_file.hpp"
+#include "node/base/url_passwords.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -40,7 +41,7 @@ std::string audit_line_text(const audit_event& what) {
   for (const auto& [name, value] : what.facts) line[name] = value;
   auto text = line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
   identity::mask_secrets(text);
-  return escape_controls(text, "\n");
+  return escape_controls(mask_url_passwords(text), "\n");
 }
 
 } // namespace
