@@ -120,6 +120,7 @@ void apply_shared(cli_context& context, std::string_view name, const std::string
     if (!seconds || *seconds == 0 || *seconds > 86'400)
       throw cli_failure(exit_usage, "--timeout must be 1 to 86400 seconds, not \"{}\"", value);
     context.timeout_s = static_cast<double>(*seconds);
+    context.has_timeout_flag = true;
   }
 }
 
@@ -193,7 +194,7 @@ int run_command(const cli_command& command, const std::vector<std::string>& word
   }
   if (context->output != output_format::table || context->has("body")) keep_piped_output_exact();
   // A worker may start before its node.
-  const auto retries = command.name == "work" ? cli_client::retries::startup : cli_client::retries::none;
+  const auto retries = command.name == "work" ? retry_policy::startup : retry_policy::none;
   if (!context->words.empty()) resolve_target(command.arguments.front().kind, *context, retries);
   return command.run(*context);
 }

@@ -119,7 +119,7 @@ candidates queues_like(const cli_context& context, const std::string& begin) {
 
 /// The ids of the subscriptions of the queue that the first argument names.
 candidates subscription_ids(cli_context context) {
-  resolve_target(argument_kind::queue, context, cli_client::retries::none);
+  resolve_target(argument_kind::queue, context, retry_policy::none);
   candidates out;
   for (const auto& one : cli_client(context).get(context.target.path() + "/~subscriptions", json_array))
     out.push_back(text_of(one, "id"));

@@ -45,23 +45,18 @@ const cli_flag* find_flag(std::span<const cli_flag> flags, std::string_view name
 std::vector<cli_command> all_commands() {
   std::vector<cli_command> all;
   all.push_back({"serve", "burrow serve [flag...]", "Start a node.", "", no_flags, arg::list(), {}});
-  for (auto* part : {queue_commands,          queue_lifecycle_commands,
-                     queue_settings_commands, redrive_commands,
-                     survey_commands,         failure_commands,
-                     audit_commands,          inspect_commands,
-                     tail_commands,           job_commands,
-                     tenant_commands,         key_commands,
-                     status_commands,         top_commands,
-                     doctor_commands,         config_commands,
-                     context_commands,        bench_commands,
-                     simulate_commands,       backup_commands,
-                     shard_commands,          recover_commands,
-                     cluster_commands,        change_commands,
-                     upgrade_commands,        definition_commands,
-                     queue_export_commands,   queue_import_commands,
-                     cert_commands,           topic_commands,
-                     subscription_commands,   schedule_commands,
-                     work_commands,           completion_commands})
+  for (auto* part : {queue_commands,        queue_lifecycle_commands, queue_settings_commands,
+                     redrive_commands,      survey_commands,          failure_commands,
+                     audit_commands,        inspect_commands,         tail_commands,
+                     job_commands,          ending_commands,          tenant_commands,
+                     key_commands,          status_commands,          top_commands,
+                     doctor_commands,       config_commands,          context_commands,
+                     bench_commands,        simulate_commands,        backup_commands,
+                     shard_commands,        recover_commands,         cluster_commands,
+                     change_commands,       upgrade_commands,         definition_commands,
+                     queue_export_commands, queue_import_commands,    cert_commands,
+                     topic_commands,        subscription_commands,    schedule_commands,
+                     work_commands,         completion_commands})
     for (auto& command : part()) all.push_back(std::move(command));
   all.push_back({"version", "burrow version", "Print the version and the commit that it was built from.",
                  "  burrow version\n  burrow --version\n", no_flags, arg::list(), version_command});

@@ -54,6 +54,11 @@ bool is_unknown_path(const http_reply& reply) {
   return type == "/problems/not-found" || (type == "-" && reply.field("x-request-id").empty());
 }
 
+bool is_unknown_request(const http_reply& reply) {
+  const auto type = problem_type_of(reply);
+  return type == "/problems/not-found" || type == "/problems/method-not-allowed";
+}
+
 bool reports_spare_requests(const http_reply& reply) {
   constexpr std::uint64_t reserved_requests = 100;
   constexpr std::string_view prefix = R"("requests";r=)";
@@ -82,10 +87,39 @@ std::string next_page_target(const std::string& first, const http_reply& reply, 
   return first.substr(0, first.find('?')).append(link.substr(query, link.find('>', query) - query));
 }
 
+cli_failure connection_failure(const error& why) {
+  const char* const hint = why.cause == error_cause::not_connected
+                               ? ". Start a node with burrow serve, or select another with --endpoint URL"
+                               : "";
+  return {why == errc::unavailable || why == errc::timed_out ? exit_unreachable : exit_failed, why.context + hint};
+}
+
+bool is_expected(const http_reply& reply, const request_options& options) {
+  return std::ranges::count(options.expected, reply.status) > 0;
+}
+
+/// Even a caller that expects such a response gets it only after the retries.
+bool may_be_temporary(const http_reply& reply) { return reply.status == 429 || reply.status >= 502; }
+
+std::optional<std::chrono::seconds> retry_after_of(const http_reply& reply) {
+  if (reply.status != 429 && reply.status != 503) return std::nullopt;
+  // `unavailable` lasts until an operator acts, unless it comes from a node that is starting.
+  const auto problem = parse_json(reply.body);
+  if (text_of(problem, "type") == "/problems/unavailable" && !problem.contains("reasons")) return std::nullopt;
+  const auto after = parse_number(reply.field("retry-after"));
+  if (!after) return std::nullopt;
+  return std::chrono::seconds(std::clamp<std::uint64_t>(*after, 1, 60));
+}
+
 } // namespace
 
 cli_client::cli_client(const cli_context& context)
-    : cli_client(client_of(context, endpoint_of(context), context.timeout_s), context.timeout_s) {}
+    : context_(with_fixed_endpoints(context))
+    , endpoint_(endpoint_of(*context_))
+    , client_(std::make_unique<http_client>(client_of(*context_, endpoint_, context.timeout_s)))
+    , has_other_endpoints_(split_endpoints(context_->endpoint).size() > 1)
+    , had_credential_(client_->has_credential())
+    , timeout_s_(context.timeout_s) {}
 
 http_reply cli_client::send(std::string_view method, const std::string& target, request_options options) {
   const auto json = options.json.is_null() ? "" : json_request_body(options.json);
@@ -94,24 +128,15 @@ http_reply cli_client::send(std::string_view method, const std::string& target, 
     if (std::ranges::none_of(options.headers, [](const auto& header) { return header.first == "Content-Type"; }))
       options.headers.emplace_back("Content-Type", "application/json");
   }
-  auto reply = send_with_retries(method, target, options);
-  print_warnings(reply, target);
-  has_spare_requests_ = reports_spare_requests(reply);
-  if (reply.status < 400) {
-    if (!is_success_of_node(reply)) throw foreign_response(reply);
-    return reply;
-  }
-  if (reply.status == 404 && target.starts_with("/v1.0") && is_unknown_path(reply)) {
-    if (client_.has_prefix())
-      throw cli_failure(exit_usage, "{} does not serve this request; check the endpoint's path", client_.url())
-          .caused_by(404);
-    if (problem_type_of(reply) == "-") throw failure_of(reply); // another server's 404 does not mean "empty"
-  }
-  if (std::ranges::count(options.expected, reply.status) == 0) throw failure_of(reply);
-  return reply;
+  std::fflush(stdout); // the user gets a plan, or the messages to be acknowledged, before the request takes effect
+  return send_with_retries(method, target, options);
 }
 
-cli_json cli_client::get(const std::string& target, json_shape shape) { return json_of(send("GET", target), shape); }
+cli_json cli_client::get(const std::string& target, json_shape shape) {
+  cli_json body;
+  send("GET", target, {.read = [&](const http_reply& reply) { body = json_of(reply, shape); }});
+  return body;
+}
 
 void cli_client::each_page(const std::string& target, json_shape shape,
                            const std::function<bool(const cli_json&)>& visit) {
@@ -125,38 +150,80 @@ void cli_client::each_page(const std::string& target, json_shape shape,
 
 http_reply cli_client::send_with_retries(std::string_view method, const std::string& target,
                                          const request_options& options) {
-  std::fflush(stdout); // the user gets a plan, or the messages to be acknowledged, before the request takes effect
-  const auto attempt = [&] {
-    return client_.call(method, target, options.body, options.headers, timeout_s_ + options.wait_s);
-  };
-  const auto retry_until = std::chrono::steady_clock::now() + std::chrono::minutes(1);
-  auto reply = attempt();
-  for (auto delay = retry_delay(reply); delay && std::chrono::steady_clock::now() < retry_until;
-       delay = retry_delay(reply)) {
-    std::this_thread::sleep_for(std::chrono::seconds(*delay));
-    reply = attempt();
+  const bool warns = warns_of_retries(policy_) && context_ && !context_->quiet;
+  const auto started = clock::now();
+  for (attempts_ = 1;; ++attempts_) {
+    auto reply = client_->call(method, target, options.body, options.headers, attempt_timeout_s() + options.wait_s);
+    try {
+      if (!reply) throw connection_failure(reply.error());
+      reached_ = true;
+      has_spare_requests_ = reports_spare_requests(*reply);
+      print_warnings(*reply, target);
+      check_response(*reply, target, options);
+      if (options.read) options.read(*reply);
+      has_succeeded_ = true;
+      if (warns && has_retried()) fmt::print(stderr, "reconnected to {}\n", client_->url());
+      return std::move(*reply);
+    } catch (const cli_failure& failure) {
+      const failed_attempt attempt{.failure = failure,
+                                   .number = attempts_,
+                                   .elapsed = clock::now() - started,
+                                   .retry_after = reply ? retry_after_of(*reply) : std::nullopt,
+                                   .is_read = method == "GET",
+                                   .is_unsent = !reply && reply.error().cause == error_cause::not_connected,
+                                   .has_reached_node = reached_,
+                                   .has_succeeded = has_succeeded_,
+                                   .has_path_prefix = client_->has_prefix(),
+                                   .has_other_endpoints = has_other_endpoints_};
+      const auto pause = retry_pause(policy_, attempt);
+      if (!pause || clock::now() >= deadline_) {
+        if (reply && may_be_temporary(*reply) && is_expected(*reply, options)) return std::move(*reply);
+        throw;
+      }
+      if (warns && !has_retried()) fmt::print(stderr, "warning: retrying after this error: {}\n", failure.what());
+      std::this_thread::sleep_until(std::min(clock::now() + *pause, deadline_));
+      if (failure.http_status != 429) reconnect();
+    }
   }
-  reached_ = reached_ || reply.ok();
-  return or_fail(std::move(reply), [](const error& why) {
-    const char* const hint = why.cause == error_cause::not_connected
-                                 ? ". Start a node with burrow serve, or select another with --endpoint URL"
-                                 : "";
-    return cli_failure(why == errc::unavailable || why == errc::timed_out ? exit_unreachable : exit_failed,
-                       why.context + hint);
-  });
 }
 
-std::optional<std::uint64_t> cli_client::retry_delay(const result<http_reply>& reply) const {
-  const bool unknown =
-      reply ? reply->status == 504 : reached_ && (reply.code() == errc::unavailable || reply.code() == errc::timed_out);
-  if (unknown && retries_ == retries::all) return 1;
-  if (!reply && retries_ == retries::startup && reply.error().cause == error_cause::not_connected) return 1;
-  if (!reply || retries_ == retries::none || (reply->status != 429 && reply->status != 503)) return std::nullopt;
-  // `unavailable` lasts until an operator acts, unless it comes from a node that is starting.
-  const auto problem = parse_json(reply->body);
-  if (text_of(problem, "type") == "/problems/unavailable" && !problem.contains("reasons")) return std::nullopt;
-  const auto after = parse_number(reply->field("retry-after"));
-  return after ? std::optional{std::clamp<std::uint64_t>(*after, 1, 60)} : std::nullopt;
+void cli_client::check_response(const http_reply& reply, const std::string& target,
+                                const request_options& options) const {
+  if (reply.status < 400) {
+    if (!is_success_of_node(reply)) throw foreign_response(reply);
+    return;
+  }
+  // An operator.key is valid only on its own node, so for its user the outage continues.
+  if (reply.status == 401 && had_credential_ && !client_->has_credential())
+    throw cli_failure(exit_unreachable, "the key's node is unavailable, and there is no key for {}", client_->url());
+  if (!options.first_release.empty() && is_unknown_request(reply))
+    throw cli_failure(exit_failed, "the node does not know this request, which needs release {}; upgrade it{}",
+                      options.first_release, client_->has_prefix() ? ", or check the endpoint's path" : "")
+        .caused_by(reply.status);
+  if (reply.status == 404 && target.starts_with("/v1.0") && is_unknown_path(reply)) {
+    if (client_->has_prefix())
+      throw cli_failure(exit_usage, "{} does not serve this request; check the endpoint's path", client_->url())
+          .caused_by(404);
+    if (problem_type_of(reply) == "-") throw failure_of(reply); // another server's 404 does not mean "empty"
+  }
+  if (may_be_temporary(reply) || !is_expected(reply, options)) throw failure_of(reply);
+}
+
+double cli_client::attempt_timeout_s() const {
+  constexpr double last_response_s = 5;
+  const std::chrono::duration<double> left = deadline_ - clock::now();
+  return std::min(timeout_s_, std::max(left.count(), last_response_s));
+}
+
+void cli_client::reconnect() {
+  if (!context_) return;
+  try {
+    if (has_other_endpoints_) endpoint_ = endpoint_of(*context_);
+    client_ = std::make_unique<http_client>(client_of(*context_, endpoint_, timeout_s_));
+  } catch (const cli_failure& failure) {
+    // A key or certificate file has become unreadable. The previous client has its contents.
+    if (!has_retried()) fmt::print(stderr, "warning: staying with {}: {}\n", client_->url(), failure.what());
+  }
 }
 
 std::string with_query(std::string target, const http_client::fields& parameters) {

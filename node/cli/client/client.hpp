@@ -3,6 +3,7 @@
 
 #include "node/cli/client/invocation.hpp"
 #include "node/cli/client/response.hpp"
+#include "node/cli/client/retry_policy.hpp"
 
 #include <functional>
 #include <optional>
@@ -15,22 +16,19 @@ struct request_options {
   http_client::fields headers{};
   std::vector<int> expected{}; ///< the statuses of 400 or more that the caller handles
   double wait_s = 0;           ///< of a long poll; added to the timeout
+  std::string_view first_release{}; ///< that has this request; for the error if the node does not know it
+  /// Reads an accepted response. If it throws a cli_failure, the attempt has failed, and may be retried.
+  std::function<void(const http_reply&)> read{};
 };
 
 class cli_client {
  public:
-  /// For commands that send many requests. Each is retried for up to a minute.
-  enum class retries : std::uint8_t {
-    none,
-    refusals, ///< 503, and 429 with Retry-After: the request changed nothing
-    startup,  ///< also refused connections, because the node may not listen yet
-    all,      ///< refusals, 504 and lost connections; for requests that are safe to repeat
-  };
+  using clock = std::chrono::steady_clock;
 
   /// Uses the endpoint and the key that the flags, the variables and the saved context select.
   explicit cli_client(const cli_context& context);
   cli_client(http_client client, double timeout_s)
-      : client_(std::move(client))
+      : client_(std::make_unique<http_client>(std::move(client)))
       , timeout_s_(timeout_s) {}
 
   /// Returns the response if it is a success or has an expected status.
@@ -39,9 +37,16 @@ class cli_client {
   /// Reads a list of either API until it ends, or until `visit` returns false. An empty page is not the end.
   void each_page(const std::string& target, json_shape shape, const std::function<bool(const cli_json&)>& visit);
 
-  void retry(retries which) { retries_ = which; }
+  /// Applies to all later requests. None is retried after the deadline, or waits much longer for its response.
+  void retry(retry_policy policy, clock::time_point deadline = clock::time_point::max()) {
+    policy_ = policy;
+    deadline_ = deadline;
+  }
   void set_timeout(double seconds) { timeout_s_ = seconds; }
-  [[nodiscard]] const http_client& connection() const { return client_; }
+  /// Valid until the next request.
+  [[nodiscard]] const http_client& connection() const { return *client_; }
+  /// Whether the last request took more than one attempt.
+  [[nodiscard]] bool has_retried() const { return attempts_ > 1; }
   [[nodiscard]] bool has_reached_node() const { return reached_; }
   /// Whether the account's rate has room for optional requests. Near the limit they would displace a later send.
   [[nodiscard]] bool has_spare_requests() const { return has_spare_requests_; }
@@ -49,12 +54,22 @@ class cli_client {
  private:
   [[nodiscard]] http_reply send_with_retries(std::string_view method, const std::string& target,
                                              const request_options& options);
-  /// Seconds to wait before the next attempt; no value if there should be none.
-  [[nodiscard]] std::optional<std::uint64_t> retry_delay(const result<http_reply>& reply) const;
+  /// Throws unless the response is a success, or has an expected status that no policy retries.
+  void check_response(const http_reply& reply, const std::string& target, const request_options& options) const;
+  [[nodiscard]] double attempt_timeout_s() const;
+  /// Chooses the endpoint again, and reads its key again, because a node that restarts writes a new operator.key.
+  void reconnect();
 
-  http_client client_;
-  retries retries_ = retries::none;
-  bool reached_ = false; ///< whether the node has ever responded
+  std::optional<cli_context> context_; ///< absent if the caller has supplied the connection
+  std::string endpoint_;
+  std::unique_ptr<http_client> client_;
+  retry_policy policy_ = retry_policy::none;
+  clock::time_point deadline_ = clock::time_point::max();
+  std::uint64_t attempts_ = 0; ///< of the last request
+  bool has_other_endpoints_ = false;
+  bool had_credential_ = false; ///< for the first endpoint
+  bool reached_ = false;        ///< whether a node has ever responded
+  bool has_succeeded_ = false;
   bool has_spare_requests_ = true;
   double timeout_s_;
 };

@@ -1,5 +1,6 @@
 #include "node/cli/client/endpoints.hpp"
 
+#include "node/base/url_passwords.hpp"
 #include "node/cli/client/keys.hpp"
 #include "node/cli/client/contexts.hpp"
 
@@ -36,14 +37,23 @@ std::vector<std::string> split_endpoints(std::string_view list) {
 }
 
 endpoint_list endpoint_list_of(const cli_context& context) {
-  if (!context.endpoint.empty()) return {context.endpoint, "--endpoint"};
+  if (!context.endpoint.empty()) return {mask_endpoint_passwords(context.endpoint), "--endpoint"};
   const char* const urls = std::getenv("BURROW_ENDPOINT");
-  if (context.named_context.empty() && urls != nullptr && *urls != '\0') return {urls, "BURROW_ENDPOINT"};
+  if (context.named_context.empty() && urls != nullptr && *urls != '\0')
+    return {mask_endpoint_passwords(urls), "BURROW_ENDPOINT"};
   const auto all = or_fail(contexts::load(), exit_usage);
   const auto name = all.selected(context.named_context);
   if (name.empty()) return {"http://127.0.0.1:8081", "default"};
   if (!all.by_name.contains(name)) throw cli_failure(exit_usage, all.unknown_text(name));
-  return {all.by_name.at(name).endpoint, "context " + name};
+  return {mask_endpoint_passwords(all.by_name.at(name).endpoint), "context " + name};
+}
+
+cli_context with_fixed_endpoints(cli_context context) {
+  const auto list = endpoint_list_of(context);
+  if (list.is_default()) return context;
+  context.endpoint = list.urls;
+  if (const auto all = contexts::load()) context.named_context = all->selected(context.named_context);
+  return context;
 }
 
 std::string endpoint_of(const cli_context& context) {

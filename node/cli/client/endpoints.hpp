@@ -1,4 +1,4 @@
-// An endpoint can be a comma-separated list of nodes. `burrow work` moves between them, and other commands choose one.
+// An endpoint can be a comma-separated list of nodes. A command chooses one, and chooses again before a retry.
 #pragma once
 
 #include "node/cli/client/invocation.hpp"
@@ -21,8 +21,12 @@ struct endpoint_list {
 };
 
 /// The first of --endpoint, --context, BURROW_ENDPOINT, BURROW_CONTEXT, the context in use, and this machine's node.
+/// Passwords are masked, because no request uses them.
 [[nodiscard]] endpoint_list endpoint_list_of(const cli_context& context);
-/// The first node of that list that is ready.
+/// A copy that names the selected endpoints and context, so that `burrow context use` cannot move a running command to
+/// another cluster. Its `endpoint` is empty for the default.
+[[nodiscard]] cli_context with_fixed_endpoints(cli_context context);
+/// The first node of the list that is ready.
 [[nodiscard]] std::string endpoint_of(const cli_context& context);
 
 } // namespace burrow

@@ -3,6 +3,7 @@
 #include "actors/transport/outbound/curl_request.hpp"
 #include "cluster/identity/token.hpp"
 #include "node/base/text.hpp"
+#include "node/base/url_passwords.hpp"
 #include "node/cli/client/http_cancellation.hpp"
 #include "node/cli/client/http_credentials.hpp"
 
@@ -199,6 +200,8 @@ class http_client::session {
 
   /// The request was not sent.
   [[nodiscard]] error connect_error(CURLcode code, const std::string& url, const std::string& detail) const {
+    if (host_.find('@') != std::string::npos)
+      return {errc::unavailable, fmt::format("cannot use {}: the URL must not contain a user name or password", url)};
     if (!transfer_.alert.empty())
       return {errc::unavailable, fmt::format("{} rejected the TLS handshake: {}", url, transfer_.alert)};
     switch (code) {
@@ -279,11 +282,11 @@ result<http_client> http_client::make(const std::string& url, double timeout_s, 
   if (host.size() > 2 && host.front() == '[') host = host.substr(1, host.size() - 2);
   const auto port = parse_number(with_port ? rest.substr(colon + 1) : default_port);
   if (host.empty() || !is_path || !port || *port == 0 || *port > 65'535)
-    return error{errc::config_invalid,
-                 fmt::format("invalid endpoint \"{}\"; use http://HOST:PORT or https://HOST:PORT", one_line(url, 80))};
+    return error{errc::config_invalid, fmt::format("invalid endpoint \"{}\"; use http://HOST:PORT or https://HOST:PORT",
+                                                   one_line(mask_endpoint_passwords(url), 80))};
   if (!initialize_curl()) return error{errc::config_invalid, "cannot initialize libcurl"};
   http_client client;
-  client.url_ = fmt::format("{}://{}{}", https ? "https" : "http", rest, prefix);
+  client.url_ = mask_endpoint_passwords(fmt::format("{}://{}{}", https ? "https" : "http", rest, prefix));
   client.prefix_ = prefix;
   client.ca_ = ca;
   client.timeout_s_ = timeout_s;

@@ -1,5 +1,6 @@
 #include "node/cli/client/invocation.hpp"
 
+#include "actors/gateway/api/setting_advice.hpp"
 #include "node/base/text.hpp"
 
 #include <algorithm>
@@ -25,19 +26,21 @@ bool cli_context::has(std::string_view name) const {
   return std::any_of(options.begin(), options.end(), [&](const auto& o) { return o.first == name; });
 }
 
-std::uint64_t cli_context::number(std::string_view name, std::uint64_t otherwise, std::uint64_t low,
-                                  std::uint64_t high) const {
+std::uint64_t cli_context::number(std::string_view name, std::uint64_t otherwise, std::uint64_t low, std::uint64_t high,
+                                  std::string_view unit) const {
   if (!has(name)) return otherwise;
   const auto text = option(name);
   const auto value = parse_count(text);
   if (value && *value >= low && *value <= high) return *value;
-  throw cli_failure(exit_usage, "--{} must be {} to {}, not \"{}\"", name, low, high, one_line(text, 40));
+  throw cli_failure(exit_usage, "--{} must be {} to {}{}{}, not \"{}\"", name, low, high, unit.empty() ? "" : " ", unit,
+                    one_line(text, 40));
 }
 
 std::uint64_t cli_context::seconds(std::string_view name, std::uint64_t otherwise, std::uint64_t low,
                                    std::uint64_t high) const {
   const auto value = parse_seconds(option(name));
-  return value && *value >= low && *value <= high ? *value : number(name, otherwise, low, high);
+  if (value && *value >= low && *value <= high) return *value;
+  return number(name, otherwise, low, high, "seconds" + days_remark(high));
 }
 
 } // namespace burrow

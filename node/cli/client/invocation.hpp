@@ -34,15 +34,16 @@ struct cli_context {
   output_format output = output_format::table;
   bool heads = true, yes = false, quiet = false, color = true;
   double timeout_s = 30;
+  bool has_timeout_flag = false;
   std::vector<std::string> words;                           ///< arguments that are no flags
   std::vector<std::pair<std::string, std::string>> options; ///< own flags, without the dashes; last one wins
   named_queue target; ///< the account, queue or topic of the first argument, from resolve_target()
 
   [[nodiscard]] std::string option(std::string_view name, std::string_view otherwise = "") const;
   [[nodiscard]] bool has(std::string_view name) const;
-  /// A decimal number; it is a usage error if it is none or out of range.
+  /// A decimal number; it is a usage error if it is none or out of range. `unit` follows the range in the error.
   [[nodiscard]] std::uint64_t number(std::string_view name, std::uint64_t otherwise, std::uint64_t low,
-                                     std::uint64_t high) const;
+                                     std::uint64_t high, std::string_view unit = {}) const;
   /// The same for a time, which may be written `90`, `15m` or `2h`.
   [[nodiscard]] std::uint64_t seconds(std::string_view name, std::uint64_t otherwise, std::uint64_t low,
                                       std::uint64_t high) const;

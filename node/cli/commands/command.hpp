@@ -33,6 +33,7 @@ struct cli_command {
 int serve_command(const std::vector<std::string>& arguments);
 std::vector<cli_command> queue_commands();
 std::vector<cli_command> job_commands();
+std::vector<cli_command> ending_commands();
 std::vector<cli_command> queue_settings_commands();
 std::vector<cli_command> redrive_commands();
 std::vector<cli_command> subscription_commands();

@@ -10,7 +10,7 @@
 namespace burrow {
 namespace {
 
-std::string default_account(const cli_context& context, cli_client::retries retries) {
+std::string default_account(const cli_context& context, retry_policy retries) {
   auto saved = saved_account_of(context, split_endpoints(endpoint_list_of(context).urls).front());
   if (!saved.empty()) return saved;
   cli_client client(context);
@@ -21,7 +21,7 @@ std::string default_account(const cli_context& context, cli_client::retries retr
 /// For a name that could mean an account or a queue. An operator may use every account, and a person several.
 bool may_use_account(const cli_context& context, const std::string& name) {
   cli_client client(context);
-  client.retry(cli_client::retries::refusals);
+  client.retry(retry_policy::refusals);
   const auto own = account_of_key(client);
   if (own.empty() || own == name) return true;
   return client.send("GET", with_query("/admin/v1/endpoints", {{"account", name}}), {.expected = {403}}).status != 403;
@@ -30,16 +30,16 @@ bool may_use_account(const cli_context& context, const std::string& name) {
 /// The queue must exist. Otherwise a command for an account, given the wrong key, would succeed without doing anything.
 bool means_own_queue(const cli_context& context, const std::string& name) {
   if (may_use_account(context, name)) return false;
-  const auto account = default_account(context, cli_client::retries::refusals);
+  const auto account = default_account(context, retry_policy::refusals);
   cli_client client(context);
-  client.retry(cli_client::retries::refusals);
+  client.retry(retry_policy::refusals);
   optional_reads reads(client);
   return !is_unknown_queue(reads, {account, name}) || !is_unknown_queue(reads, {account, name + sns_topic_suffix()});
 }
 
 } // namespace
 
-void resolve_target(argument_kind kind, cli_context& context, cli_client::retries retries) {
+void resolve_target(argument_kind kind, cli_context& context, retry_policy retries) {
   auto& word = context.words.front();
   const bool has_slash = word.find('/') != std::string::npos;
   switch (kind) {

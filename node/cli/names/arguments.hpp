@@ -61,7 +61,7 @@ inline constexpr cli_argument settings = text("NAME=VALUE").optional().up_to(63)
 
 /// Sets `context.target` if the first argument, which is of this kind, names an account, a queue or a topic. A default
 /// account is also added to the argument itself. `retries` applies to the request for the key's account.
-void resolve_target(argument_kind kind, cli_context& context, cli_client::retries retries);
+void resolve_target(argument_kind kind, cli_context& context, retry_policy retries);
 /// Empty for an operator, without a key, and if the endpoint does not tell.
 [[nodiscard]] std::string account_of_key(cli_client& client);
 /// The account of the first argument, or else that of the key, or else all accounts.

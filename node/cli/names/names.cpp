@@ -105,7 +105,7 @@ void warn_of_twin_queue(const cli_context& context, cli_client& client) {
   const std::chrono::duration<double> timeout(
       std::min(context.timeout_s, std::max(context.timeout_s / 100, lookup_min_s)));
   const auto deadline = std::chrono::steady_clock::now() + timeout;
-  client.retry(cli_client::retries::none);
+  client.retry(retry_policy::none);
   client.set_timeout(timeout.count());
   try {
     if (!is_twin_queue(client, context.target)) return;

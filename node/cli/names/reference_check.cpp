@@ -69,7 +69,7 @@ cli_context with_new_source(cli_context context, reference_check& check) {
   return context;
 }
 
-cli_context with_existing_source(cli_context context, const char* list, cli_client::retries retries) {
+cli_context with_existing_source(cli_context context, const char* list, retry_policy retries) {
   if (context.target.name.empty() || is_sns_topic(context.target.name)) return context;
   cli_client client(context);
   client.retry(retries);
@@ -77,7 +77,7 @@ cli_context with_existing_source(cli_context context, const char* list, cli_clie
   const auto own = client.send("GET", context.target.path() + list, {.expected = {403}});
   const bool is_readable = own.status != 403;
   if (is_readable && !json_of(own, json_array).empty()) return context;
-  client.retry(cli_client::retries::none);
+  client.retry(retry_policy::none);
   const auto source =
       reference_check(client, context.target.account).resolve({reference_role::source, context.target.name});
   if (!source.is_unknown && is_readable) print_resolution(context, source);

@@ -34,6 +34,6 @@ void print_resolution(const cli_context& context, const resolution& resolved, st
 [[nodiscard]] cli_context with_new_source(cli_context context, reference_check& check);
 /// The same for a command on existing ones. `list` is the path that lists them, below that of their queue.
 [[nodiscard]] cli_context with_existing_source(cli_context context, const char* list,
-                                               cli_client::retries retries = cli_client::retries::none);
+                                               retry_policy retries = retry_policy::none);
 
 } // namespace burrow

@@ -6,7 +6,8 @@ namespace burrow {
 
 std::string job_state_text(const cli_json& job) {
   auto text = text_of(job, "state");
-  if (job.contains("due")) text += " until " + text_of(job, "due");
+  if (job.contains("due"))
+    text += (count_in(job, "attempts") > 0 ? " until its next attempt at " : " until ") + text_of(job, "due");
   if (const auto letter = job.value("dead_letter", cli_json()); letter.is_object())
     text += fmt::format(" ({}), sent to {}", text_of(letter, "reason"), text_of(letter, "queue"));
   return text;
@@ -34,6 +35,7 @@ void print_job(const cli_json& job) {
   print_fact("state", job_state_text(job));
   print_fact("attempts", number_of(job, "attempts"));
   print_fact("created", text_of(job, "created"));
+  if (job.contains("first_claimed")) print_fact("first claim", text_of(job, "first_claimed"));
   if (!job.at("ended").is_null()) print_fact("ended", text_of(job, "ended"));
   print_fact("progress", job.value("progress_json", ""));
   print_fact("last error", job_error_text(job));

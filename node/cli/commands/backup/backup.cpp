@@ -205,7 +205,7 @@ int create(const cli_context& context) {
 /// Adds --queue and its --as to the request.
 void add_queue_names(cli_context context, cli_json& request) {
   context.words = {context.option("queue")};
-  resolve_target(argument_kind::queue, context, cli_client::retries::none);
+  resolve_target(argument_kind::queue, context, retry_policy::none);
   const auto& source = context.target;
   const auto name = context.option("as", source.name);
   const auto destination =

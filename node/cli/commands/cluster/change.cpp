@@ -127,7 +127,7 @@ int node_drain(const cli_context& context) {
   const auto& node = context.words[0];
   const char* const action = context.has("undo") ? "undo" : "drain";
   // It usually follows a restart, when a node may still be starting or have an outdated shard map.
-  if (context.has("undo")) client.retry(cli_client::retries::startup);
+  if (context.has("undo")) client.retry(retry_policy::startup);
   if (!carry_out(context, client, {{"action", action}, {"node", node}})) return exit_done;
   if (context.has("undo")) {
     if (!context.quiet) fmt::print(stderr, "{} accepts leaders and replicas again\n", node);
@@ -135,6 +135,7 @@ int node_drain(const cli_context& context) {
   }
   on_interrupt(fmt::format(
       "the drain continues; watch it with burrow members, or undo it with burrow node drain {} --undo", node));
+  client.retry(retry_policy::other_node);
   const auto left = watch(context, context.timeout_s, "draining", counted(client, node, "leads", false));
   if (left == 0U) {
     if (!context.quiet)
@@ -154,6 +155,7 @@ int node_decommission(const cli_context& context) {
   if (context.has("no-wait")) return exit_done;
   on_interrupt(fmt::format(
       "the shards keep moving; watch with burrow members, or cancel with burrow node drain {} --undo", node));
+  client.retry(retry_policy::other_node);
   const auto left = watch(context, context.timeout_s, "moving", counted(client, node, "voters", true));
   if (left == 0U) {
     if (!context.quiet)

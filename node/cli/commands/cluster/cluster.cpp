@@ -161,14 +161,10 @@ class event_reader {
     std::signal(SIGINT, stop_following);
     std::signal(SIGTERM, stop_following);
     end_with_reader();
-    for (bool told = false;;) {
+    client_.retry(retry_policy::any_failure);
+    while (true) {
       std::this_thread::sleep_for(follow_every);
-      try {
-        read(1000);
-        if (std::exchange(told, false) && !context_.quiet) fmt::print(stderr, "reconnected\n");
-      } catch (const cli_failure& failure) {
-        if (!std::exchange(told, true) && !context_.quiet) fmt::print(stderr, "{}; retrying\n", failure.what());
-      }
+      read(1000);
     }
   }
 

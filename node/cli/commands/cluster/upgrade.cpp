@@ -85,6 +85,7 @@ int finalize_upgrade_command(const cli_context& context) {
   }
   state = json_of(client.send("POST", upgrade_route, {.json = {{"version", state.at("supported")}}}), "finalized");
   const auto until = std::chrono::steady_clock::now() + wait;
+  client.retry(retry_policy::other_node);
   optional_reads reads(client);
   bool is_current = true;
   while (state.at("complete") == false && std::chrono::steady_clock::now() < until) {

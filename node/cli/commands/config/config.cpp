@@ -3,6 +3,7 @@
 #include "node/base/resources/sizing.hpp"
 #include "node/base/settings/settings.hpp"
 #include "node/base/text.hpp"
+#include "node/base/url_passwords.hpp"
 #include "node/cli/commands/command.hpp"
 #include "node/cli/commands/config/named_files.hpp"
 
@@ -69,7 +70,7 @@ int config_show(const cli_context& context) {
   nlohmann::ordered_json list = nlohmann::ordered_json::array();
   std::vector<std::vector<std::string>> rows;
   for (std::size_t i = 0; i < table.size(); ++i) {
-    const auto value = value_of(table[i], with.values);
+    const auto value = mask_url_passwords(value_of(table[i], with.values));
     rows.push_back({std::string(table[i].key), value, with.sources[i]});
     list.push_back({{"key", table[i].key}, {"value", value}, {"source", with.sources[i]}});
   }

@@ -5,6 +5,7 @@
 #include "cluster/identity/token.hpp"
 #include "node/base/files/operator_key.hpp"
 #include "node/base/text.hpp"
+#include "node/base/url_passwords.hpp"
 #include "node/cli/client/contexts.hpp"
 #include "node/cli/client/endpoints.hpp"
 #include "node/cli/commands/command.hpp"
@@ -82,7 +83,8 @@ int use(const cli_context& context) {
   if (!all.by_name.contains(context.words[0])) throw cli_failure(exit_not_found, all.unknown_text(context.words[0]));
   all.current = context.words[0];
   or_fail(all.save(), exit_failed);
-  if (!context.quiet) fmt::print("{} is in use: {}\n", all.current, all.by_name[all.current].endpoint);
+  if (!context.quiet)
+    fmt::print("{} is in use: {}\n", all.current, mask_endpoint_passwords(all.by_name[all.current].endpoint));
   return exit_done;
 }
 
@@ -99,13 +101,14 @@ int list_contexts(const cli_context& context) {
   cli_json out = cli_json::array();
   std::vector<std::vector<std::string>> rows;
   for (const auto& [name, saved] : all.by_name) {
-    out.push_back({{"name", name}, {"endpoint", saved.endpoint}, {"current", name == all.current}});
+    const auto endpoint = mask_endpoint_passwords(saved.endpoint); // the file may have been edited
+    out.push_back({{"name", name}, {"endpoint", endpoint}, {"current", name == all.current}});
     if (!saved.account.empty()) out.back()["account"] = saved.account;
     if (!saved.tls_ca.empty()) out.back()["tls_ca"] = saved.tls_ca;
     if (!saved.proxy.empty()) out.back()["proxy"] = proxy_address(saved.proxy);
     if (!saved.token_file.empty()) out.back()["token_file"] = saved.token_file;
     if (!saved.client_certificate.empty()) out.back()["client_certificate"] = saved.client_certificate;
-    rows.push_back({name, saved.endpoint, name == all.current ? "in use" : ""});
+    rows.push_back({name, endpoint, name == all.current ? "in use" : ""});
   }
   if (print_json_list(context, out)) return exit_done;
   print_table(context, {"NAME", "ENDPOINT", ""}, rows, "no contexts; create one with burrow context add NAME URL");

@@ -10,7 +10,9 @@
 #include "node/base/files/private_file.hpp"
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
+#include "node/base/url_passwords.hpp"
 #include "node/cli/client/cluster_reader.hpp"
+#include "node/cli/client/erased_endings.hpp"
 #include "node/cli/client/keys.hpp"
 #include "node/cli/client/managed_queues.hpp"
 #include "node/cli/output/progress.hpp"
@@ -59,7 +61,7 @@ class definitions_reader {
   definitions_reader(cli_client& client, bool shows_progress)
       : client_(client)
       , bar_("reading queue settings", shows_progress, "queues") {
-    client.retry(cli_client::retries::all);
+    client.retry(retry_policy::all);
   }
 
   definitions read() {
@@ -262,7 +264,10 @@ void print_apply_plan(const cli_context& context, const apply_plan& plan) {
   cli_json list = cli_json::array();
   std::vector<std::vector<std::string>> rows;
   for (const auto& step : plan.steps) {
-    list.push_back({{"action", step.action}, {"kind", step.kind}, {"name", step.name}, {"detail", step.detail}});
+    list.push_back({{"action", step.action},
+                    {"kind", step.kind},
+                    {"name", mask_url_passwords(step.name)},
+                    {"detail", step.detail}});
     rows.push_back({step.action, step.kind, one_line(step.name, 80), one_line(step.detail, 400)});
   }
   if (!print_json_list(context, list))
@@ -296,7 +301,7 @@ void save_new_secret(const cli_context& context, const apply_step& step, const c
 /// Returns the exit code.
 int run_apply_step(const cli_context& context, cli_client& client, const apply_step& step) {
   // Repeating a POST whose outcome is unknown could create a second key.
-  client.retry(step.method == "POST" ? cli_client::retries::refusals : cli_client::retries::all);
+  client.retry(step.method == "POST" ? retry_policy::refusals : retry_policy::all);
   request_options request{.json = step.body};
   if (!step.preference.empty()) request.headers.emplace_back("Prefer", step.preference);
   const auto reply = client.send(step.method, step.path, std::move(request));
@@ -401,6 +406,19 @@ std::vector<std::string> review_declared_keys(cli_client& client, const definiti
   return warnings;
 }
 
+/// The file asks for these losses, so they leave the exit code alone too.
+std::vector<std::string> erasure_warnings(cli_client& client, const definitions& current, const apply_plan& plan) {
+  const auto& queues = current.queues.value();
+  optional_reads reads(client);
+  std::vector<std::string> warnings;
+  for (const auto& step : plan.steps) {
+    if (step.kind != "queue" || !queues.contains(step.name)) continue;
+    auto warning = erased_endings_warning(reads, named_queue::split(step.name), queues.at(step.name), step.body);
+    if (!warning.empty()) warnings.push_back(std::move(warning));
+  }
+  return warnings;
+}
+
 std::string refused_step_text(const refused_step& refused) {
   return fmt::format("cannot {} {} {}, so nothing was changed: {}", refused.step->action, refused.step->kind,
                      one_line(refused.step->name, 80), one_line(refused.reason, 400));
@@ -435,6 +453,7 @@ int apply_definitions(const cli_context& context) {
   if (const auto refused = find_refused_step(current, facts, plan))
     throw cli_failure(refused->code, refused_step_text(*refused));
   for (const auto& warning : review_declared_keys(client, current, plan)) fmt::print(stderr, "warning: {}\n", warning);
+  for (const auto& warning : erasure_warnings(client, current, plan)) fmt::print(stderr, "warning: {}\n", warning);
   if (context.has("dry-run") || plan.steps.empty()) return plan.warnings.empty() ? exit_done : exit_warnings;
   const auto changes = human_count(plan.steps.size(), "change");
   confirm(context, fmt::format("This applies {}.", changes));
@@ -485,6 +504,7 @@ result<void> apply_unattended(cli_client& client, definitions wanted, const std:
     return error{errc::config_invalid, refused_step_text(*refused)};
   for (const auto& warning : plan.warnings) spdlog::warn("definitions: {}", one_line(warning, 400));
   for (const auto& warning : review_declared_keys(client, current, plan)) spdlog::warn("definitions: {}", warning);
+  for (const auto& warning : erasure_warnings(client, current, plan)) spdlog::warn("definitions: {}", warning);
   for (const auto& note : plan.notes) spdlog::info("definitions: {}", one_line(note, 400));
   for (const auto& step : plan.steps)
     if (step.action != "create")

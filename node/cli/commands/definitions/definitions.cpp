@@ -3,6 +3,7 @@
 #include "actors/gateway/api/names.hpp"
 #include "actors/filters/policy_text.hpp"
 #include "actors/gateway/api/schedule_table.hpp"
+#include "actors/gateway/api/setting_advice.hpp"
 #include "actors/gateway/api/subscription_table.hpp"
 #include "actors/text/json_document.hpp"
 #include "actors/text/timestamp.hpp"
@@ -11,6 +12,7 @@
 #include "cluster/queue/types/subscription.hpp"
 #include "node/base/files/document.hpp"
 #include "node/base/text.hpp"
+#include "node/cli/client/setting_text.hpp"
 #include "node/cli/commands/definitions/aws_definitions.hpp"
 #include "node/cli/commands/definitions/creation_pauses.hpp"
 #include "node/cli/commands/definitions/file_references.hpp"
@@ -104,44 +106,6 @@ std::string unknown_name(std::string_view kind, const std::string& name, const s
 
 // The functions named *_mistake return an empty string if there is none.
 
-/// Replaces text by the number or boolean that it stands for. YAML has only text, and both formats can have units.
-std::string convert_text(definition& value, queue::setting_type type) {
-  using enum queue::setting_type;
-  if (value.is_number_float() && (type == count || type == seconds || type == bytes)) value = value.dump();
-  if (!value.is_string()) return {};
-  const auto text = value.get<std::string>();
-  const auto wrong = [&](const char* expected) {
-    return fmt::format("must be {}, not \"{}\"", expected, one_line(text, 40));
-  };
-  if (type == boolean) {
-    const auto word = lower_case(text);
-    const bool is_true = word == "true" || word == "yes" || word == "on";
-    if (!is_true && word != "false" && word != "no" && word != "off") return wrong("true or false");
-    value = is_true;
-  } else if (type == count || type == seconds || type == bytes) {
-    const auto number = type == seconds ? parse_seconds(text) : type == bytes ? parse_size(text) : parse_count(text);
-    if (!number)
-      return wrong(type == seconds ? "a duration of whole seconds, such as 90, 1h30m or 4d"
-                   : type == bytes ? "a number of bytes, or a size such as 50GiB"
-                                   : "a non-negative integer");
-    value = *number;
-  }
-  return {};
-}
-
-/// `path` names a value within nested objects, such as `paused.take`. It may be absent.
-std::string convert_at(definition& object, std::string_view path, queue::setting_type type) {
-  definition* value = &object;
-  for (std::size_t from = 0; from < path.size();) {
-    const std::string name{path.substr(from, path.find('.', from) - from)};
-    if (!value->contains(name)) return {};
-    value = &value->at(name);
-    from += name.size() + 1;
-  }
-  const auto why = convert_text(*value, type);
-  return why.empty() ? why : fmt::format("{} {}", path, why);
-}
-
 std::string field_mistake(definition& item, const definition& defaults) {
   if (!item.is_object()) return "expected an object";
   for (const auto& field : item.items()) {
@@ -178,20 +142,7 @@ std::string field_mistake(definition& item, const definition& defaults) {
 }
 
 std::string settings_mistake(definition& settings) {
-  using enum queue::setting_type;
-  constexpr std::pair<std::string_view, queue::setting_type> without_row[] = {
-      {"dead_letter.max_claims", count},
-      {"dead_letter.expired", boolean},
-      {"dialect_data.dead_letter.resets_claims", boolean},
-      {"dialect_data.dead_letter.resets_ttl", boolean},
-      {"dialect_data.dead_letter.fallback_ttl", seconds}};
-  if (settings.contains("paused") && convert_text(settings.at("paused"), boolean).empty())
-    if (const auto both = settings.at("paused"); both.is_boolean())
-      settings["paused"] = {{"insert", both}, {"take", both}};
-  for (const auto& row : queue::setting_rows)
-    if (auto why = convert_at(settings, row.name, row.type); !why.empty()) return why;
-  for (const auto& [path, type] : without_row)
-    if (auto why = convert_at(settings, path, type); !why.empty()) return why;
+  if (auto why = convert_queue_settings(settings); !why.empty()) return why;
   const auto parsed = parse_queue_settings(settings.dump());
   return parsed ? std::string{} : one_line(parsed.error().context, 400);
 }
@@ -292,7 +243,9 @@ std::string add_subscription(definitions& to, definition item) {
     return fmt::format("max_attempts must be 1 to {}", limits::dead_letter_claims_max);
   for (const auto& row : subscription_rows)
     if (!row.is_switch() && (item.at(row.name) < row.min || item.at(row.name) > row.max))
-      return fmt::format("{} must be {} to {}", row.name, row.min, row.max);
+      return fmt::format("{} must be {} to {}{}", row.name, row.min, row.max,
+                         row.type == queue::setting_type::seconds ? " seconds" + days_remark(row.max)
+                                                                  : rate_remark(row.name));
   if (is_exported) to.exported_subscriptions.insert(subscription_name(item));
   return insert_subscription(to, std::move(item));
 }

@@ -75,6 +75,20 @@ void keep_values(const kept_json& current, bool keeps_labels, kept_json& wanted)
     wanted["dialect_data"].emplace("dead_letter", kept_json(data.at("dead_letter")));
 }
 
+/// Applications set these in code, and resetting them would erase results.
+void keep_ending_limits(const std::string& name, const kept_json& current, kept_json& wanted, apply_plan& plan) {
+  if (wanted.value("topic", kept_json()) == true) return; // a topic cannot have them
+  std::vector<std::string> kept;
+  for (const char* const setting : {"keep_finished", "keep_finished_bytes"}) {
+    if (!current.contains(setting) || wanted.contains(setting)) continue;
+    wanted[setting] = current.at(setting);
+    kept.push_back(fmt::format("{}={}", setting, current.at(setting).dump()));
+  }
+  if (!kept.empty())
+    plan.notes.push_back(fmt::format("queue {} keeps {}, which the file omits; write null to reset a setting", name,
+                                     fmt::join(kept, " and ")));
+}
+
 } // namespace
 
 definitions::json with_kept_settings(const std::string& name, const kept_json& current, kept_json wanted,
@@ -92,6 +106,7 @@ definitions::json with_kept_settings(const std::string& name, const kept_json& c
   if (!kept.empty())
     plan.notes.push_back(fmt::format("queue {} keeps what SQS, SNS or Zaqar manage: {}; write null to reset a setting",
                                      name, fmt::join(kept, ", ")));
+  keep_ending_limits(name, current, wanted, plan);
   keep_values(without_holds(current), is_managed_by_aws(name, current), wanted);
   return wanted;
 }

@@ -1,12 +1,12 @@
 // What `burrow apply` keeps of a queue or subscription although the file omits it: the values that the SQS, SNS and
-// Zaqar APIs manage, and a pause that an operator has set. No I/O.
+// Zaqar APIs manage, the limits of endings, and a pause that an operator has set. No I/O.
 #pragma once
 
 #include "node/cli/commands/definitions/definitions.hpp"
 
 namespace burrow {
 
-/// The settings of the file with the values of those APIs. Adds notes about them to the plan.
+/// The settings of the file with the values of those APIs and those limits. Adds notes about them to the plan.
 [[nodiscard]] definitions::json with_kept_settings(const std::string& name, const definitions::json& current,
                                                    definitions::json wanted, apply_plan& plan);
 /// Likewise for a subscription.

@@ -155,7 +155,7 @@ void export_to_file(const cli_context& context, cli_client& client, export_posit
 int export_messages(const cli_context& context) {
   if (context.has("resume") && !context.has("out")) throw cli_failure(exit_usage, "--resume requires --out FILE");
   cli_client client(context);
-  client.retry(cli_client::retries::all);
+  client.retry(retry_policy::all);
   keep_piped_output_exact();
   export_position at;
   if (context.has("out"))

@@ -242,7 +242,7 @@ int import_messages(const cli_context& context) {
   import_input input(context.words[1]);
   const auto id = choose_import_id(context, input);
   cli_client client(context);
-  client.retry(cli_client::retries::all);
+  client.retry(retry_policy::all);
   const auto target = read_import_target(client, path);
   if (!context.has("skip-copies") && !target.is_topic) warn_of_copies(context, client, path);
   if (target.is_topic) warn_of_unsubscribed_topic(context, client, path);

@@ -149,7 +149,10 @@ int why(const cli_context& context) {
     if (text_of(page.at("ending"), "state") != "dead") fmt::print("another message had this id:\n");
   }
   print_location(context, page);
-  for (const auto& r : page.at("reasons")) fmt::print("{}\n", reason_text(r, page));
+  for (const auto& reason : page.at("reasons")) {
+    const auto group = reason.contains("group") ? "; the group is " + one_line(text_of(reason, "group"), 255) : "";
+    fmt::print("{}{}\n", reason_text(reason, page), group);
+  }
   if (page.at("reasons").empty()) fmt::print("nothing blocks it: the next worker will receive it\n");
   if (page.contains("progress_json")) fmt::print("progress: {}\n", text_of(page, "progress_json"));
   if (page.contains("last_error")) {

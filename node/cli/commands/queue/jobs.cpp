@@ -5,7 +5,7 @@
 #include "node/admin/messages/job_view.hpp"
 #include "node/base/files/data_directory.hpp"
 #include "node/base/text.hpp"
-#include "node/cli/client/failover_client.hpp"
+#include "node/cli/commands/queue/endings.hpp"
 #include "node/cli/commands/queue/messages.hpp"
 #include "node/cli/output/job_output.hpp"
 
@@ -19,7 +19,7 @@
 namespace burrow {
 namespace {
 
-using job_clock = failover_client::clock;
+using job_clock = cli_client::clock;
 
 struct job_snapshot {
   cli_json view{};
@@ -50,11 +50,9 @@ job_snapshot job_in_response(const http_reply& reply) {
   return {std::move(view), json_compact(reply.body), reports_kept_endings(reply)};
 }
 
-cli_failure endings_not_kept(const named_queue& target) {
-  return {exit_refused,
-          "{} does not keep the endings of its jobs; check the name, or run: burrow queue settings {} "
-          "keep_finished=1d",
-          target.shown(), advice_argument(target.shown())};
+std::string last_error_clause(const cli_json& job) {
+  const auto cause = job_error_text(job);
+  return cause.empty() ? "" : "; last error: " + cause;
 }
 
 /// Set before the handler is installed.
@@ -83,14 +81,11 @@ class job_waiter {
     const auto retry_until = std::min(deadline_, job_clock::now() + std::chrono::minutes(1));
     check_access(retry_until);
     std::string id;
-    int attempts = 0;
+    client_.retry(retry_policy::keyed_insert, retry_until);
     try {
-      client_.run(failover_client::request_kind::keyed_insert, retry_until, [&](cli_client& client) {
-        ++attempts;
-        id = text_of(request.send(client), "id");
-      });
+      id = text_of(request.send(client_), "id");
     } catch (const cli_failure& failure) {
-      if (attempts == 1 && failure.http_status / 100 == 4) throw;
+      if (!client_.has_retried() && failure.http_status / 100 == 4) throw;
       throw failure.followed_by("the job may have been stored; to avoid a second one, retry with --idempotency-key " +
                                 advice_argument(context_.option("idempotency-key")));
     }
@@ -116,7 +111,8 @@ class job_waiter {
     }
     if (context_.output != output_format::table) fmt::print("{}\n", job.document);
     if (!job.has_ended())
-      throw cli_failure(exit_job_unfinished, "the job is still {}; {}", job_state_text(job.view), advice);
+      throw cli_failure(exit_job_unfinished, "the job is still {}{}; {}", job_state_text(job.view),
+                        last_error_clause(job.view), advice);
     return report_ending(job.view);
   }
 
@@ -129,10 +125,9 @@ class job_waiter {
 
   /// The lookup of any id shows the right and the setting. A worker's key could not read ~settings.
   void check_access(job_clock::time_point retry_until) {
+    client_.retry(retry_policy::job_lookup, retry_until);
     try {
-      client_.run(failover_client::request_kind::read, retry_until, [&](cli_client& client) {
-        if (!reports_kept_endings(request_job(client, context_.target, "any"))) throw endings_not_kept(context_.target);
-      });
+      if (!reports_kept_endings(request_job(client_, context_.target, "any"))) throw endings_not_kept(context_.target);
     } catch (const cli_failure& failure) {
       throw failure.followed_by(failure.http_status == 403
                                     ? "nothing was sent; this command needs a key with the role worker or owner"
@@ -142,24 +137,28 @@ class job_waiter {
 
   /// Returns the job at its ending, or at the deadline.
   job_snapshot poll(const std::string& id) {
-    // Only an ending completes a long poll, so progress needs short ones.
-    const std::chrono::seconds wait_max(context_.quiet ? 20 : 1);
+    // Only an ending completes a long poll, so progress needs short ones. So does a deadline, because a retry repeats
+    // the whole wait.
+    const std::chrono::seconds wait_max(context_.quiet && !context_.has("max-wait") ? 20 : 1);
     constexpr std::chrono::milliseconds interval_min{200}; // a node that is stopping responds at once
+    client_.retry(retry_policy::job_lookup, deadline_);
     for (bool is_first = true;; is_first = false) {
       const auto started = job_clock::now();
-      http_reply reply;
-      client_.run(failover_client::request_kind::read, deadline_, [&](cli_client& client) {
-        const auto left = std::chrono::ceil<std::chrono::seconds>(deadline_ - job_clock::now());
-        const auto wait = is_first ? std::chrono::seconds{} : std::clamp(left, {}, wait_max);
-        reply = request_job(client, context_.target, id, wait);
-      });
-      auto job = job_in_response(reply);
+      const auto left = std::chrono::ceil<std::chrono::seconds>(deadline_ - started);
+      const auto wait = is_first ? std::chrono::seconds{} : std::clamp(left, {}, wait_max);
+      auto job = job_in_response(request_job(client_, context_.target, id, wait));
       if (job.has_ended()) return job;
       if (!job.keeps_ending) throw endings_not_kept(context_.target);
+      if (is_first) note_unlimited_wait();
       show_progress(job.view);
       if (job_clock::now() >= deadline_) return job;
       if (!is_first) std::this_thread::sleep_until(started + interval_min);
     }
+  }
+
+  void note_unlimited_wait() const {
+    if (context_.has_timeout_flag && !context_.has("max-wait") && !context_.quiet)
+      fmt::print(stderr, "note: --timeout applies to each response; to limit the wait for the job, pass --max-wait\n");
   }
 
   void show_progress(const cli_json& job) {
@@ -167,16 +166,14 @@ class job_waiter {
     const bool is_running = text_of(job, "state") == "claimed";
     if (is_running) line += ", attempt " + number_of(job, "attempts");
     if (job.contains("progress_json")) line += ": " + text_of(job, "progress_json");
-    if (const auto cause = job_error_text(job); !cause.empty() && !is_running) line += "; last error: " + cause;
+    if (!is_running) line += last_error_clause(job);
     if (std::exchange(last_line_, line) != line && !context_.quiet) fmt::print(stderr, "{}\n", line);
   }
 
   [[nodiscard]] int report_ending(const cli_json& job) const {
-    if (text_of(job, "state") != "done") {
-      const auto cause = job_error_text(job);
+    if (text_of(job, "state") != "done")
       throw cli_failure(exit_job_failed, "job {} ended as {}{}", text_of(job, "id"), job_state_text(job),
-                        cause.empty() ? "" : "; last error: " + cause);
-    }
+                        last_error_clause(job));
     if (const auto omission = omitted_result_text(job); !omission.empty()) {
       fmt::print(stderr, "warning: the job is done, but its result was {}\n", omission);
       return exit_warnings;
@@ -191,7 +188,7 @@ class job_waiter {
 
   const cli_context& context_;
   job_clock::time_point deadline_;
-  failover_client client_;
+  cli_client client_;
   std::string last_line_;
 };
 

@@ -1,3 +1,4 @@
+#include "node/cli/client/erased_endings.hpp"
 #include "node/cli/client/unstored_defaults.hpp"
 #include "node/cli/commands/queue/lifecycle.hpp"
 
@@ -250,7 +251,7 @@ int create_with_settings(const cli_context& context, cli_client& client, const n
 }
 
 int confirm_and_delete(const cli_context& context, cli_client& client, const named_queue& target) {
-  client.retry(cli_client::retries::refusals);
+  client.retry(retry_policy::refusals);
   const auto stats = read_stats(client, target);
   const auto subject = described_queue(target, stats.contains("topic"));
   if (!context.yes || !context.quiet) {
@@ -261,6 +262,10 @@ int confirm_and_delete(const cli_context& context, cli_client& client, const nam
       effects.contents.push_back(fmt::format("{} ({}){}", human_count(stored, "message"),
                                              human_size(count_in(stats, "bytes")),
                                              claimed > 0 ? ", of which workers hold " + human_count(claimed) : ""));
+    if (const auto endings = ending_count(stats); endings > 0)
+      effects.contents.push_back(fmt::format("{} of finished jobs ({}), including all results",
+                                             human_count(endings, "ending"),
+                                             human_size(count_in(stats.at("finished"), "bytes"))));
     try {
       find_deletion_effects(client, target, effects);
     } catch (const cli_failure& failure) {
@@ -285,7 +290,8 @@ std::vector<cli_command> queue_lifecycle_commands() {
        "  burrow queue create shop/mail default_ttl=1d --dead-letter mail-dead --max-claims 3\n",
        queue_create_flags, arg::list(arg::queue, arg::settings), create_queue_command},
       {"queue delete", "burrow queue delete ACCOUNT/QUEUE [--yes]",
-       "Delete a queue with its messages, settings, subscriptions and schedules. The command shows them, and the "
+       "Delete a queue with its messages, endings, settings, subscriptions and schedules. The command shows them, and "
+       "the "
        "rules that point to the queue, and asks for confirmation.",
        "  burrow queue delete shop/orders\n  burrow queue delete shop/orders --yes --quiet\n", no_flags,
        arg::list(arg::queue), delete_queue_command},

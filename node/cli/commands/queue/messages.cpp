@@ -8,6 +8,7 @@
 #include "actors/text/uuid.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 #include "node/base/text.hpp"
+#include "node/cli/commands/queue/endings.hpp"
 #include "node/cli/commands/queue/search.hpp"
 #include "node/cli/commands/queue/survey.hpp"
 #include "node/cli/commands/queue/summary.hpp"
@@ -292,6 +293,7 @@ int purge(const cli_context& context) {
                                 human_count(count, "message"), human_size(stats.value("bytes", std::uint64_t{0})),
                                 count == 1 ? "it" : "all of them");
   if (!context.quiet) fmt::print(stderr, "{}\n", what);
+  note_endings_kept_by_purge(context, stats);
   confirm(context, "");
   const auto done = client.send("DELETE", context.target.path() + "?match_hidden=true", {.expected = {404}});
   const auto gone = done.status == 404 ? std::uint64_t{0} : parse_number(done.field("burrow-count")).value_or(count);
@@ -418,7 +420,7 @@ std::vector<cli_command> queue_commands() {
        "burrow queue purge ACCOUNT/QUEUE [--older-than 2d] [--text TEXT] [--error-group GROUP]\n"
        "       [--id ID ...] [--dry-run] [--yes]",
        "Delete all or some messages of a queue, including hidden ones. The command shows their number and asks "
-       "for confirmation.",
+       "for confirmation. It keeps the endings of finished jobs.",
        "  burrow queue purge demo/jobs\n  burrow queue purge demo/jobs --older-than 2d --dry-run\n", purge_flags,
        arg::list(arg::queue), purge},
   };

@@ -3,6 +3,7 @@
 #include "actors/gateway/api/references.hpp"
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
+#include "node/cli/commands/queue/endings.hpp"
 #include "node/cli/commands/queue/search.hpp"
 #include "node/cli/client/cluster_reader.hpp"
 #include "node/cli/client/optional_reads.hpp"
@@ -38,6 +39,7 @@ void draw_bar(const cli_json& task) {
 /// Looks until the task has ended. It goes on without us: whoever interrupts the command only stops to look.
 cli_json await(const cli_context& context, cli_client& client, const std::string& target, cli_json task) {
   const bool draws = !context.quiet && ::isatty(STDERR_FILENO) != 0;
+  client.retry(retry_policy::reads);
   while (task.value("state", "") == "running") {
     if (draws) draw_bar(task);
     std::this_thread::sleep_for(task_poll);
@@ -62,7 +64,7 @@ cli_json request_of(const cli_context& context) {
     if (name == "id") out["ids"].push_back(value);
   constexpr std::uint64_t most = 999'999'999'999'999'999;
   if (context.has("limit")) out["limit"] = context.number("limit", 0, 0, most);
-  if (context.has("rate")) out["max_per_second"] = context.number("rate", 100, 1, 1'000'000);
+  if (context.has("rate")) out["max_per_second"] = context.number("rate", 100, 1, 1'000'000, "messages per second");
   for (const char* name : {"from", "reason"})
     if (context.has(name)) out[name] = context.option(name);
   if (context.has("dry-run")) out["dry_run"] = true;
@@ -249,7 +251,10 @@ int tasks(const cli_context& context) {
 int cancel_task(const cli_context& context) {
   const auto path = context.target.path();
   cli_client client(context);
-  const auto reply = client.send("DELETE", path + "/~tasks/" + url_segment(context.words[1]));
+  const auto reply = client.send("DELETE", path + "/~tasks/" + url_segment(context.words[1]), {.expected = {404}});
+  if (reply.status == 404)
+    throw failure_of(reply).followed_by("this command cancels a redrive; " +
+                                        job_cancellation_advice(context.target, context.words[1]));
   const auto task = json_of(reply, "state");
   if (!print_json_list(context, task)) fmt::print("{}: {}\n", task.value("state", ""), summary(task));
   return exit_done;
@@ -272,7 +277,23 @@ constexpr cli_flag redrive_flags[] = {
     {"idempotency-key", "K", "A retry with the same key does not start a second task. Default: none."},
 };
 
+constexpr cli_flag queue_retry_flags[] = {
+    {"group", "NAME", "End only this group's hold, and its jobs' delays after a failure or release. Default: none."}};
+
+int retry_one_group(const cli_context& context) {
+  const auto group = search_option(context, "group");
+  const auto target = with_query(context.target.path() + "/~retry-group", {{"group", group}});
+  const auto reply = cli_client(context).send("POST", target, {.first_release = "0.7.0"});
+  const bool was_held = json_of(reply, "was_held").at("was_held");
+  const cli_json report{{"queue", context.words[0]}, {"group", group}, {"was_held", was_held}};
+  if (print_json_list(context, report) || context.quiet) return exit_done;
+  fmt::print("the group {} {}; retrying any of its jobs that wait after a failure or release\n", one_line(group, 255),
+             was_held ? "is no longer held" : "was not held");
+  return exit_done;
+}
+
 int retry_waiting_jobs(const cli_context& context) {
+  if (context.has("group")) return retry_one_group(context);
   const auto path = context.target.path();
   cli_client client(context);
   const auto stats = read_stats(client, context.target);
@@ -304,15 +325,17 @@ std::vector<cli_command> redrive_commands() {
        "  burrow queue redrive demo/jobs-dead --wait\n  burrow queue redrive demo/jobs-dead --to jobs-2 --limit 1000 "
        "--rate 50\n  burrow queue redrive demo/jobs-dead --from jobs --reason max_claims --dry-run\n",
        redrive_flags, arg::list(arg::queue), redrive},
-      {"queue retry", "burrow queue retry ACCOUNT/QUEUE",
+      {"queue retry", "burrow queue retry ACCOUNT/QUEUE [--group NAME]",
        "Make the jobs that wait in back-off visible now, and end the holds of groups. Running jobs and other delayed "
        "messages stay as they are.",
-       "  burrow queue retry demo/jobs\n", no_flags, arg::list(arg::queue), retry_waiting_jobs},
+       "  burrow queue retry demo/jobs\n  burrow queue retry demo/jobs --group acme\n", queue_retry_flags,
+       arg::list(arg::queue), retry_waiting_jobs},
       {"queue tasks", "burrow queue tasks ACCOUNT/QUEUE", "List the last 50 redrives of a queue, newest first.",
        "  burrow queue tasks demo/jobs-dead\n  burrow queue tasks demo/jobs-dead --output json\n", no_flags,
        arg::list(arg::queue), tasks},
       {"queue cancel", "burrow queue cancel ACCOUNT/QUEUE TASK",
-       "Cancel a redrive. Messages that it has already moved are not moved back.",
+       "Cancel a redrive. Messages that it has already moved are not moved back. To cancel a job, use queue purge "
+       "--id.",
        "  burrow queue cancel demo/jobs-dead t-7f3\n", no_flags, arg::list(arg::queue, arg::text("TASK")), cancel_task},
   };
 }

@@ -1,6 +1,7 @@
 #include "node/cli/commands/queue/search.hpp"
 
 #include "node/base/text.hpp"
+#include "node/cli/commands/queue/endings.hpp"
 
 #include <fmt/format.h>
 
@@ -8,13 +9,6 @@
 
 namespace burrow {
 namespace {
-
-/// An empty value, as from an unset variable, must not select every message.
-std::string search_option(const cli_context& context, std::string_view name) {
-  auto value = context.option(name);
-  if (context.has(name) && value.empty()) throw cli_failure(exit_usage, "--{} must not be empty", name);
-  return value;
-}
 
 cli_json send_deletion(const cli_context& context, cli_client& client, const cli_json& page, bool dry_run) {
   cli_json body{{"account", context.target.account}, {"queue", context.target.name}, {"dry_run", dry_run}};
@@ -53,6 +47,15 @@ selected_messages select_by_ids(const cli_context& context, cli_client& client) 
 
 } // namespace
 
+std::string search_option(const cli_context& context, std::string_view name) {
+  auto value = context.option(name);
+  if (context.has(name) && value.empty()) throw cli_failure(exit_usage, "--{} must not be empty", name);
+  const auto is_overridden = [&](const auto& option) { return option.first == name && option.second != value; };
+  if (std::ranges::any_of(context.options, is_overridden))
+    fmt::print(stderr, "warning: only the last --{} applies; repeat the command for the others\n", name);
+  return value;
+}
+
 bool has_search(const cli_context& context) {
   return context.has("text") || context.has("error-group") || context.has("group");
 }
@@ -77,7 +80,7 @@ message_search::message_search(const cli_context& context, cli_client& client, c
                           {"error_group", search_option(context, "error-group")}}))
     , position_(context.option("after"))
     , progress_(std::in_place, "searching", is_search_ && !context.quiet, "messages") {
-  if (is_search_) client.retry(cli_client::retries::refusals); // it can reach the account's rate
+  if (is_search_) client.retry(retry_policy::refusals); // it can reach the account's rate
 }
 
 cli_json message_search::next_page(const http_client::fields& parameters) {
@@ -127,6 +130,7 @@ int purge_selected(const cli_context& context) {
     throw cli_failure(exit_usage, "--older-than cannot be combined with --text, --error-group or --id");
   cli_client client(context);
   const auto selected = has_search(context) ? select_messages(context, client) : select_by_ids(context, client);
+  note_endings_kept_by_purge(context, client);
   if (context.has("dry-run")) {
     if (!print_json_list(context, cli_json{{"messages", selected.count}}))
       fmt::print("{} would be removed\n", human_count(selected.count));

@@ -19,6 +19,8 @@ inline constexpr cli_flag error_group_flag{
 
 /// Whether one of these flags is set, or the --group of a redrive.
 [[nodiscard]] bool has_search(const cli_context& context);
+/// A flag that selects messages. An empty value, as from an unset variable, is an error, because it would select all.
+[[nodiscard]] std::string search_option(const cli_context& context, std::string_view name);
 
 /// Sends a request that 0.4.0 may not serve to this caller, and says so if its route is unknown.
 [[nodiscard]] http_reply send_to_new_route(cli_client& client, std::string_view method, const std::string& target,

@@ -1,9 +1,10 @@
 // `burrow queue settings, pause, resume`: what a queue's owner may set, shown with where each value comes from, and
 // changed by name.
 #include "actors/text/json_document.hpp"
-#include "cluster/queue/types/settings_table.hpp"
 #include "node/base/text.hpp"
+#include "node/cli/client/erased_endings.hpp"
 #include "node/cli/client/partitions.hpp"
+#include "node/cli/client/setting_text.hpp"
 #include "node/cli/commands/queue/lifecycle.hpp"
 #include "node/cli/commands/command.hpp"
 #include "node/cli/names/reference_check.hpp"
@@ -23,19 +24,6 @@ cli_json value_of(const std::string& text) {
   return scalar ? parsed : cli_json(text);
 }
 
-/// A duration or a size can have a unit, as in the file of `burrow apply`. The node reports any other text.
-cli_json setting_value_of(std::string_view name, const std::string& text) {
-  for (const auto& row : queue::setting_rows) {
-    if (row.name != name) continue;
-    const auto number = row.type == queue::setting_type::seconds ? parse_seconds(text)
-                        : row.type == queue::setting_type::bytes ? parse_size(text)
-                        : row.type == queue::setting_type::count ? parse_count(text)
-                                                                 : std::nullopt;
-    if (number) return *number;
-  }
-  return value_of(text);
-}
-
 /// NAME=VALUE; `paused.take` and `labels.team` reach into an object.
 void add_change(cli_json& patch, const std::string& word) {
   const auto equals = word.find('=');
@@ -45,7 +33,7 @@ void add_change(cli_json& patch, const std::string& word) {
   const auto text = word.substr(equals + 1);
   const auto dot = name.find('.');
   if (dot == std::string::npos) {
-    patch[name] = setting_value_of(name, text);
+    patch[name] = value_of(text);
     return;
   }
   const auto outer = name.substr(0, dot), inner = name.substr(dot + 1);
@@ -95,6 +83,15 @@ void warn_of_mistaken_name(const cli_context& context, cli_client& client) {
   if (!resolved.is_unknown || !resolved.nearest.empty()) print_resolution(context, resolved);
 }
 
+/// An empty patch resets all settings.
+std::string erasure_by_patch(optional_reads& reads, const named_queue& target, const cli_json& patch) {
+  if (!patch.empty() && !names_ending_limit(patch)) return {};
+  const auto before = reads.get("whether the change erases endings", target.path() + "/~settings", "paused").value;
+  auto after = patch.empty() ? patch : before;
+  after.merge_patch(patch);
+  return erased_endings_warning(reads, target, before, after);
+}
+
 int settings_of(const cli_context& context) {
   const auto path = context.target.path();
   auto patch = settings_in_arguments(context);
@@ -110,9 +107,11 @@ int settings_of(const cli_context& context) {
   }
   if (!patch.empty()) warn_of_mistaken_name(context, client);
   print_resolution(context, resolve_dead_letter_queue(client, context.target.account, patch));
+  const auto erasure = erasure_by_patch(reads, context.target, patch);
   const auto reply = patch.empty()
                          ? client.send("DELETE", path + "/~settings")
                          : client.send("PATCH", path + "/~settings", {.json = patch, .headers = patch_fields});
+  if (!erasure.empty()) fmt::print(stderr, "warning: {}\n", erasure);
   if (context.quiet) return exit_done;
   if (!patch.empty() && !reply.field("burrow-ttl-extended").empty())
     fmt::print(stderr,
@@ -160,6 +159,7 @@ constexpr cli_flag pause_flags[] = {
 cli_json settings_in_arguments(const cli_context& context) {
   cli_json patch = cli_json::object();
   for (std::size_t n = 1; n < context.words.size(); ++n) add_change(patch, context.words[n]);
+  convert_queue_settings(patch); // the node reports the mistakes, with its own ranges
   return patch;
 }
 

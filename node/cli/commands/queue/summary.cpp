@@ -41,6 +41,20 @@ std::string state_summary(const cli_json& stats, const cli_json& rules) {
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
+void add_waiting_groups(const cli_json& stats, const std::string& reason, summary_lines& lines) {
+  const auto groups = stats.find(reason + "_groups");
+  if (groups == stats.end()) return;
+  const auto count = count_in(*groups, "count");
+  lines.push_back(
+      fmt::format("{} {}, the first until {}", human_count(count, "group"), reason, text_of(*groups, "first_until")));
+  const auto named = groups->value("first", cli_json::array()); // only of held groups, and not from 0.6.0
+  if (named.empty()) return;
+  for (const auto& one : named)
+    lines.push_back(fmt::format("  {} until {}", text_of(one, "group"), text_of(one, "until")));
+  if (count > named.size()) lines.push_back(fmt::format("  and {} more", human_count(count - named.size())));
+  lines.emplace_back("  to end one hold, use burrow queue retry with --group");
+}
+
 summary_lines backlog_summary(const cli_json& stats, const cli_json& rules) {
   const auto count = [&](const char* key) { return human_count(count_in(stats, key)); };
   summary_lines lines{fmt::format("{} visible, {} claimed, {} delayed; {}", count("visible"), count("claimed"),
@@ -54,10 +68,7 @@ summary_lines backlog_summary(const cli_json& stats, const cli_json& rules) {
   if (count_in(stats, "blocked") > 0)
     lines.push_back(count("blocked") +
                     (groups_wait ? " blocked by their group" : " blocked by earlier messages of their group"));
-  for (const std::string reason : {"held", "limited"})
-    if (const auto groups = stats.find(reason + "_groups"); groups != stats.end())
-      lines.push_back(fmt::format("{} {}, the first until {}", human_count(count_in(*groups, "count"), "group"), reason,
-                                  text_of(*groups, "first_until")));
+  for (const char* const reason : {"held", "limited"}) add_waiting_groups(stats, reason, lines);
   if (count_in(stats, "moving") > 0) lines.push_back(count("moving") + " moving to another queue");
   return lines;
 }
@@ -105,6 +116,8 @@ summary_lines rule_summary(const optional_read& stored) {
   if (has("group_rate"))
     lines.push_back(fmt::format("at most {} of each group taken per {}", number_of(rules, "group_rate"),
                                 has("group_rate_period") ? duration_in(rules, "group_rate_period") : "second"));
+  if (has("group_rate") && has("group_rate_burst"))
+    lines.back() += fmt::format(", in bursts of up to {}", number_of(rules, "group_rate_burst"));
   if (rules.value("release_holds_group", false)) lines.emplace_back("a release with a delay holds its group");
   if (has("retry_delay"))
     lines.push_back(fmt::format("retries back off from {} to {}", duration_in(rules, "retry_delay"),

@@ -1,5 +1,6 @@
 // What an operator asks about queues: `burrow queue list`, `queue purge --older-than`.
 #include "node/base/text.hpp"
+#include "node/cli/commands/queue/endings.hpp"
 #include "node/cli/commands/queue/listing.hpp"
 #include "node/cli/names/names.hpp"
 #include "node/cli/commands/queue/survey.hpp"
@@ -76,6 +77,7 @@ std::vector<std::string> row_of(const cli_json& q) {
 cli_json await_purge(cli_client& client, cli_json task) {
   const auto target =
       with_query("/admin/v1/purge", {{"account", text_of(task, "account")}, {"queue", text_of(task, "queue")}});
+  client.retry(retry_policy::reads);
   while (text_of(task, "state") == "running") {
     std::this_thread::sleep_for(purge_poll);
     const auto tasks = read_all(client, target, "tasks");
@@ -158,6 +160,7 @@ int purge_older(const cli_context& context) {
                "{}{} messages of {} are older than {}; workers hold {} of them. A purge deletes them permanently.\n",
                plan.value("exact", true) ? "" : "at least ", human_count(count_in(plan, "messages")), shown,
                human_time(static_cast<double>(age)), human_count(count_in(plan, "claimed")));
+  note_endings_kept_by_purge(context, client);
   if (context.has("dry-run")) return print_json_list(context, plan), exit_done;
   confirm(context, "");
   order["dry_run"] = false;

@@ -1,4 +1,4 @@
-// `burrow queue tail`: follows a queue without changing it, by cursor and wait; a node that goes away is asked again.
+// `burrow queue tail`: follows a queue without changing it, by cursor and wait; it outlasts the loss of a node.
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/client/partitions.hpp"
@@ -10,13 +10,11 @@
 
 #include <algorithm>
 #include <csignal>
-#include <thread>
 
 namespace burrow {
 namespace {
 
 constexpr int wait_s = 30, messages_a_page = 100;
-constexpr double back_off_first_s = 0.2, back_off_max_s = 5;
 constexpr int placing_tries = 5;
 
 extern "C" void stop_watching(int) {
@@ -35,6 +33,7 @@ class follower {
       , left_(context.number("limit", ~std::uint64_t{0}, 1, ~std::uint64_t{0})) {}
 
   int run() {
+    client_.retry(retry_policy::tail);
     if (context_.option("from", "start") == "now") go_to_end();
     while (left_ > 0) {
       const auto target = fmt::format("{}?order=fifo&match_hidden=true&detail=full&limit={}&wait={}{}", path_,
@@ -52,26 +51,13 @@ class follower {
   }
 
  private:
-  /// Retries for as long as the node is unreachable or busy.
   http_reply ask(const std::string& target) {
-    double pause = back_off_first_s;
-    for (bool is_retry = false;; is_retry = true, pause = std::min(pause * 2, back_off_max_s)) {
-      try {
-        auto reply = client_.send("GET", target, {.expected = {404}, .wait_s = wait_s});
-        if (is_retry && !context_.quiet) fmt::print(stderr, "reconnected\n");
-        has_started_ = true;
-        return reply;
-      } catch (const cli_failure& failure) {
-        const int status = failure.http_status;
-        // An ingress responds with 404 while the node restarts. Only the first request can reveal a wrong path.
-        const bool is_restart = status == 404 && (has_started_ || is_retry || !client_.connection().has_prefix());
-        // Released: this command exits with 2 after any refusal.
-        if (status >= 400 && status < 500 && status != 429 && !is_restart)
-          throw cli_failure(exit_usage, failure.what());
-        if (status > 0 && status < 400) throw;
-        if (!is_retry && !context_.quiet) fmt::print(stderr, "{}; retrying\n", failure.what());
-      }
-      std::this_thread::sleep_for(std::chrono::duration<double>(pause));
+    try {
+      return client_.send("GET", target, {.expected = {404}, .wait_s = wait_s});
+    } catch (const cli_failure& failure) {
+      // Released: this command exits with 2 after any refusal.
+      if (failure.http_status >= 400) throw cli_failure(exit_usage, failure.what());
+      throw;
     }
   }
 
@@ -125,7 +111,6 @@ class follower {
   std::string path_, cursor_;
   cli_client client_;
   std::uint64_t left_;
-  bool has_started_ = false;
 };
 
 int tail(const cli_context& context) {

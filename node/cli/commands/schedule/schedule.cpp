@@ -78,7 +78,7 @@ std::string schedule_path(const named_queue& target, const std::string& name) {
 }
 
 /// The queue or topic whose existing schedules the first argument means.
-named_queue scheduled_source(const cli_context& context, cli_client::retries retries = cli_client::retries::none) {
+named_queue scheduled_source(const cli_context& context, retry_policy retries = retry_policy::none) {
   return with_existing_source(context, "/~schedules?detail=attributes&limit=1", retries).target;
 }
 
@@ -131,9 +131,9 @@ cli_json scheduled_message(const cli_context& context) {
 
 /// The schedules of the queue or account that the argument names, or of all accounts.
 std::vector<cli_json> schedules_in_scope(const cli_context& context, cli_client& client) {
-  client.retry(cli_client::retries::refusals);
+  client.retry(retry_policy::refusals);
   if (!context.target.name.empty())
-    return read_schedules(client, scheduled_source(context, cli_client::retries::refusals), false);
+    return read_schedules(client, scheduled_source(context, retry_policy::refusals), false);
   std::vector<cli_json> all;
   for (const auto& account : accounts_in_scope(context, client))
     each_queue(client, account, [&](const cli_json& item) {

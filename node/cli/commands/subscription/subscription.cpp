@@ -81,6 +81,8 @@ void add_subscription_controls(const cli_context& context, cli_json& body) {
       body[row.name] = is_given;
     else if (row.type == queue::setting_type::seconds)
       body[row.name] = context.seconds(row.flag, 0, row.min, row.max);
+    else if (std::string_view(row.name) == "rate")
+      body[row.name] = context.number(row.flag, 0, row.min, row.max, "messages per --rate-period");
     else
       body[row.name] = context.number(row.flag, 0, row.min, row.max);
   }
@@ -266,7 +268,7 @@ int set_all_paused(const cli_context& context, bool paused) {
   const auto question =
       fmt::format("This {} {}.", paused ? "pauses" : "resumes", human_count(all.size(), "subscription"));
   if (!all.empty()) confirm(context, question);
-  client.retry(cli_client::retries::all);
+  client.retry(retry_policy::all);
   std::vector<cli_json> changed;
   for (auto& one : all) {
     const auto path = fmt::format("/v1.0/{}/{}/~subscriptions/{}", url_segment(text_of(one, "account")),
@@ -289,7 +291,7 @@ int set_subscription_paused(const cli_context& context, bool paused) {
   if (context.has("all") == (context.words.size() == 2))
     throw cli_failure(exit_usage, "specify either ACCOUNT/QUEUE and ID, or --all");
   if (context.has("all"))
-    return set_all_paused(with_existing_source(context, "/~subscriptions", cli_client::retries::all), paused);
+    return set_all_paused(with_existing_source(context, "/~subscriptions", retry_policy::all), paused);
   return change_subscription(with_existing_source(context, "/~subscriptions"), "PATCH", {{"paused", paused}});
 }
 

@@ -92,21 +92,26 @@ int order_tenant(const cli_context& context, const char* action) {
     what[member] = *size;
   }
   if (context.has("weight")) what["weight"] = context.number("weight", 1, 1, 100);
-  for (const char* count : {"queues", "requests"})
-    if (context.has(count)) what[count] = context.number(count, 0, 0, 1'000'000'000);
+  if (context.has("queues")) what["queues"] = context.number("queues", 0, 0, 1'000'000'000);
+  if (context.has("requests")) what["requests"] = context.number("requests", 0, 0, 1'000'000'000, "per second");
   if (context.has("label")) what["label"] = context.option("label");
   return send_tenant_change(context, "/admin/v1/tenants", what);
 }
 
 /// What an account holds.
 cli_json held_by(cli_client& client, const std::string& tenant) {
-  const auto reply = client.send("GET", "/admin/v1/usage?account=" + url_segment(tenant), {.expected = {404}});
-  if (reply.status == 404 && problem_type_of(reply) == "-") throw foreign_response(reply);
-  return reply.status == 404 ? cli_json::object() : json_of(reply, "accounts").at("accounts").at(0);
+  auto usage = cli_json::object();
+  const auto read_usage = [&](const http_reply& reply) {
+    if (reply.status == 404 && problem_type_of(reply) == "-") throw foreign_response(reply);
+    if (reply.status != 404) usage = json_of(reply, "accounts").at("accounts").at(0);
+  };
+  client.send("GET", "/admin/v1/usage?account=" + url_segment(tenant), {.expected = {404}, .read = read_usage});
+  return usage;
 }
 
 /// Whether nothing is remembered of a tenant that held the last of its messages a moment ago.
 bool is_free(cli_client& client, const std::string& tenant) {
+  client.retry(retry_policy::other_node);
   for (int tries = 0; tries < 15; ++tries) {
     const auto page = optional_reads(client).get("the tenants", "/admin/v1/tenants", "tenants").value;
     if (page.is_null()) return false;
@@ -119,18 +124,15 @@ bool is_free(cli_client& client, const std::string& tenant) {
 
 /// Outlasts a short outage. After a longer one it fails, because success would mean that the data is gone.
 void wait_for_deletion(cli_client& client, const std::string& tenant) {
-  constexpr int failures_max = 25;
-  for (int failures = 0;;) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
-    try {
+  client.retry(retry_policy::short_outage);
+  try {
+    while (true) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(200));
       const auto held = held_by(client, tenant);
       if (count_in(held, "messages") + count_in(held, "queues") == 0) return;
-      failures = 0;
-    } catch (const cli_failure& failure) {
-      if (++failures == failures_max)
-        throw failure.followed_by("the deletion continues; burrow tenant list shows its progress");
-      if (failures == 1) fmt::print(stderr, "warning: cannot read the progress of the deletion: {}\n", failure.what());
     }
+  } catch (const cli_failure& failure) {
+    throw failure.followed_by("the deletion continues; burrow tenant list shows its progress");
   }
 }
 
@@ -143,9 +145,10 @@ int remove_tenant(const cli_context& context) {
   const auto number = [&](const char* key) { return held.value(key, std::uint64_t{0}); };
   const auto count = keys.at("keys").size();
   const bool more = keys.contains("next") && !keys.at("next").is_null();
-  const auto question = fmt::format("This permanently deletes {}: {} messages in {} queues ({}), and {}{} keys.", shown,
-                                    human_count(number("messages")), human_count(number("queues")),
-                                    human_size(number("bytes")), more ? "over " : "", count);
+  const auto question =
+      fmt::format("This permanently deletes {}: {} messages in {} queues ({}), all kept endings, and {}{} keys.", shown,
+                  human_count(number("messages")), human_count(number("queues")), human_size(number("bytes")),
+                  more ? "over " : "", count);
   confirm(context, question, tenant);
   const cli_json order{{"action", "delete"}, {"tenant", tenant}};
   const auto reply = client.send("POST", "/admin/v1/tenants", {.json = order, .expected = {404}});

@@ -114,6 +114,7 @@ class viewer {
     const bool once = context_.has("once"), table = context_.output == output_format::table;
     // The first rates need two looks; the first of them also finds out whether anybody is there.
     auto before = look();
+    client_.retry(retry_policy::other_node);
     const screen terminal(!once && table && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1);
     if (terminal.on())
       terminal.draw("loading ...\n");
