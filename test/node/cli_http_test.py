@@ -90,7 +90,7 @@ def requests(cli, home):
     moved = Server([response(b'moved', '307 Temporary Redirect', f'Location: {other.url}/\r\n')])
     cli.expect('a redirect is not followed', FAILED, '', moved.url)
     with_user = other.url.replace('://', '://user:password@')
-    cli.expect('a user name is not split off the host', UNREACHABLE, 'cannot resolve', with_user)
+    cli.expect('a user name is not split off the host', UNREACHABLE, 'must not contain a user name', with_user)
     cli.check('the proxy and the redirect target are not contacted', other.connections == 0)
 
     body = bytes(range(256)) * 8192

@@ -2,82 +2,24 @@
 """A job's state, progress and result in the CLI and the admin API.
 usage: job_commands_test.py [--full]     --full kills each node of a cluster under a waiting command"""
 import contextlib
+import functools
 import json
 import signal
 import sys
-import threading
 
 from conformance.sqs.sqs_client import Sqs
 from support.burrow_node import Checks, Client, Node, operator_token
-from support.cli_run import cli, start_cli
+from support.cli_jobs import RESULT, Claim, expect_output, outcome, prepare, prints, run, running
 from support.partitioned import EvenCluster, call_when_led, configure
 from support.ports import free_ports
 from support.stand_in import StandIn
 from support.waiting import eventually, wait
 
-RESULT = '{"rows":123456789012345678901234567890,"total":1.50}'
-CONTROLS = '\x1b[2J\x9b2J\u202e'
-JSON = {'Content-Type': 'application/json'}
+CONTROLS = '\x1b[2J\x9b2J\u202e\u200f\u061c'
 FAILED, UNFINISHED = 10, 11
 checks = Checks()
 check, equal = checks.check, checks.equal
-
-
-class Claim:
-    """The next job of a queue, as its worker holds it."""
-
-    def __init__(self, client, queue):
-        self.client, self.path = client, '/v1.0/' + queue
-        job, = wait(lambda: client.call('POST', f'{self.path}?limit=1&hide=600&detail=full&on_empty=200').json(), 'a job', 60)
-        self.id, self.entry = job['id'], {'id': job['id'], 'receipt': job['receipt']}
-
-    def post(self, route, text):
-        response = self.client.call('POST', f'{self.path}/{route}', text.encode(), JSON)
-        assert response.json().get('failed') == 0, response.body
-
-    def report(self, progress):
-        self.post('~extend', json.dumps({'hide': 600, 'messages': [{**self.entry, 'progress': progress}]}, ensure_ascii=False))
-
-    def settle(self, outcome, **fields):
-        self.post('~settle', json.dumps({'messages': [{**self.entry, 'outcome': outcome, **fields}]}))
-
-    def finish(self, result=RESULT):
-        self.post('~settle', json.dumps({'messages': [{**self.entry, 'outcome': 'done', 'result': None}]}).replace(': null', ': ' + result))
-
-
-@contextlib.contextmanager
-def running(node, line, **options):
-    with start_cli(node, *line.split(), **options) as process:
-        watchdog = threading.Timer(120, process.kill)
-        watchdog.start()
-        try:
-            yield process
-        finally:
-            watchdog.cancel()
-            process.kill()
-
-
-def prints(process, text):
-    return any(text in line for line in process.stderr)
-
-
-def outcome(process):
-    return process.stdout.read(), process.wait()
-
-
-def run(node, line, **options):
-    return cli(node, *line.split(), **options)
-
-
-def prepare(node, *lines, **options):
-    for line in lines:
-        done = run(node, line, **options)
-        assert done.returncode == 0, done
-
-
-def expect(node, line, code, text, **options):
-    done = run(node, line, **options)
-    check(f'{line} exits with {code}, and prints {text!r}', done.returncode == code and text in done.stdout + done.stderr, done)
+expect = functools.partial(expect_output, checks)
 
 
 def success(node):
@@ -90,6 +32,8 @@ def success(node):
             expect(node, 'queue ' + line, 0, '{"percent":40}')
         job.settle('retry', error='busy', after=600)
         check('and a failed attempt', prints(command, 'last error: busy'))
+        due = json.loads(run(node, f'queue job shop/exports {job.id} --output json').stdout)['due']
+        expect(node, f'queue result shop/exports {job.id} --max-wait 0 --quiet', UNFINISHED, f'next attempt at {due}; last error: busy')
         prepare(node, 'queue retry shop/exports')
         Claim(node.client(), 'shop/exports').finish()
         equal('and prints only the result, with all its digits', outcome(command), (RESULT + '\n', 0))
@@ -129,9 +73,9 @@ def other_endings(node):
     lines = ['messages shop/exports', 'why shop/exports controls', 'job shop/exports controls', 'result shop/exports controls --max-wait 0']
     shown = [run(node, 'queue ' + line) for line in lines]
     job.finish(json.dumps(CONTROLS, ensure_ascii=False))
-    shown += [run(node, 'queue ' + line) for line in lines[1:]]
+    shown += [run(node, 'queue ' + line) for line in ['finished shop/exports', *lines[1:]]]
     texts = [done.stdout + done.stderr for done in shown]
-    check('progress and results cannot drive a terminal', all('2J' in text and not set(text) & set('\x1b\x9b\u202e') for text in texts), texts)
+    check('progress and results cannot drive a terminal', all('2J' in text and not set(text) & set('\x1b\x9b\u202e\u200f\u061c') for text in texts), texts)
     equal('and keep their value', json.loads(shown[-1].stdout), CONTROLS)
 
 
@@ -153,8 +97,8 @@ def abandoned_waits(node):
     expect(node, 'queue run shop/exports x --max-wait soon', 2, '--max-wait')
     expect(node, 'queue run shop/exports x --id slow --max-wait 1 --output json', UNFINISHED, '"state":"visible"')
     expect(node, 'queue run shop/exports x --id slow --if-absent', 5, 'error:')
-    with running(node, 'queue result shop/exports slow') as command:
-        prints(command, 'visible')
+    with running(node, 'queue result shop/exports slow --timeout 30') as command:
+        check('--timeout gets a note', '--max-wait' in command.stderr.readline())
         command.send_signal(signal.SIGINT)
         equal('Ctrl-C says how to wait again', (prints(command, 'burrow queue result shop/exports slow'), command.wait()), (True, 130))
     with running(node, 'queue result shop/exports slow') as command:
