@@ -15,8 +15,16 @@ PAYLOAD = 'x' * 200
 TIMEOUT = 120
 
 app = Celery('bench', broker=os.environ['CELERY_URL'], backend=os.environ['CELERY_URL'])
-with_result = app.task(name='with_result')(lambda payload: len(payload))
-without_result = app.task(name='without_result', ignore_result=True)(lambda payload: None)
+
+
+@app.task(name='with_result')
+def with_result(payload):
+    return len(payload)
+
+
+@app.task(name='without_result', ignore_result=True)
+def without_result(payload):
+    pass
 
 
 def plain(count, task=without_result):

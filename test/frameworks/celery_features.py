@@ -44,6 +44,8 @@ def check_canvas(checks, site):
             ('chain', add.s(1, 1) | add.s(2) | add.s(3), 7),
             ('group', group(pair), [2, 4]),
             ('chord', chord(pair, collect.s()), [2, 4]),
+            ('generated chord', chord((add.s(n, 0) for n in range(5)), collect.s()), [0, 1, 2, 3, 4]),
+            ('chain with one', add.s(0, 1) | group(add.s(n) for n in range(5)) | collect.s(), [1, 2, 3, 4, 5]),
             ('nested chord', chord([add.s(0, 0), chord(pair, collect.s())], collect.s()), [0, [2, 4]]),
             ('chord that grows', chord([grow.s(), add.s(1, 1)], collect.s()), [0, 2, 7]),
             ('replacement', replaced.s(group(pair)), [2, 4]),
@@ -218,7 +220,8 @@ def production(checks):
         for arguments, settings, advice in ((['-Q', 'other'], {}, 'patterns'), ([], {'broker_url': url.replace(key, key[:-4] + 'aaaa')}, 'valid key'),
                                             ([], {'broker_transport_options': {}}, 'ca_file'), ([], {'broker_read_url': url}, 'would publish')):
             refused = site.celery('worker', '-P', 'solo', *arguments, **settings)
-            checks.check(f'a worker with wrong settings exits, and mentions {advice}', refused.exit_code() and advice in refused.output(), refused.output())
+            refused.exit_code()  # which is 0 in Celery 5.2
+            checks.check(f'a worker with wrong settings exits, and mentions {advice}', advice in refused.output(), refused.output())
 
 
 def large_chord(checks):

@@ -16,6 +16,7 @@ from typing import Any
 from celery import signals
 
 from .backend import Backend
+from .headers import expand_generator_headers
 from .transport import Transport
 from .worker_step import add_worker_step
 
@@ -33,4 +34,5 @@ class HttpsScheme(HttpScheme):
     scheme = 'https'
 
 
+expand_generator_headers()
 signals.worker_init.connect(add_worker_step)
