@@ -37,7 +37,7 @@ def celery_table(rounds: int, only: str, redis, running, requests_served) -> str
         cells = zip(*((number(1 / seconds), f'{seconds * 1e3:.1f}', number(cpu * 1e6)) for seconds, cpu in (ours, theirs)))
         lines.append(f'| {label} | {" | ".join(map(" / ".join, cells))} | {ours[1] / theirs[1]:.1f} |')
         note(lines[-1])
-    if not only:
+    if only in 'waiting threads':
         with Burrow(1) as server, running(load_command(server), 'waiters', WAITERS) as read:
             (start, before), (end, after) = ((*read(), requests_served(server)) for _ in range(2))
         lines.append(f'\nAfter ten seconds, {WAITERS} waiting threads send {(after - before) / (end - start):.0f} requests a second.')

@@ -59,7 +59,8 @@ def measure(server, workload, count):
     def counters():
         return time.monotonic(), cpu_of_tree(os.getpid()) + cpu_of_tree(server)
 
-    worker = subprocess.Popen([sys.executable, '-m', 'celery', '-A', 'celery_load', 'worker', '-c', '2', '--without-mingle'],
+    worker = subprocess.Popen(['setpriv', '--pdeathsig=QUIT',  # in case this process is killed
+                               sys.executable, '-m', 'celery', '-A', 'celery_load', 'worker', '-c', '2', '--without-mingle'],
                               cwd=os.path.dirname(os.path.abspath(__file__)), stdout=sys.stderr, process_group=0)
     try:
         workload(50)

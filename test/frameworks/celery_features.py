@@ -122,6 +122,8 @@ def routes_and_beat(checks):
         site.wait_for_run('topic', 2)
         run.apply_async(['broadcast'], queue='everyone')
         site.wait_for_run('broadcast', 2)
+        replies = [app.control.ping(timeout=TIMEOUT, limit=1, callback=lambda _: time.sleep(2)) for _ in range(2)]
+        checks.equal('a surplus reply does not count for the next command', list(map(len, replies)), [1, 1])
         error = error_of(lambda: run.apply_async(['lost'], exchange='news', routing_key='weather'))
         checks.check('a route that leads nowhere fails', 'no queue is bound' in error, error)
         app.control.add_consumer('later')

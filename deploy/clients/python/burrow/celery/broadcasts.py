@@ -83,11 +83,13 @@ class Follower(Reader):
         properties['delivery_tag'] = message['id']
         return envelope if self._binding.accepts(str(properties['delivery_info'].get('routing_key'))) else None
 
-    def _deliver(self, id: str, envelope: Envelope) -> None:
+    def _deliver(self, id: str, envelope: Envelope) -> bool:
         self._room.release()
-        if not self._stopping.is_set():
-            self._binding.last_id = id
-            self._receive(envelope)
+        if self._stopping.is_set():
+            return False
+        self._binding.last_id = id
+        self._receive(envelope)
+        return True
 
 
 class BackgroundSender:

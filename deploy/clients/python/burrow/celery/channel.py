@@ -133,6 +133,7 @@ class Channel(virtual.Channel):  # type: ignore[misc]
         if not readers or not all(self._is_broadcast(each.exchange) for each in self.state.queue_bindings(queue)):
             task_reader = TaskReader(self._service, queue, inbox, self._prefetch, receive)
             self._claims.add(task_reader.claims)
+            self._prefetch.is_shared = len(self._claims) > 1
             readers.append(task_reader)
         self._readers[consumer_tag] = readers
         for reader in readers:

@@ -1,4 +1,5 @@
-# The queues of a Celery application, for `burrow apply`. Replace `shop/` with your account and any `prefix`.
+# The queues of a Celery application, for `burrow apply`. Replace `shop` with your account.
+# With the option `prefix`, put it before the name of each queue, also in the dead-letter rule.
 burrow_definitions: 1
 queues:
   # Repeat this entry for each task queue.

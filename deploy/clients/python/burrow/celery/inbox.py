@@ -4,17 +4,18 @@ from __future__ import annotations
 import collections
 import socket
 import threading
+import time
 from collections.abc import Callable
 
-Delivery = Callable[[], None]
+Handover = Callable[[], bool]  # returns whether a consumer got a message
 
 
 class Inbox:
     def __init__(self) -> None:
         self.has_failed = False
         self._changed = threading.Condition()
-        self._urgent: collections.deque[Delivery] = collections.deque()
-        self._ordinary: collections.deque[Delivery] = collections.deque()
+        self._urgent: collections.deque[Handover] = collections.deque()
+        self._ordinary: collections.deque[Handover] = collections.deque()
         self._sockets: tuple[socket.socket, socket.socket] | None = None  # hold one byte while anything waits
 
     def open_socket(self) -> socket.socket:
@@ -26,7 +27,7 @@ class Inbox:
                     self._sockets[1].send(b'.')
             return self._sockets[0]
 
-    def put(self, delivery: Delivery, is_urgent: bool = False) -> None:
+    def put(self, delivery: Handover, is_urgent: bool = False) -> None:
         with self._changed:
             if self._sockets and not self._has_deliveries():
                 self._sockets[1].send(b'.')
@@ -34,21 +35,19 @@ class Inbox:
             self._changed.notify()
 
     def fail(self, error: Exception) -> None:
-        def raise_error() -> None:
+        def raise_error() -> bool:
             raise error
 
         self.has_failed = True
         self.put(raise_error, is_urgent=True)
 
     def deliver_one(self, timeout: float | None) -> bool:
-        with self._changed:
-            if not self._changed.wait_for(self._has_deliveries, timeout):
-                return False
-            delivery = (self._urgent or self._ordinary).popleft()
-            if self._sockets and not self._has_deliveries():
-                self._sockets[0].recv(1)
-        delivery()
-        return True
+        """kombu counts replies by these calls, so the messages of a cancelled consumer must not end one."""
+        started_at = time.monotonic()
+        while delivery := self._take(None if timeout is None else started_at + timeout - time.monotonic()):
+            if delivery():
+                return True
+        return False
 
     def close(self) -> None:
         with self._changed:
@@ -57,6 +56,15 @@ class Inbox:
             self._sockets = None
             self._urgent.clear()
             self._ordinary.clear()
+
+    def _take(self, timeout: float | None) -> Handover | None:
+        with self._changed:
+            if not self._changed.wait_for(self._has_deliveries, timeout):
+                return None
+            delivery = (self._urgent or self._ordinary).popleft()
+            if self._sockets and not self._has_deliveries():
+                self._sockets[0].recv(1)
+            return delivery
 
     def _has_deliveries(self) -> bool:
         return bool(self._urgent or self._ordinary)

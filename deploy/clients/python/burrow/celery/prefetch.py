@@ -11,6 +11,7 @@ from .claims import Claim
 
 class Prefetch:
     def __init__(self) -> None:
+        self.is_shared = False  # between several queues
         self._changed = threading.Condition()
         self._limit = 0  # none
         self._claims: dict[str, Claim] = {}  # by delivery tag

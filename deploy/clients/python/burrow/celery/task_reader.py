@@ -50,8 +50,8 @@ class TaskReader(Reader):
     def _read(self) -> None:
         self._retry(self._queue.set_up)
         limit = self._reserved = self._prefetch.reserve(self._stopping)
-        if self._wait:  # an empty queue must not keep slots from the others, so it polls for one task without a slot
-            limit = 1
+        if self._wait:  # an empty queue must not keep slots from the others, so its poll reserves none
+            limit = 1 if self._prefetch.is_shared else limit
             self._unreserve()
         self._idempotency_key = os.urandom(16).hex()
         try:
@@ -62,11 +62,7 @@ class TaskReader(Reader):
         self._hand_over(tasks)
         if self._wait and not messages:
             self._stopping.wait(self._sent_at + POLL_INTERVAL - time.monotonic())
-        self._wait = 0 if self._may_have_backlog(messages, limit) else min(max(self._hide // 3, 1), POLL_TIME)
-
-    def _may_have_backlog(self, messages: list[Any], limit: int) -> bool:
-        has_waited = self._wait > 0 and time.monotonic() >= self._sent_at + POLL_INTERVAL
-        return len(messages) == limit and not has_waited
+        self._wait = 0 if len(messages) == limit else min(max(self._hide // 3, 1), POLL_TIME)
 
     def _unreserve(self) -> None:
         self._prefetch.unreserve(self._reserved)
@@ -113,16 +109,17 @@ class TaskReader(Reader):
             for _, envelope in tasks:
                 self._release(envelope)
             raise
-        if revoked:
-            self._inbox.put(functools.partial(revocations.tell_worker, revoked))
         for _, envelope in tasks:
-            self._inbox.put(functools.partial(self._deliver, envelope))
+            self._inbox.put(functools.partial(self._deliver, envelope, str(envelope['headers'].get('id')) in revoked))
 
-    def _deliver(self, envelope: Envelope) -> None:
+    def _deliver(self, envelope: Envelope, is_revoked: bool) -> bool:
         if self._stopping.is_set():
             self._release(envelope)
-        else:
-            self._receive(envelope)
+            return False
+        if is_revoked:
+            revocations.tell_worker([envelope['headers']['id']])
+        self._receive(envelope)
+        return True
 
     def _release(self, envelope: Envelope) -> None:
         self._prefetch.settle(envelope['properties']['delivery_tag'], RELEASE)
