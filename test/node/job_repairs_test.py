@@ -69,6 +69,18 @@ def redriven_jobs_keep_their_answers(checks, client):
                      {source.call('GET', f'/~jobs/{name}')['result'] for name in names}, {f'newer {source.path}'})
 
 
+def imported_dead_letters_keep_their_names(checks, node):
+    jobs = Jobs(node.client(), 'invoices', dead_letter={'queue': 'invoices-dead', 'max_claims': 3})
+    jobs.send({'id': 'a', 'body': 'broken'})
+    jobs.run(1, 'reject')
+    exported = wait(lambda: cli(node, 'queue', 'export', 'shop/invoices-dead').stdout, 'the dead letter')
+    cli(node, 'queue', 'purge', 'shop/invoices-dead', '--yes').check_returncode()
+    cli(node, 'queue', 'import', 'shop/invoices-dead', '-', stdin=exported.replace('broken', 'repaired')).check_returncode()
+    jobs.call('POST', '-dead/~redrive', {})
+    jobs.run(1)
+    checks.equal('a dead letter that was repaired in a file keeps its name', jobs.call('GET', '/~jobs/a')['result'], 'repaired')
+
+
 def lists_are_complete(checks, client, count):
     jobs = Jobs(client, 'listed', partitions=3)
     jobs.send({'id': 'cancelled'}, *({'id': f'job-{n}', 'body': str(n)} for n in range(count)))
@@ -103,6 +115,7 @@ def one_node(checks):
     with Node(arguments=['--shards=3']) as node:
         node.start()
         redriven_jobs_keep_their_answers(checks, node.client())
+        imported_dead_letters_keep_their_names(checks, node)
         listed, held = lists_are_complete(checks, node.client(), 122), hold_groups(node.client(), 1000)
         checks.equal('the partition of the group reports its hold', held.call('POST', '/~retry-group?group=customer+7'), {'was_held': True})
         node.kill()

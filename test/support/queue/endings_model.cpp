@@ -46,7 +46,8 @@ std::string endings_model::name_after_redrive(const queue::message& letter, inst
   const std::string original = letter.name.empty() && letter.dead_letter ? letter.dead_letter->id : letter.name;
   const auto ending = look_up({{original}}, {}, now).items.front();
   if (!ending || ending->state != queue::job_state::dead || original == letter.id.text26()) return letter.name;
-  return ending->id == letter.id ? original : "";
+  if (ending->id == letter.id) return original;
+  return letter.created > ending->ended ? letter.name : "";
 }
 
 queue::jobs_answer endings_model::look_up(const queue::get_jobs& request, const std::vector<queue::message>& live,

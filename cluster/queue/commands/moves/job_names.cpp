@@ -24,8 +24,10 @@ void carry_job_name(work& txn, moved_message& moved) {
 void settle_job_name(work& txn, const queue_state& target, moved_message& moved) {
   if (moved.naming == dead_letter_name::none) return;
   const auto ending = find_ending(txn, target, moved.what.name);
-  const bool keeps_name =
-      ending && ending->state == job_state::dead ? ending->id == moved.what.id : moved.naming == dead_letter_name::kept;
+  const bool is_dead = ending && ending->state == job_state::dead;
+  if (is_dead && ending->id == moved.what.id) return;
+  // An import gives a dead letter a new internal id. If it is younger than the ending, it counts as a new send.
+  const bool keeps_name = moved.naming == dead_letter_name::kept && (!is_dead || moved.what.created > ending->ended);
   if (!keeps_name) moved.what.name.clear();
 }
 

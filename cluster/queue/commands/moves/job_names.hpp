@@ -13,8 +13,8 @@ namespace burrow::queue {
 [[nodiscard]] std::string_view lost_name_of(work& txn, const message& item);
 /// Call it when a redrive starts a move, while the message still has its origin.
 void carry_job_name(work& txn, moved_message& moved);
-/// Call it on arrival. If the name has a `dead` ending, only the job of that ending keeps it. Otherwise a lost name
-/// stays lost. Check txn.ok().
+/// Call it on arrival. If the name has a `dead` ending, the job of that ending gets it, and older dead letters lose it.
+/// Otherwise a lost name stays lost. Check txn.ok().
 void settle_job_name(work& txn, const queue_state& target, moved_message& moved);
 
 } // namespace burrow::queue
