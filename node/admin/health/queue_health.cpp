@@ -73,14 +73,18 @@ bool most_attempts_fail(const queue::activity& minute) {
 
 bool jobs_keep_failing(const surveyed_queue& queue, instant now) {
   const auto setbacks = lasting_setbacks(queue);
-  if (setbacks.failed_twice >= failing_jobs_min && (has_workers(queue) || queue.summary().delayed > 0)) return true;
+  // Only the first job of a `fifo` group can fail, so the jobs behind it count too.
+  const bool are_many =
+      setbacks.failed_twice >= failures_min && setbacks.failed_twice + queue.summary().blocked >= failing_jobs_min;
+  if (are_many && (has_workers(queue) || queue.summary().delayed > 0)) return true;
   // The alert must not wait for the end of a long back-off.
   return setbacks.failed > 0 && queue.stats.retrying >= page_of_jobs && has_full_minute(queue, now);
 }
 
 /// A single job may be waiting for something. But a worker with one slot gets the same job each time, while others
-/// wait.
+/// wait. A single held group is one customer's limit, and has a state of its own.
 bool jobs_are_handed_back(const surveyed_queue& queue, instant now) {
+  if (queue.stats.groups.held.count == 1) return false;
   const auto setbacks = lasting_setbacks(queue);
   const bool runs_long_jobs = queue.summary().claimed > 0 && queue.stats.last_minute.claimed == 0;
   return setbacks.released_for >= handed_back_after && !runs_long_jobs &&

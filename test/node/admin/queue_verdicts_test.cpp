@@ -17,6 +17,7 @@ struct watched_queue {
   test::memory_shards shards{2};
   int time = 0;
   std::size_t partition = 0;
+  std::uint32_t groups = 2;
   queue::defaults account{};
   std::vector<queue::message> held{};
 
@@ -30,7 +31,7 @@ struct watched_queue {
       item.body_size = bytes;
       item.body_hash = hash_of(body.view());
       item.hide = seconds(delay);
-      item.attributes.group = i % 2 == 0 ? "even" : "odd";
+      item.attributes.group = std::to_string(i % groups);
     }
     shards.run<queue::insert_reply>(name, command, partition, std::vector(count, body));
   }
@@ -118,6 +119,12 @@ void fail_three_twice(watched_queue& jobs) {
   jobs.work(3, job_outcome::retry, jobs.time == 0 ? 5 : 3600);
 }
 
+void fail_first_of_groups(watched_queue& jobs) {
+  jobs.groups = 3;
+  jobs.put(3);
+  jobs.work(3, job_outcome::retry, jobs.time == 0 ? 5 : 3600);
+}
+
 void hold_between_successes(watched_queue& jobs) {
   jobs.put(1);
   jobs.work(2);
@@ -194,6 +201,8 @@ const std::vector<queue_situation> queue_situations{
      {{310, 590, "retrying"}, {620, 900, "failing"}}},
     {"two jobs keep failing", 2, fail_with_back_off, {{130, 600, "retrying"}}},
     {"seven jobs keep failing", 7, fail_with_back_off, {{250, 290, "failing"}, {310, 350, "retrying"}}},
+    {"three failing jobs block their fifo groups", 0, fail_first_of_groups, {{100, 420, "failing"}},
+     [](auto& rules) { rules.groups = queue::group_mode::fifo; }},
     {"twenty jobs keep failing", 20, fail_with_back_off, {{260, 600, "failing"}}},
     {"three jobs of a batch wait for their third attempt", 200, fail_three_twice, {{100, 420, "retrying"}}},
     {"four long jobs run after two lost workers", 4, [](auto& jobs) { jobs.claim(4, jobs.time < 60 ? 30 : 900); },
@@ -231,6 +240,8 @@ const std::vector<queue_situation> queue_situations{
      [](auto& rules) { rules.groups = queue::group_mode::fifo; }},
     {"every group is held again and again", 20, [](auto& jobs) { jobs.work(4, job_outcome::release, 100); },
      {{0, 90, "groups_held", "2 groups are held"}, {120, 420, "handed_back"}}, hold_fair_groups},
+    {"one group is held again and again", 0, [](auto& jobs) { jobs.put(1); jobs.work(4, job_outcome::release, 20); },
+     {{0, 420, "groups_held"}}, hold_fair_groups},
     {"one long hold", 20, [](auto& jobs) { jobs.work(4, job_outcome::release, 3600); }, {{0, 420, "groups_held"}},
      hold_fair_groups},
     {"holds between successes", 20, hold_between_successes, {{0, 420, "ok"}}, hold_fair_groups},
