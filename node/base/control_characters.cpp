@@ -9,7 +9,6 @@ namespace burrow {
 namespace {
 
 bool is_control_code(std::uint32_t c) {
-  if (c == 0x061C || c == 0x200E || c == 0x200F) return true; // direction marks
   return c < 0x20 || (c >= 0x7F && c <= 0x9F) || (c >= 0x2028 && c <= 0x202E) || (c >= 0x2066 && c <= 0x2069);
 }
 

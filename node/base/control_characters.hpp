@@ -12,7 +12,7 @@ namespace burrow {
 struct text_character {
   enum class kind : std::uint8_t {
     plain,
-    control, ///< C0, DEL, C1, line and paragraph separators, and bidirectional controls
+    control, ///< C0, DEL, C1, line and paragraph separators, and bidirectional embeddings, overrides and isolates
     invalid, ///< one byte that is not valid UTF-8
     partial, ///< the first byte of a sequence that the end of the text cuts short
   };

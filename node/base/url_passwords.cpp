@@ -16,13 +16,13 @@ std::string_view password_in(std::string_view url) {
   const auto colon = url.find_first_of(":/?#[");
   if (colon == absent || url[colon] != ':') return {};
   const auto at_sign = url.find('@', colon);
-  if (at_sign == absent) return {};
+  if (at_sign == absent || url.substr(at_sign).starts_with("@sha256:")) return {}; // the tag and digest of an image
   auto password = url.substr(0, url.rfind('@', url.find_first_of("/?#", at_sign))).substr(colon + 1);
   // In a list, the next endpoint may lack its scheme.
   while (starts_with_port(password, ",") && password.find(':') != absent)
     password.remove_prefix(password.find(':') + 1);
   // People forget to encode a slash in a password, so it starts the path only after a port.
-  return starts_with_port(password, "/?#") ? std::string_view{} : password;
+  return starts_with_port(password, "/?#,") ? std::string_view{} : password;
 }
 
 std::string mask_passwords(std::string_view text, bool starts_in_url, std::string_view url_terminators) {

@@ -128,6 +128,7 @@ def check_groups(checks, node, client, owner):
     expect('queue why mail next', 0, 'the group is a&b-3')
     expect('queue retry mail --group=', 2, 'must not be empty')
     expect('queue retry mail --group unknown', 0, 'was not held')
+    expect('queue retry mial --group acme', 0, 'note: ')
     expect('queue retry mail --group one --group two', 0, 'only the last --group')
     expect('queue retry mail --group a&b-3', 0, 'no longer held')
     checks.equal('its released job runs', Claim(client, 'shop/mail').id, 'job-3')

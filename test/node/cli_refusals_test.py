@@ -16,6 +16,7 @@ MISTAKES = [
     ('max_claims', 5, 'did you mean dead_letter.max_claims?'),
     ('max_tries', 5, 'did you mean dead_letter.max_claims?'),
     ('dead_letter.max_tries', 5, 'did you mean dead_letter.max_claims?'),
+    ('dead_letter.ttl', 5, 'on the dead-letter queue itself'),
     ('paused.tkae', 1, 'did you mean paused.take?'),
     ('default_timeout', 60, 'job_timeout'),
     ('defualt_ttl', 60, 'did you mean default_ttl?'),
@@ -86,6 +87,9 @@ def passwords(checks):
 
         plain = f'{address},{address}/mail@team,http://[::1]:{node.admin}/a:b@c'
         checks.check('an at sign in a path stays', plain in cli(node, 'context', 'show', endpoint=plain).stdout)
+        for text in 'docker://nginx:1.25@sha256:abcd', 'http://shop:8080,bob@mail':
+            prepare(node, 'queue put shop/plain ' + text)
+            expect_output(checks, node, 'queue messages shop/plain', 0, text)
         prepare(node, 'queue put shop/jobs ' + link)
         for line in 'peek shop/jobs --body', 'peek shop/jobs --output json', 'export shop/jobs':
             expect_output(checks, node, 'queue ' + line, 0, link)  # a body is the user's data

@@ -15,7 +15,7 @@ from support.ports import free_ports
 from support.stand_in import StandIn
 from support.waiting import eventually, wait
 
-CONTROLS = '\x1b[2J\x9b2J\u202e\u200f\u061c'
+CONTROLS = '\x1b[2J\x9b2J\u202e'
 FAILED, UNFINISHED = 10, 11
 checks = Checks()
 check, equal = checks.check, checks.equal
@@ -75,7 +75,7 @@ def other_endings(node):
     job.finish(json.dumps(CONTROLS, ensure_ascii=False))
     shown += [run(node, 'queue ' + line) for line in ['finished shop/exports', *lines[1:]]]
     texts = [done.stdout + done.stderr for done in shown]
-    check('progress and results cannot drive a terminal', all('2J' in text and not set(text) & set('\x1b\x9b\u202e\u200f\u061c') for text in texts), texts)
+    check('progress and results cannot drive a terminal', all('2J' in text and not set(text) & set('\x1b\x9b\u202e') for text in texts), texts)
     equal('and keep their value', json.loads(shown[-1].stdout), CONTROLS)
 
 

@@ -90,7 +90,10 @@ std::string advice_for_setting_name(std::string_view name, std::string_view pare
 } // namespace
 
 std::string unknown_setting_text(std::string_view name, std::string_view parent) {
-  const auto advice = advice_for_setting_name(name, parent);
+  auto advice = advice_for_setting_name(name, parent);
+  // On this queue, the setting would apply to live jobs.
+  if (parent == "dead_letter" && advice.find("ttl") != std::string::npos)
+    advice = "set default_ttl on the dead-letter queue itself.";
   return advice.empty() ? "There is no such setting." : "There is no such setting; " + advice;
 }
 

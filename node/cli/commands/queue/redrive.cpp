@@ -283,8 +283,11 @@ constexpr cli_flag queue_retry_flags[] = {
 int retry_one_group(const cli_context& context) {
   const auto group = search_option(context, "group");
   const auto target = with_query(context.target.path() + "/~retry-group", {{"group", group}});
-  const auto reply = cli_client(context).send("POST", target, {.first_release = "0.7.0"});
+  cli_client client(context);
+  const auto reply = client.send("POST", target, {.first_release = "0.7.0"});
   const bool was_held = json_of(reply, "was_held").at("was_held");
+  optional_reads reads(client);
+  if (!was_held) note_unknown_queue(context, reads);
   const cli_json report{{"queue", context.words[0]}, {"group", group}, {"was_held", was_held}};
   if (print_json_list(context, report) || context.quiet) return exit_done;
   fmt::print("the group {} {}; retrying any of its jobs that wait after a failure or release\n", one_line(group, 255),
