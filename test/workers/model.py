@@ -48,7 +48,7 @@ class World:
     def run(self, seconds: float) -> None:
         """Ends early when all queues are empty."""
         end = self.now + seconds
-        with mock.patch('time.monotonic', lambda: self.now), mock.patch('time.time', lambda: self.now):
+        with mock.patch.multiple('time', monotonic=lambda: self.now, time=lambda: self.now, clock_gettime=lambda _: self.now):
             while self.now < end and any(queue.jobs for queue in self.queues):
                 self.now, _, action = heapq.heappop(self._events)
                 action()
@@ -77,7 +77,8 @@ class Queue:
     def serve(self, request: Request, sender: 'Process', respond: Callable[[dict[str, Any]], None]) -> None:
         if request.path == '/~stats':
             due = datetime.fromtimestamp(self._rate_due, timezone.utc).isoformat()
-            return respond({'rate_due': due} if self._rate_due > self.world.now else {})
+            visible = sum(job.claimed_until is None for job in self.jobs.values())
+            return respond({'visible': visible, 'rate_due': due if self._rate_due > self.world.now else None})
         results = [self._apply(entry) for entry in json.loads(request.body)['messages']]
         query = dict(urllib.parse.parse_qsl(request.path.partition('?')[2]))
         deadline = self.world.now + int(query.get('wait', 0))

@@ -7,6 +7,27 @@ const [tool, url] = process.argv.slice(2);
 const numbers = [...Array(150).keys()]; // more than a queue object has connections and polls
 const load = () => require('../../deploy/clients/javascript');
 
+/** The last job ends while a poll is open. */
+async function runWorkers(queue) {
+  const [seen, stop] = [[], new AbortController()];
+  await queue.sendMany([1, 2, 3]);
+  await queue.work((job) => seen.push(job.json), { exitWhenEmpty: true });
+  assert.deepEqual(seen, [1, 2, 3]);
+  await queue.send(4);
+  await queue.work(() => queue.stats().then(() => stop.abort()), { concurrency: 4, signal: stop.signal });
+  assert.equal((await queue.stats()).claimed, 0);
+}
+
+/** A test can still move the clock to a job's time limit. */
+async function skipToTimeout(queue, clock) {
+  const [id, stop] = [await queue.send(5), new AbortController()];
+  await queue.work((job) => new Promise((resolve) => {
+    job.signal.addEventListener('abort', () => resolve(stop.abort()));
+    clock.tick(601_000);
+  }), { hide: 3600, jobTimeout: 600, signal: stop.signal });
+  assert((await queue.status(id)).lastError);
+}
+
 async function main() {
   if (tool.startsWith('late')) load();
   if (tool.endsWith('sinon')) {
@@ -23,6 +44,9 @@ async function main() {
   const later = await queue.send(0, { delay: 600, idempotencyKey: tool });
   await assert.rejects(queue.result(later, { timeout: 0.2 }), { name: 'ResultTimeoutError' });
   assert((await queue.stats()).delayed && await queue.cancel(later));
+  const own = new (load().Queue)(`${url}-${tool}`, { keyFile: process.env.BURROW_KEY_FILE });
+  await runWorkers(own);
+  if (setTimeout.clock) await skipToTimeout(own, setTimeout.clock);
 }
 
 process.exitCode = 1; // in case the event loop runs empty first

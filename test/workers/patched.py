@@ -2,6 +2,8 @@
 import asyncio
 import os
 import sys
+import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import freezegun
@@ -12,9 +14,28 @@ TOOL, URL = sys.argv[1:]
 NUMBERS = list(range(150))  # more than a queue object has connections and polls
 
 
-def connect(kind='Queue'):
+def connect(kind='Queue', url=URL):
     import burrow  # some tools come first
-    return getattr(burrow, kind)(URL, key_file=os.environ['BURROW_KEY_FILE'])
+    return getattr(burrow, kind)(url, key_file=os.environ['BURROW_KEY_FILE'])
+
+
+def run_workers():
+    """The last job ends while a poll is open."""
+    queue, seen, stop = connect(url=f'{URL}-{TOOL}'), [], threading.Event()
+    queue.send_many([1, 2, 3])
+    queue.work(lambda job: seen.append(job.json), exit_when_empty=True)
+    assert seen == [1, 2, 3]
+    queue.send(4)
+    queue.work(lambda job: (time.sleep(0.2), queue.stats(), stop.set()), concurrency=4, stop=stop)
+    assert queue.stats()['claimed'] == 0
+
+
+def skip_to_timeout(clock):
+    """A test can still move the clock to a job's time limit."""
+    queue, stop = connect(url=f'{URL}-{TOOL}'), threading.Event()
+    name = queue.send(5)
+    queue.work(lambda job: (clock.tick(601), job.cancelled.wait(), stop.set()), hide=3600, job_timeout=600, stop=stop)
+    assert queue.status(name).last_error
 
 
 def with_gevent(is_late, **options):
@@ -22,10 +43,14 @@ def with_gevent(is_late, **options):
         monkey.patch_all(**options)
     queue = connect()
     assert queue.result(queue.send(-1)) == -1
+    later = queue.send(-2, delay=600)
     if is_late:
         monkey.patch_all(**options)
+    gevent.spawn(queue.reschedule, later, delay=0)  # which runs only if the next call yields
+    assert queue.result(later, 20) == -2
     calls = [gevent.spawn(lambda number: queue.result(queue.send(number)), number) for number in NUMBERS]
     assert [call.get() for call in calls] == NUMBERS
+    run_workers()
 
 
 async def with_asyncio():
@@ -41,11 +66,14 @@ async def with_asyncio():
 def with_freezegun(is_late, **options):
     if is_late:
         connect().stats()
-    with freezegun.freeze_time('2020-01-01', **options):
+    with freezegun.freeze_time('2020-01-01', **options) as clock:
         queue = connect()
         with ThreadPoolExecutor(len(NUMBERS)) as pool:
             assert list(pool.map(queue.result, pool.map(queue.send, NUMBERS))) == NUMBERS
         asyncio.run(with_asyncio())
+        run_workers()
+        if not options.get('tick'):
+            skip_to_timeout(clock)
 
 
 {'gevent': lambda: with_gevent(False),

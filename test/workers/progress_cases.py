@@ -166,6 +166,21 @@ def group_rate_beside_busy_queue(case: Case) -> None:
     rate_beside_busy_queue(case, 'group_rate')
 
 
+def idle_group_rate(case: Case, jobs: int = 1) -> None:
+    """The first job waits for a slot, and uses up the rate for an hour."""
+    case.configure(groups='fair', group_rate=1, group_rate_period=3600)
+    case.call('POST', '-busy/~messages', {'messages': [case.entry(f'busy-{index}', 'sleep 4000' if index < 2 else 'hold') for index in range(4)]})
+    case.start(concurrency=2, more_queues=[case.queue + '-busy'])
+    case.wait_for('start', 2)
+    case.send_all([case.entry(f'job-{index}', group='acme') for index in range(jobs)])
+    case.check(f'a group_rate keeps no slot for an hour ({jobs - 1} jobs wait), but its claimed job gets one',
+               eventually(lambda: len(case.events('start')) == 5 and 'job-0' in finished(case), 30), case.events('start'))
+
+
+def distant_group_rate(case: Case) -> None:
+    idle_group_rate(case, 3)
+
+
 def low_rate_beside_busy_queue(case: Case) -> None:
     """Each poll ends before the rate allows the next job."""
     case.configure(rate=1, rate_period=5)

@@ -252,6 +252,13 @@ def paced_rounds(case):
     case.check('and after a 429', proxy and len(proxy.lists) <= 3)
 
 
+def successive_results(case):
+    """The program's clock stands still, so a call that waited for the next regular round would never return."""
+    claim_numbered_jobs(case, 30)()
+    direct = f'http://127.0.0.1:{case.service.nodes[0].http}'
+    case.check('beside many waiters, calls for finished jobs do not wait for a round', passes(case, 'successive', '30', urls=[direct]))
+
+
 def last_look(case):
     """The jobs end so late that a regular round would seldom find them."""
     finish = claim_numbered_jobs(case, 39)

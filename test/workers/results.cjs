@@ -48,6 +48,16 @@ const scenarios = {
     await polls;
   },
 
+  async successive() {
+    process.uptime = () => 0;
+    const [queue, stop] = [connect(), new AbortController()];
+    setMaxListeners(64, stop.signal);
+    const polls = Promise.allSettled(Array.from({ length: 64 }, () => queue.result('stuck', { signal: stop.signal })));
+    for (let index = 0; index < count; index++) assert.equal(await queue.result(`job-${index}`, { timeout: 20 }), String(index));
+    stop.abort();
+    await polls;
+  },
+
   async waiters() {
     const [queue, numbers, stop] = [connect(), [...Array(Number(count)).keys()], new AbortController()];
     const { signal } = stop;

@@ -7,6 +7,7 @@ import pickle
 import resource
 import sys
 import threading
+import time
 import unittest
 import uuid
 
@@ -73,6 +74,16 @@ async def parked(count, timeout):
     polls = [asyncio.create_task(queue.result('stuck')) for _ in range(64)]
     results = await asyncio.gather(*(queue.result(f'job-{index}', float(timeout)) for index in range(int(count))))
     assert [int(text) for text in map(str.strip, results)] == list(range(int(count))) and all([poll.cancel() for poll in polls])
+
+
+async def successive(count):
+    time.clock_gettime = lambda _: 0
+    queue = connect(burrow.AsyncQueue)
+    polls = [asyncio.create_task(queue.result('stuck')) for _ in range(64)]
+    await asyncio.sleep(0)
+    for index in range(int(count)):
+        assert await queue.result(f'job-{index}', 20) == str(index)
+    assert all([poll.cancel() for poll in polls])
 
 
 async def waiters(count):

@@ -1,5 +1,6 @@
 // Programs for sharing_cases.py. usage: sharing.cjs NAME URL PLAN
 const { existsSync, readFileSync } = require('node:fs');
+const { Readable } = require('node:stream');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { Queue } = require('../../deploy/clients/javascript');
 
@@ -41,6 +42,15 @@ const scenarios = {
       () => queue.cancel('other'), () => queue.status('other'), () => queue.result('other').catch(() => {})];
     for (const call of loneCalls) await Promise.all([queue.send('first'), queue.send('second'), call()]);
     console.log(JSON.stringify(bodies.map((body) => /first.*second/.test(body))));
+  },
+
+  /** The callers of a batch come back one by one, a few microtasks apart. */
+  async from_iterators() {
+    await Readable.from(plan.messages).forEach(send, { concurrency: 16 });
+    const shared = (async function* messages() { yield* plan.messages; }());
+    await Promise.all(Array.from({ length: 16 }, async () => {
+      for await (const message of shared) await send(message);
+    }));
   },
 
   async beside_worker() {

@@ -255,6 +255,15 @@ def shared_order(case):
     case.check('a call that goes alone does not start before them', order == [True, False] * 6, order)
 
 
+def shared_iterators(case):
+    if case.front_end != 'javascript':
+        return
+    with contextlib.closing(InsertProxy(case, lambda insert: None)) as proxy:
+        code = start_sending(case, numbered(320), proxy, 'from_iterators').exit_code()
+    case.check('16 senders that read from a stream or an iterator stay together',
+               code == 0 and case.stats()['visible'] == 640 and len(proxy.inserts) <= 100, len(proxy.inserts))
+
+
 def patched_runtime(case):
     """The tools are in patched.py and patched.cjs."""
     if case.front_end == 'python':
@@ -268,10 +277,11 @@ def patched_runtime(case):
     case.burrow_work('--concurrency', '4', '--quiet', '--', 'sh', '-c', 'cat > "$BURROW_RESULT_FILE"')
     url = f'http://127.0.0.1:{case.service.nodes[0].http}/v1.0/{case.queue}'
     for tool in (*tools, *('late-' + tool for tool in tools)):
-        case.check(f'sends and results work with {tool}', case.launch([*program, tool, url], case.service.tokens['owner'], variables).exit_code() == 0)
+        case.check(f'sends, results and workers work with {tool}',
+                   case.launch([*program, tool, url], case.service.tokens['owner'], variables).exit_code() == 0)
 
 
 FRONT_ENDS = ('python', 'asyncio', 'javascript')
 QUICK = (shared_errors, shared_retries, shared_after_fork, shared_cancellation, shared_refusals, shared_rate_limit, shared_fairness, shared_order)
 FULL = (*QUICK, shared_size, shared_full_queue, shared_outage, shared_deadline, shared_connections, shared_burst,
-        shared_full_batches, shared_backlog)
+        shared_full_batches, shared_backlog, shared_iterators)

@@ -8,7 +8,7 @@
 const { Buffer } = require('#builtins');
 const { BurrowError } = require('./errors.js');
 const { SharedBatch } = require('./shared_batch.js');
-const { monotonic } = require('./time.js');
+const { monotonic, nextTurn } = require('./time.js');
 const { MAX_BATCH_ENTRIES } = require('./values.js');
 
 /** @typedef {import('./shared_batch.js').Call} Call */
@@ -36,6 +36,7 @@ class Batcher {
   /** @type {Set<Batch>} */
   #places = new Set();
   #requests = 0;
+  #isGathering = false;
 
   /** @param {import('./transport.js').Transport} transport */
   constructor(transport) {
@@ -70,7 +71,7 @@ class Batcher {
       if (last) last.isFull = last.size + size > MAX_BYTES;
       this.#waiting.push({ calls: [call], size });
       // The calls of one Promise.all() stay together. Otherwise a batch overtakes requests that are still connecting.
-      Promise.resolve().then(() => this.startBatches());
+      Promise.resolve().then(() => this.#startUnlessGathering());
     }
   }
 
@@ -84,11 +85,15 @@ class Batcher {
     }
   }
 
+  #startUnlessGathering() {
+    if (!this.#isGathering) this.startBatches();
+  }
+
   /** @param {Batch} batch */
   async #sendBatch(batch) {
     const giveUpPlace = () => {
       this.#places.delete(batch);
-      this.startBatches();
+      this.#startUnlessGathering();
     };
     if (!batch.isFull) this.#places.add(batch);
     this.#requests++;
@@ -96,7 +101,16 @@ class Batcher {
     await new SharedBatch(this.#transport, batch.calls, giveUpPlace).send();
     clearTimeout(timer);
     this.#requests--;
+    if (batch.calls.length > 1) this.#gather();
     giveUpPlace();
+  }
+
+  /** The callers of a finished batch often send again at once. The first of them would use up a place each. */
+  async #gather() {
+    this.#isGathering = true;
+    await nextTurn();
+    this.#isGathering = false;
+    this.startBatches();
   }
 }
 

@@ -2,6 +2,7 @@
 //
 // The first waiters get a long poll each. The others are parked, and checked in rounds with one request per hundred
 // jobs. Rounds count towards the account's rate, so a waiter takes part in fewer of them as it gets older.
+// A round that answers all of its new waiters has cost no more than their own lookups, so the next ones need not wait.
 //
 // In a crowd, every new waiter is parked: polls that end quickly would take the processor from the far cheaper rounds.
 'use strict';
@@ -103,11 +104,20 @@ class Waiter {
 /** When the next round may start. It slows down after a failure, and recovers gradually. */
 class Pace {
   nextAt = -Infinity;
+  admitsNew = false; // new waiters can have a round before `nextAt`
   period = ROUND_INTERVAL; // from the start of the last round to that of the next
   #interval = ROUND_INTERVAL;
 
-  /** @param {number} startedAt */
-  onSuccess(startedAt) {
+  /**
+   * @param {number} startedAt
+   * @param {Waiter[]} newWaiters
+   */
+  onSuccess(startedAt, newWaiters) {
+    if (newWaiters.length) {
+      const hasMissed = newWaiters.some(({ status, isFinished }) => status && !isFinished);
+      this.admitsNew = !hasMissed && this.#interval === ROUND_INTERVAL;
+    }
+    if (this.admitsNew && startedAt < this.nextAt) return; // the older waiters keep their turn
     this.#interval = Math.max(this.#interval * 0.75, ROUND_INTERVAL);
     this.period = Math.max(this.#interval, realTime() - startedAt);
     this.nextAt = startedAt + this.period;
@@ -115,6 +125,7 @@ class Pace {
 
   /** @param {BurrowError} error */
   onFailure({ status, retryAfter }) {
+    this.admitsNew = false;
     if (status === 429) this.#interval = Math.min(Math.max(2 * this.#interval, SLOW_INTERVAL), MAX_THROTTLED_INTERVAL);
     else this.#interval = Math.min(2 * this.#interval, SLOW_INTERVAL);
     this.period = Math.max(this.#interval, retryAfter);
@@ -131,6 +142,7 @@ class Results {
   #parked = new Set();
   #pace = new Pace();
   #isWatching = false;
+  #wakeWatcher = () => {};
   #failingSince = Infinity; // the first failure after the last success
 
   /** @param {import('./transport.js').Transport} transport */
@@ -254,6 +266,7 @@ class Results {
     if (waiter.isFinished) return;
     this.#parked.add(waiter);
     if (!this.#isWatching) this.#watchParked();
+    else if (this.#pace.admitsNew) this.#wakeWatcher();
   }
 
   async #watchParked() {
@@ -261,11 +274,12 @@ class Results {
     await Promise.resolve(); // the calls of one Promise.all() share the first round
     while (this.#parked.size) {
       const now = realTime();
-      if (now < this.#pace.nextAt) {
-        await realSleep(Math.min(this.#pace.nextAt - now, SLOW_INTERVAL));
+      const due = this.#dueWaiters(now);
+      if (due.length) {
+        await this.#runRound(due);
       } else {
-        const due = this.#dueWaiters(now);
-        await (due.length ? this.#runRound(due) : realSleep(ROUND_INTERVAL));
+        const pause = now < this.#pace.nextAt ? Math.min(this.#pace.nextAt - now, SLOW_INTERVAL) : ROUND_INTERVAL;
+        await realSleep(pause, (wake) => { this.#wakeWatcher = wake; });
       }
     }
     this.#isWatching = false;
@@ -276,6 +290,9 @@ class Results {
    * @param {number} now
    */
   #dueWaiters(now) {
+    if (now < this.#pace.nextAt) {
+      return this.#pace.admitsNew ? [...this.#parked].filter(({ status, checkAt }) => !status && checkAt <= now) : [];
+    }
     const horizon = now + this.#pace.period + LAST_LOOK_TIME;
     const due = [...this.#parked].filter(({ checkAt, endsAt }) => checkAt <= now || endsAt <= horizon);
     return due.sort((one, other) => one.checkAt - other.checkAt);
@@ -284,6 +301,7 @@ class Results {
   /** @param {Waiter[]} waiters */
   async #runRound(waiters) {
     const startedAt = realTime();
+    const newWaiters = waiters.filter(({ status }) => !status);
     const lists = readResults((request) => this.#send(request, 0), waiters.map(({ encodedId }) => encodedId));
     let checked = 0;
     try {
@@ -298,7 +316,7 @@ class Results {
       }
       for (const waiter of waiters.slice(checked)) this.#serve(waiter, false); // shows whether the error concerns it
     }
-    this.#pace.onSuccess(startedAt);
+    this.#pace.onSuccess(startedAt, newWaiters);
   }
 
   /**

@@ -5,8 +5,16 @@ const { net, process, timers, workerThreads } = require('#builtins');
 
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
+const clock = { reading: NaN, readAt: 0, frozenFor: 0 };
+
+/** An application's test can move this clock forward, but it runs on while the test has frozen it. */
 function monotonic() {
-  return performance.now() / 1000;
+  const reading = performance.now() / 1000;
+  const readAt = realTime();
+  if (reading === clock.reading) clock.frozenFor += readAt - clock.readAt;
+  clock.reading = reading;
+  clock.readAt = readAt;
+  return reading + clock.frozenFor;
 }
 
 /** @param {number} seconds */
@@ -20,18 +28,43 @@ function realTime() {
 }
 
 /**
- * Like sleep(), but it also ends while a test fakes the timers. That does not affect the timeout of a socket.
+ * Like sleep(), but it also ends while a test fakes the timers.
  * @param {number} seconds
+ * @param {(wake: () => void) => void} [onAsleep] Gets a function that ends the sleep early.
  */
-async function realSleep(seconds) {
+async function realSleep(seconds, onAsleep) {
   if (seconds <= 0) return;
+  const delay = Math.ceil(seconds * 1000);
+  let wake = () => {};
+  const woken = new Promise((resolve) => { wake = () => resolve(null); });
+  const timer = setTimeout(wake, delay);
+  const isNative = '_idleTimeout' in Object(timer); // if Node.js renames this, sleeping only costs more
+  const cancelBackup = isNative ? null : setSocketTimeout(wake, delay);
+  onAsleep?.(wake);
+  await woken;
+  clearTimeout(timer);
+  cancelBackup?.();
+}
+
+/**
+ * Fake timers do not affect the timeout of a socket. Returns a function that cancels it and frees the socket.
+ * @param {() => void} callback
+ * @param {number} milliseconds
+ */
+function setSocketTimeout(callback, milliseconds) {
   const socket = new net.Socket();
   const { port1 } = new workerThreads.MessageChannel();
   port1.ref(); // keeps the process alive, which an unconnected socket does not
-  const timeout = new Promise((resolve) => socket.setTimeout(Math.ceil(seconds * 1000), () => resolve(null)));
-  await Promise.race([sleep(seconds), timeout]);
-  socket.destroy();
-  port1.close();
+  socket.setTimeout(milliseconds, callback);
+  return () => {
+    socket.destroy();
+    port1.close();
+  };
+}
+
+/** Waits for the next turn of the event loop, or for a millisecond if a test fakes setImmediate(). */
+function nextTurn() {
+  return realSleep(0.001, (wake) => timers.setImmediate().then(wake));
 }
 
 /**
@@ -50,4 +83,4 @@ function timerDelay(seconds) {
   return Math.min(Math.max(seconds * 1000, 0), MAX_TIMER_MS);
 }
 
-module.exports = { backOff, monotonic, realSleep, realTime, sleep, timerDelay };
+module.exports = { backOff, monotonic, nextTurn, realSleep, realTime, sleep, timerDelay };

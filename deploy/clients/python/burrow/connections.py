@@ -20,6 +20,7 @@ from typing import Any
 
 from .errors import BurrowError
 from .forks import PerProcess
+from .greenlets import socket_owner
 from .proxy import Proxy, proxy_note
 from .values import path_segment
 
@@ -73,30 +74,33 @@ class Interrupter:
 
 
 class IdleConnections:
-    """Each is stored with the time at which it was opened. Threads can share the object."""
+    """Each is stored with the time at which it was opened, and its socket's owner. Threads can share the object."""
 
     def __init__(self) -> None:
         self._lock = threading.RLock()  # a signal handler may send too
-        self._opened_at: dict[http.client.HTTPConnection, float] = {}
+        self._origins: dict[http.client.HTTPConnection, tuple[float, threading.Thread | None]] = {}
 
     def __del__(self) -> None:
-        for connection in self._opened_at:  # without the lock, which may have been held during a fork
+        for connection in self._origins:  # without the lock, which may have been held during a fork
             connection.close()
 
-    def put(self, connection: http.client.HTTPConnection, opened_at: float) -> None:
+    def put(self, connection: http.client.HTTPConnection, opened_at: float, owner: threading.Thread | None) -> None:
         with self._lock:
-            self._opened_at[connection] = opened_at
+            self._origins[connection] = opened_at, owner
 
-    def take(self) -> tuple[http.client.HTTPConnection, float] | None:
+    def take(self, wanted_owner: threading.Thread | None) -> tuple[http.client.HTTPConnection, float] | None:
         with self._lock:
             self.close(opened_before=time.monotonic() - MAX_CONNECTION_AGE)
-            return self._opened_at.popitem() if self._opened_at else None
+            for connection, (opened_at, owner) in reversed(list(self._origins.items())):
+                if owner is wanted_owner and self._origins.pop(connection, None) is not None:
+                    return connection, opened_at
+            return None
 
     def close(self, opened_before: float = math.inf) -> None:
         with self._lock:
-            for connection, opened_at in list(self._opened_at.items()):
-                if opened_at < opened_before:
-                    self._opened_at.pop(connection, None)
+            for connection, (opened_at, owner) in list(self._origins.items()):
+                if opened_at < opened_before or (owner and not owner.is_alive()):
+                    self._origins.pop(connection, None)
                     connection.close()
 
 
@@ -127,9 +131,9 @@ class Endpoint:
 
     def send(self, request: Request, token: str | None, timeout: float, interrupter: Interrupter) -> Response:
         """Returns a response of any status, or raises a `BurrowError` with status 0."""
-        idle = self._idle.get()
+        idle, owner = self._idle.get(), socket_owner()
         while True:  # each repetition discards an idle connection
-            connection, opened_at = idle.take() or (self._new_connection(timeout), time.monotonic())
+            connection, opened_at = idle.take(owner) or (self._new_connection(timeout), time.monotonic())
             is_reused = connection.sock is not None
             is_sent = False
             try:
@@ -159,7 +163,7 @@ class Endpoint:
                     'retryable': not isinstance(error, ssl.SSLCertVerificationError),
                 }) from error
             if connection.sock is not None:
-                idle.put(connection, opened_at)
+                idle.put(connection, opened_at, owner)
             return response
 
     def close(self) -> None:

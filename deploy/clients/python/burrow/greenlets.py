@@ -13,3 +13,8 @@ def threads_are_greenlets() -> bool:
 def locks_block_greenlets() -> bool:
     """With patched sockets but real threads, a call that waits for another one stops that one too."""
     return socket.socket.__module__.startswith(('gevent.', 'eventlet.')) and not threads_are_greenlets()
+
+
+def socket_owner() -> threading.Thread | None:
+    """The only thread that can use a socket that is opened now, or None if all can."""
+    return threading.current_thread() if locks_block_greenlets() else None

@@ -2,6 +2,7 @@
 
 The first waiters get a long poll each. The others are parked, and checked in rounds with one request per hundred jobs.
 Rounds count towards the account's rate, so a waiter takes part in fewer of them as it gets older.
+A round that answers all of its new waiters has cost no more than their own lookups, so the next ones need not wait.
 
 In a crowd, every new waiter is parked: polls that end quickly would take the processor from the far cheaper rounds.
 """
@@ -108,15 +109,22 @@ class Pace:
 
     def __init__(self) -> None:
         self.next_at = -math.inf
+        self.admits_new = False  # new waiters can have a round before `next_at`
         self.period: float = ROUND_INTERVAL  # from the start of the last round to that of the next
         self._interval: float = ROUND_INTERVAL
 
-    def on_success(self, started_at: float) -> None:
+    def on_success(self, started_at: float, new_waiters: list[Waiter]) -> None:
+        if new_waiters:
+            has_missed = any(waiter.status and not waiter.is_finished for waiter in new_waiters)
+            self.admits_new = not has_missed and self._interval == ROUND_INTERVAL
+        if self.admits_new and started_at < self.next_at:
+            return  # the older waiters keep their turn
         self._interval = max(self._interval * 0.75, ROUND_INTERVAL)
         self.period = max(self._interval, real_time() - started_at)
         self.next_at = started_at + self.period
 
     def on_failure(self, error: BurrowError) -> None:
+        self.admits_new = False
         if error.status == 429:
             self._interval = min(max(2 * self._interval, SLOW_INTERVAL), MAX_THROTTLED_INTERVAL)
         else:
@@ -136,6 +144,7 @@ class Results:
         self._polls = 0
         self._parked: set[Waiter] = set()
         self._is_watching = False
+        self._wake_watcher = threading.Event()
         self._pace = Pace()
         self._failing_since = math.inf  # the first failure after the last success
 
@@ -244,31 +253,37 @@ class Results:
             if not self._is_watching:
                 self._watcher.submit(self._watch_parked)
                 self._is_watching = True
+            elif self._pace.admits_new:
+                self._wake_watcher.set()
 
     def _watch_parked(self) -> None:
         while True:  # until no waiter is parked
-            time.sleep(min(max(self._pace.next_at - real_time(), 0), SLOW_INTERVAL))
             with self._lock:
+                self._wake_watcher.clear()
                 self._parked = {waiter for waiter in self._parked if not waiter.is_finished}
                 if not self._parked:
                     self._is_watching = False
                     return
-                due = self._due_waiters(real_time())
+                now = real_time()
+                due = self._due_waiters(now)
             if due:
                 self._run_round(due)
             else:
-                time.sleep(ROUND_INTERVAL)
+                pause = self._pace.next_at - now
+                self._wake_watcher.wait(min(pause, SLOW_INTERVAL) if pause > 0 else ROUND_INTERVAL)
 
     def _due_waiters(self, now: float) -> list[Waiter]:
         """Those that a failed round has not reached come first."""
         if now < self._pace.next_at:
-            return []
+            admitted = self._parked if self._pace.admits_new else ()
+            return [waiter for waiter in admitted if not waiter.status and waiter.check_at <= now]
         horizon = now + self._pace.period + LAST_LOOK_TIME
         due = [waiter for waiter in self._parked if waiter.check_at <= now or waiter.ends_at <= horizon]
         return sorted(due, key=lambda waiter: waiter.check_at)
 
     def _run_round(self, waiters: list[Waiter]) -> None:
         started_at = real_time()
+        new_waiters = [waiter for waiter in waiters if not waiter.status]
         statuses = read_results(functools.partial(self._send, Interrupter(), 0), [each.encoded_id for each in waiters])
         checked = 0
         try:
@@ -283,7 +298,7 @@ class Results:
                 return
             for waiter in waiters[checked:]:
                 self._start_lookup(waiter, may_poll=False)  # which shows whether the error concerns it
-        self._pace.on_success(started_at)
+        self._pace.on_success(started_at, new_waiters)
 
     def _on_checked(self, waiter: Waiter, status: JobStatus | None) -> None:
         if not status:

@@ -86,6 +86,7 @@ class Worker {
     if (this.#isStopping) {
       for (const consumer of this.#consumers) consumer.drain(now, grace);
     } else {
+      for (const { rate } of this.#consumers) rate.advance(now);
       this.#isolation.advance(now);
       this.#startJobs(now);
       this.#claimJobs(now);

@@ -1,14 +1,19 @@
 // Finds out whether a queue is limited by its `rate` or `group_rate`. To a claim, it looks nearly empty then.
 'use strict';
 
+/** @typedef {Record<string, any>} Stats */
+
 const CHECK_INTERVAL = 1;
+const RECHECK_INTERVAL = 5;
 const CHECK_TIMEOUT = 3;
+const NEAR_TIME = 2 * RECHECK_INTERVAL; // no slot is kept for groups that have to wait longer
 const BURST_TIME = 0.1; // by default, a queue saves up this much of its rate
 const MAX_HARMLESS_WAIT = 1; // which also limits the effect of a wrong clock
 
 class RateWatch {
   isLimited = false;
-  needsSlot = false; // it is limited, and other queues free their slots too seldom
+  #isSlowed = false; // it is limited, and other queues free their slots too seldom
+  #expectsJob = false;
   #transport;
   #tasks;
   #checkedAt = -Infinity;
@@ -23,6 +28,17 @@ class RateWatch {
     this.#tasks = tasks;
   }
 
+  get needsSlot() {
+    return this.#isSlowed && this.#expectsJob;
+  }
+
+  /** @param {number} now */
+  advance(now) {
+    if (!this.#isSlowed || now < this.#checkedAt + RECHECK_INTERVAL) return;
+    this.#checkedAt = now;
+    this.#readStats((stats) => this.#updateExpectation(stats));
+  }
+
   /**
    * Call it while a job or a poll has no slot. A rate is used up only for a short time after a claim.
    * @param {number} since
@@ -30,39 +46,56 @@ class RateWatch {
    */
   onWaiting(since, now) {
     if (this.isLimited) {
-      this.needsSlot ||= now >= since + this.#harmlessWait;
+      this.#isSlowed ||= now >= since + this.#harmlessWait;
     } else if (since >= this.#checkedAt + CHECK_INTERVAL) {
       this.#checkedAt = since;
-      this.#readStats();
+      this.#readStats((stats) => this.#onStats(stats));
     }
   }
 
   /** Either the queue is empty, or its rate is less than one job per poll. */
   onEmptyPoll() {
-    if (this.isLimited) this.#readStats();
+    if (this.isLimited) this.#readStats((stats) => this.#onStats(stats));
   }
 
   reset() {
     this.isLimited = false;
-    this.needsSlot = false;
+    this.#isSlowed = false;
   }
 
-  #readStats() {
+  /** @param {(stats: Stats) => void} callback */
+  #readStats(callback) {
     // The claims report an outage, and the next job checks again.
     const stats = this.#transport.attempt({ method: 'GET', path: '/~stats' }, CHECK_TIMEOUT).catch(() => null);
-    this.#tasks.add(stats, (response) => this.#onStats(response?.document ?? {}));
+    this.#tasks.add(stats, (response) => response && callback(response.document));
   }
 
-  /** @param {Record<string, any>} stats */
+  /** @param {Stats} stats */
   #onStats(stats) {
-    const rateDue = stats.rate_due ?? stats.limited_groups?.first_until;
-    if (!rateDue) {
+    this.#updateExpectation(stats);
+    const wait = limitedFor(stats);
+    if (wait === null) {
       this.reset();
     } else if (!this.isLimited) {
-      this.#harmlessWait = Math.min(Math.max((Date.parse(rateDue) - Date.now()) / 1000, BURST_TIME), MAX_HARMLESS_WAIT);
+      this.#harmlessWait = Math.min(Math.max(wait, BURST_TIME), MAX_HARMLESS_WAIT);
       this.isLimited = true;
     }
   }
+
+  /** @param {Stats} stats */
+  #updateExpectation(stats) {
+    const areGroupsDistant = !stats.rate_due && (limitedFor(stats) ?? 0) > NEAR_TIME;
+    this.#expectsJob = stats.visible > 0 && !areGroupsDistant;
+  }
+}
+
+/**
+ * The seconds until a rate allows the next job, or null if no rate is used up.
+ * @param {Stats} stats
+ */
+function limitedFor(stats) {
+  const until = stats.rate_due ?? stats.limited_groups?.first_until;
+  return until ? (Date.parse(until) - Date.now()) / 1000 : null;
 }
 
 module.exports = { RateWatch };

@@ -1,12 +1,12 @@
 // Hands the results of requests and handlers back to the worker's loop.
 'use strict';
 
-const { timers } = require('#builtins');
+const { nextTurn, realSleep } = require('../time.js');
 
 class Tasks {
   /** @type {(() => void)[]} */
   #callbacks = [];
-  /** @type {((value?: unknown) => void) | null} */
+  /** @type {(() => void) | null} */
   #wake = null;
 
   /**
@@ -27,12 +27,8 @@ class Tasks {
    * @param {number} timeout
    */
   async runCallbacks(timeout) {
-    if (!this.#callbacks.length) {
-      const timer = setTimeout(() => this.#wake?.(), timeout * 1000);
-      await new Promise((resolve) => { this.#wake = resolve; });
-      clearTimeout(timer);
-    }
-    await timers.setImmediate(); // so that jobs that end together are reported together
+    if (!this.#callbacks.length) await realSleep(timeout, (wake) => { this.#wake = wake; });
+    await nextTurn(); // so that jobs that end together are reported together
     for (const callback of this.#callbacks.splice(0)) callback();
   }
 

@@ -9,9 +9,9 @@ import dataclasses
 import logging
 import math
 import os
-import time
 from collections.abc import Sequence
 
+from ..clock import RunningClock
 from ..connections import Interrupter, Request, Response
 from ..errors import BurrowError
 from ..messages import Job
@@ -55,7 +55,7 @@ class Exchange:
 
 
 class Consumer:
-    def __init__(self, transport: Transport, options: Options, pool: ThreadPool) -> None:
+    def __init__(self, transport: Transport, options: Options, pool: ThreadPool, clock: RunningClock) -> None:
         self.claims = Claims(options)
         self.rate = RateWatch(transport, pool)
         self.has_backlog = True  # the last claim found jobs
@@ -65,6 +65,7 @@ class Consumer:
         self._transport = transport
         self._options = options
         self._pool = pool
+        self._clock = clock
         self._claiming: Exchange | None = None
         self._reporting: Exchange | None = None
         self._extending: Exchange | None = None
@@ -171,7 +172,7 @@ class Consumer:
             except BurrowError as error:
                 return error
 
-        self._pool.submit(attempt, lambda result: self._on_result(exchange, result, time.monotonic()))
+        self._pool.submit(attempt, lambda result: self._on_result(exchange, result, self._clock.now()))
 
     def _end(self, exchange: Exchange) -> None:
         if exchange is self._claiming:

@@ -4,9 +4,9 @@ from __future__ import annotations
 import functools
 import logging
 import math
-import time
 from collections.abc import Callable, Mapping
 
+from ..clock import RunningClock
 from ..errors import BurrowError, Outcome
 from ..transport import Transport
 from .claims import RELEASE, Claim
@@ -29,7 +29,9 @@ class Worker:
         self._options = options
         self._grace = options.grace
         self._pool = ThreadPool()
-        self._handlers = {Consumer(transport, options, self._pool): handler for transport, handler in handlers.items()}
+        self._clock = RunningClock()
+        self._handlers = {Consumer(transport, options, self._pool, self._clock): handler
+                          for transport, handler in handlers.items()}
         self._consumers = list(self._handlers)  # the one whose turn is next comes first
         self._isolation = Isolation([consumer.claims for consumer in self._consumers], options.hide)
         self._is_stopping = False
@@ -44,12 +46,12 @@ class Worker:
                     self._is_stopping = True
                 if signals.is_repeated:
                     self.end_grace_period()
-                now = time.monotonic()
+                now = self._clock.now()
                 self._advance(now)
                 if all(consumer.has_stopped(now) for consumer in self._consumers):
                     break
                 self._pool.run_callbacks(TICK)
-                self._report_stall(time.monotonic() - now)
+                self._report_stall(self._clock.now() - now)
         finally:
             for consumer in self._consumers:
                 consumer.close()
@@ -83,6 +85,8 @@ class Worker:
             for consumer in self._consumers:
                 consumer.drain(now, self._grace)
         else:
+            for consumer in self._consumers:
+                consumer.rate.advance(now)
             self._isolation.advance(now)
             self._start_jobs(now)
             self._claim_jobs(now)

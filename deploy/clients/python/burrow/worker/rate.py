@@ -3,6 +3,8 @@ from __future__ import annotations
 
 import math
 import time
+from collections.abc import Callable
+from typing import Any
 
 from ..connections import Interrupter, Request, Response
 from ..errors import BurrowError
@@ -11,7 +13,9 @@ from ..values import parse_time
 from .threads import ThreadPool
 
 CHECK_INTERVAL = 1
+RECHECK_INTERVAL = 5
 CHECK_TIMEOUT = 3
+NEAR_TIME = 2 * RECHECK_INTERVAL  # no slot is kept for groups that have to wait longer
 BURST_TIME = 0.1  # by default, a queue saves up this much of its rate
 MAX_HARMLESS_WAIT = 1  # which also limits the effect of a wrong clock
 
@@ -19,40 +23,66 @@ MAX_HARMLESS_WAIT = 1  # which also limits the effect of a wrong clock
 class RateWatch:
     def __init__(self, transport: Transport, pool: ThreadPool) -> None:
         self.is_limited = False
-        self.needs_slot = False  # it is limited, and other queues free their slots too seldom
+        self._is_slowed = False  # it is limited, and other queues free their slots too seldom
+        self._expects_job = False
         self._transport = transport
         self._pool = pool
         self._checked_at = -math.inf
         self._harmless_wait = 0.0  # a job that waits longer for a slot delays the next one
 
+    @property
+    def needs_slot(self) -> bool:
+        return self._is_slowed and self._expects_job
+
+    def advance(self, now: float) -> None:
+        if self._is_slowed and now >= self._checked_at + RECHECK_INTERVAL:
+            self._checked_at = now
+            self._read_stats(self._update_expectation)
+
     def on_waiting(self, since: float, now: float) -> None:
         """Call it while a job or a poll has no slot. A rate is used up only for a short time after a claim."""
         if self.is_limited:
-            self.needs_slot |= now >= since + self._harmless_wait
+            self._is_slowed |= now >= since + self._harmless_wait
         elif since >= self._checked_at + CHECK_INTERVAL:
             self._checked_at = since
-            self._pool.submit(self._read_stats, self._on_stats)
+            self._read_stats(self._on_stats)
 
     def on_empty_poll(self) -> None:
         """Either the queue is empty, or its rate is less than one job per poll."""
         if self.is_limited:
-            self._pool.submit(self._read_stats, self._on_stats)
+            self._read_stats(self._on_stats)
 
     def reset(self) -> None:
-        self.is_limited = self.needs_slot = False
+        self.is_limited = self._is_slowed = False
 
-    def _read_stats(self) -> Response | None:
+    def _read_stats(self, callback: Callable[[dict[str, Any]], None]) -> None:
+        def on_response(response: Response | None) -> None:
+            if response:
+                callback(response.document)
+
+        self._pool.submit(self._request_stats, on_response)
+
+    def _request_stats(self) -> Response | None:
         try:
             return self._transport.attempt(Request('GET', '/~stats'), CHECK_TIMEOUT, Interrupter())
         except BurrowError:
             return None  # the claims report an outage, and the next job checks again
 
-    def _on_stats(self, response: Response | None) -> None:
-        stats = response.document if response else {}
-        limited_until = stats.get('rate_due') or stats.get('limited_groups', {}).get('first_until')
-        if not limited_until:
+    def _on_stats(self, stats: dict[str, Any]) -> None:
+        self._update_expectation(stats)
+        wait = _limited_for(stats)
+        if wait is None:
             self.reset()
         elif not self.is_limited:
-            due = parse_time(limited_until).timestamp()
-            self._harmless_wait = min(max(due - time.time(), BURST_TIME), MAX_HARMLESS_WAIT)
+            self._harmless_wait = min(max(wait, BURST_TIME), MAX_HARMLESS_WAIT)
             self.is_limited = True
+
+    def _update_expectation(self, stats: dict[str, Any]) -> None:
+        are_groups_distant = not stats.get('rate_due') and (_limited_for(stats) or 0) > NEAR_TIME
+        self._expects_job = bool(stats.get('visible')) and not are_groups_distant
+
+
+def _limited_for(stats: dict[str, Any]) -> float | None:
+    """The seconds until a rate allows the next job, or None if no rate is used up."""
+    until = stats.get('rate_due') or stats.get('limited_groups', {}).get('first_until')
+    return parse_time(until).timestamp() - time.time() if until else None
