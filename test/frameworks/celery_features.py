@@ -5,14 +5,15 @@ import datetime
 import gc
 import json
 import time
+import unittest
 
 from celery import chord, group
 from celery.app.task import Context
 
 from bench.rivals import Redis
-from frameworks.celery_app import add, collect, grow, progress, rejected, replaced, retried, run
+from frameworks.celery_app import add, collect, create, grow, progress, rejected, replaced, retried, run
 from frameworks.celery_deployment import POOLS, TIMEOUT, CeleryDeployment
-from frameworks.deployment import NODE_ARGUMENTS, error_of
+from frameworks.deployment import NODE_ARGUMENTS, check_settings_return, dev_node, error_of, cluster_with_tls_and_keys
 from support import matrix
 from support.burrow_node import ROOT
 from support.cli_run import cli
@@ -155,6 +156,8 @@ def wrong_settings(checks):
                 ({'url': url.replace('//:', '//')}, 'as the password'),
                 ({'url': f'{url};{url}'}, '`nodes`'),
                 ({'options': {'key': 'brw_a_secret'}}, 'as the password'),
+                ({'options': {'key_file': 'token = brw_a_secret'}}, '`key_file` contains a key'),
+                ({'url': url, 'options': {'key_file': 'file'}}, 'either the key as the password'),
                 ({'options': {'queue_name_prefix': 'a-'}}, '`prefix`'),
                 ({'options': {'hide': 'long'}}, '`hide` must be'),
                 ({'options': {'key_file': str(site.directory / 'missing')}}, 'cannot read'),
@@ -165,7 +168,35 @@ def wrong_settings(checks):
             checks.check(f'the error mentions {advice}, and no key', advice in error and 'a_secret' not in error, error)
         site.configure()
         error = error_of(lambda: add.delay('x' * (17 << 20), ''))
-        checks.check('a task that is too large fails with advice', 'Pass a reference' in error, error)
+        checks.check('a task that is too large fails with advice', 'Pass a reference' in error and 'raise' not in error, error)
+
+
+def wrong_access(checks):
+    with CeleryDeployment(cluster_with_tls_and_keys()) as site:
+        key = site.worker_key('celery*')
+        url = f'burrow.https://:{key}@127.0.0.1:{site.node.front}/v1.0/shop'
+        for wrong_url, advice in ((url, '`ca_file`'), (url.replace('https', 'http'), 'http to https'),
+                                  (url.replace(f':{site.node.front}/', f':{free_ports(1)[0]}/'), 'a node is running')):
+            site.configure(wrong_url, {'deadline': 0.2})
+            error = error_of(lambda: add.delay(1, 1))
+            checks.check(f'the error mentions only {advice}', advice in error and 'ca_file' not in error.replace(advice, ''), error)
+        options = {'ca_file': matrix.certificates() + '/http-ca.pem'}
+        site.configure(url.replace(key, key + '\n'), options)
+        checks.equal('a key can end with a newline', error_of(lambda: add.delay(1, 1).state), "no error, but 'PENDING'")
+        site.configure(url, options)
+        worker = site.celery('worker', '-P', 'solo', '-Q', 'celery,mail')
+        worker.exit_code()
+        output = worker.output()
+        checks.check('an error names the forbidden queue, and no warning does', 'Burrow: shop/mail: ' in output and 'mail has no settings' not in output, output)
+        with unittest.TestCase().assertLogs('burrow') as logged:
+            add.apply_async([1, 1], queue='celery-new')
+        checks.check('the advice for a queue without settings has a rule', 'dead_letter.queue=celery.dead' in str(logged.output), logged.output)
+
+
+def settings_return(checks):
+    with dev_node() as node:
+        app = create({'broker_url': f'burrow.{node.url}'})
+        check_settings_return(checks, node, 'celery', lambda text: app.send_task('run', [text], priority=9))
 
 
 def foreign_messages(checks):
@@ -187,6 +218,7 @@ def foreign_messages(checks):
         checks.check('foreign messages and early tasks stay, delayed',
                      eventually(lambda: ['due' in each for each in site.messages('celery')] == [True] * (len(foreign) + 1)))
         checks.check('the log says what to do', 'dead_letter.queue=' in worker.output(), worker.output())
+        checks.check('and what is wrong', 'is not JSON' in worker.output() and "no field 'properties'" in worker.output(), worker.output())
         site.call('PATCH', 'celery/~settings', {'dead_letter': {'queue': 'celery.dead', 'max_claims': 10}})
         site.call('POST', 'celery/~retry')
         rejected.delay()
@@ -198,11 +230,9 @@ def foreign_messages(checks):
 def production(checks):
     matrix.choose('tls,nginx,keys')
     with CeleryDeployment(matrix.Cluster(NODE_ARGUMENTS)) as site:
-        cli(site.node, 'tenant', 'create', 'shop')
+        key = site.worker_key('celery*')
         applied = cli(site.node, 'apply', '--yes', '-f', ROOT + '/deploy/clients/python/burrow/celery/definitions.yaml')
         checks.check('the definitions apply', applied.returncode == 0 and 'warning' not in applied.stdout + applied.stderr, applied)
-        request = {'action': 'create', 'tenant': 'shop', 'role': 'worker', 'queues': ['celery*']}
-        key = site.node.admin_client().call('POST', '/admin/v1/keys', request).json()['token']
         example = {'Celery': lambda name, broker, backend: (broker, backend)}
         exec(blocks('deploy/manual/celery.md', 'python')[0].replace('KEY', key).replace('queue.example.com', f'127.0.0.1:{site.node.front}'), example)
         url, options = example['url'], {'ca_file': matrix.certificates() + '/http-ca.pem'}

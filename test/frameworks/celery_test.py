@@ -12,7 +12,7 @@ QUICK = (features.features, features.wrong_settings, features.foreign_messages)
 FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_account, features.large_chord,
         failures.longer_than_hide, failures.sigterm, failures.node_killed, failures.chord_faults, failures.outage,
         failures.worker_cut_off, failures.children_replaced, failures.quota_exceeded, failures.task_kills_workers,
-        features.production)
+        failures.sender_in_outage, features.settings_return, features.wrong_access, features.production)
 
 if __name__ == '__main__':
     if '--newest' in sys.argv:

@@ -1,13 +1,19 @@
 """Nodes, the processes of an application, and the file in which its tasks record their runs."""
 import contextlib
+import json
 import os
 import pathlib
 import signal
 import sys
+import tempfile
+import urllib.request
+from unittest import mock
 
+from burrow.testing import DevNode
+from support import matrix
 from support.burrow_cluster import Cluster
-from support.burrow_node import ROOT
-from support.cli_run import clean_environment
+from support.burrow_node import BINARY, ROOT
+from support.cli_run import clean_environment, cli
 from support.conda_tools import conda_tools
 from support.partitioned import call_when_led
 from support.waiting import wait
@@ -29,6 +35,40 @@ def error_of(call):
         return f'no error, but {call()!r}'
     except Exception as error:
         return f'{type(error).__name__}: {error}'
+
+
+def cluster_with_tls_and_keys():
+    matrix.choose('tls,keys')
+    return matrix.Cluster(NODE_ARGUMENTS)
+
+
+def dev_node():
+    """Of the program under test."""
+    with tempfile.TemporaryDirectory() as directory, mock.patch.dict(os.environ, PATH=f'{directory}:{os.environ["PATH"]}'):
+        os.symlink(os.path.abspath(BINARY), directory + '/burrow')
+        return DevNode()
+
+
+def check_settings_return(checks, node, queue, send):
+    """`send(text)` sends a task with the highest priority."""
+    def priorities():
+        with urllib.request.urlopen(f'{node.url}/{queue}?detail=full') as response:
+            return [message.get('priority') for message in json.load(response)]
+
+    def reset_from_outside():
+        urllib.request.urlopen(node.urls['admin'] + '/admin/v1/reset', b'').close()
+
+    send('first')
+    node.reset()
+    send('small')
+    checks.equal('a task keeps its priority after reset()', priorities(), [9])
+    reset_from_outside()
+    send('lowered')
+    send('small')
+    checks.check('a lowered priority restores deleted settings', 9 in priorities())
+    reset_from_outside()
+    send('x' * 2_000_000)
+    checks.equal('and so does a large task', priorities(), [9])
 
 
 class Deployment:
@@ -70,6 +110,11 @@ class Deployment:
         if worker.process.returncode is None:
             os.killpg(worker.process.pid, signal.SIGKILL)
             worker.process.wait()
+
+    def worker_key(self, *queues):
+        cli(self.node, 'tenant', 'create', 'shop')
+        request = {'action': 'create', 'tenant': 'shop', 'role': 'worker', 'queues': queues}
+        return self.node.admin_client().call('POST', '/admin/v1/keys', request).json()['token']
 
     def runs(self):
         return self.runs_file.read_text().split()

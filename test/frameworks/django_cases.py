@@ -8,7 +8,7 @@ from django.test import override_settings
 from django.utils import timezone
 
 from bench.rivals import Postgres
-from frameworks.deployment import NODE_ARGUMENTS, Deployment, error_of
+from frameworks.deployment import NODE_ARGUMENTS, Deployment, check_settings_return, dev_node, error_of, cluster_with_tls_and_keys
 from frameworks.django_tasks import fails_once, fatal, multiply, query, run
 from support import matrix
 from support.cli_run import cli
@@ -16,10 +16,14 @@ from support.manual_pages import blocks, pasted
 from support.waiting import eventually, wait
 
 
+def use_backend(options):
+    override_settings(TASKS={'default': {'BACKEND': 'burrow.django.Backend', 'QUEUES': [], 'OPTIONS': options}}).enable()
+
+
 class Project(Deployment):
     def configure(self, **options):
         self.options = {'URL': f'http://127.0.0.1:{self.node.http}/v1.0/shop', **options}
-        override_settings(TASKS={'default': {'BACKEND': 'burrow.django.Backend', 'QUEUES': [], 'OPTIONS': self.options}}).enable()
+        use_backend(self.options)
 
     def manage(self, *arguments, **variables):
         return self.python('-m', 'django', *arguments, '--settings=frameworks.django_settings',
@@ -126,6 +130,32 @@ def wrong_settings(checks):
             checks.check(f'the error mentions {advice}', advice in output, output)
 
 
+def wrong_access(checks):
+    with Project(cluster_with_tls_and_keys()) as site:
+        key = site.worker_key('default', 'django.results')
+        address = f'127.0.0.1:{site.node.front}/v1.0/shop'
+        valid = {'URL': f'https://{address}', 'KEY': key + '\n', 'CA_FILE': matrix.certificates() + '/http-ca.pem'}
+        for options, *advice in (({'KEY': None, 'KEY_FILE': key}, '`KEY_FILE` contains a key'),
+                                 ({'KEY_FILE': 'file'}, '`KEY`', 'not both'),
+                                 ({'URL': f'burrow.https://:{key}@{address}'}, 'remove `burrow.`', 'option `KEY`'),
+                                 ({'KEY': None}, 'shop/django.results', '`KEY_FILE`'),
+                                 ({'CA_FILE': None}, 'shop/django.results', '`CA_FILE`'),
+                                 ({}, 'shop/mail', '`KEY`')):
+            site.configure(**valid | options)
+            error = error_of(lambda: multiply.enqueue(1, 1))
+            checks.check(f'the error mentions {advice}, and no key', all(each in error for each in advice) and key not in error, error)
+        output = site.work_until_empty()
+        checks.check("so does a worker's", 'CommandError: shop/mail' in output and '`KEY`' in output, output)
+        older = site.python('-c', 'import django; django.VERSION = (3, 2, 0, "final", 0); import burrow.django')
+        checks.check('an older Django is refused', older.exit_code() and 'needs Django 6' in older.output(), older.output())
+
+
+def settings_return(checks):
+    with dev_node() as node:
+        use_backend({'URL': node.url})
+        check_settings_return(checks, node, 'default', run.using(priority=100).enqueue)
+
+
 def production(checks):
     matrix.choose('tls,nginx,keys')
     with Project(matrix.Cluster(NODE_ARGUMENTS)) as site, Postgres(1) as database:
@@ -160,4 +190,4 @@ def production(checks):
         checks.equal('SIGTERM stops the worker', worker.stop(), 0)
 
 
-CASES = (features, other_senders, failed_tasks, wrong_settings, production)
+CASES = (features, other_senders, failed_tasks, wrong_settings, settings_return, wrong_access, production)

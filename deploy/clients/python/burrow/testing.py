@@ -18,6 +18,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from .credentials import Credentials
+from .frameworks.account import forget_set_ups
 
 __all__ = ['DevNode', 'DevNodeError']
 
@@ -78,12 +79,14 @@ class DevNode:
     def reset(self) -> None:
         """Deletes all data, closes all connections, and applies the definitions again."""
         _request('POST', self.urls['admin'], 'reset', self.env.get('BURROW_KEY_FILE'))
+        forget_set_ups()
 
     def stop(self) -> None:
         """Stops the node, which deletes its data."""
         process, self._process = self._process, None
         if process:
             process.stop()
+            forget_set_ups()  # the next node can have the same port
 
 
 class _Process:

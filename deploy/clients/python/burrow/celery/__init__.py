@@ -15,8 +15,8 @@ from typing import Any
 
 from celery import signals
 
+from . import patches
 from .backend import Backend
-from .headers import expand_generator_headers
 from .transport import Transport
 from .worker_step import add_worker_step
 
@@ -34,5 +34,7 @@ class HttpsScheme(HttpScheme):
     scheme = 'https'
 
 
-expand_generator_headers()
+patches.mark_publishing()
+patches.skip_parents_in_outage()
+patches.expand_generator_headers()
 signals.worker_init.connect(add_worker_step)

@@ -5,6 +5,7 @@ bodies shows which results are worth reading.
 """
 from __future__ import annotations
 
+import contextlib
 import contextvars
 import functools
 import logging
@@ -27,14 +28,16 @@ from . import context
 from .chords import Layout, Roster, leaves
 from .options import backend_options
 from .poller import Watch, poller_of
-from .service import celery_errors, service_for
+from .service import celery_errors, is_outage, service_for
 
 DEFAULT_INTERVAL = 0.5
 MAX_TTL = 10 * 365 * 24 * 3600
+TIMED_OUT = 'The operation timed out.'
 
 Meta = dict[str, Any]
 
 _unfinished_parents: contextvars.ContextVar[Container[str]] = contextvars.ContextVar('unfinished_parents', default=())
+_may_skip = contextvars.ContextVar('may_skip', default=False)
 
 log = logging.getLogger('burrow')
 
@@ -67,14 +70,16 @@ class Backend(BaseBackend):  # type: ignore[misc]
                  **kwargs: Any) -> Iterator[tuple[str, Meta]]:
         waiting = {record_name(task_id): task_id for task_id in task_ids}
         give_up_at = real_time() + (math.inf if timeout is None else timeout)
-        while waiting:  # again only if a result has changed between its lookup and its reading
+        while waiting:  # again only if a result has changed, or the nodes have failed, since its lookup
             watch = Watch(waiting, reports_progress=on_message is not None)
             with celery_errors(), poller_of(self._service.results()).serving(watch):
                 for name in _changes(watch, give_up_at, interval or DEFAULT_INTERVAL, on_interval):
                     if name not in waiting:
                         continue
                     has_ended = name not in watch.unfinished
-                    meta = self.get_task_meta(waiting[name])
+                    meta = self._read_while_waiting(waiting[name], give_up_at)
+                    if not meta:
+                        break
                     if on_message:
                         on_message(meta)
                     if meta['status'] in states.READY_STATES:
@@ -102,6 +107,17 @@ class Backend(BaseBackend):  # type: ignore[misc]
             with context.sending_once(completion.token):
                 self._send_callback(request, completion.outcomes)
             roster.delete(completion)
+
+    def _read_while_waiting(self, task_id: str, give_up_at: float) -> Any:
+        """Returns None during an outage."""
+        try:
+            return self.get_task_meta(task_id)
+        except exceptions.OperationalError as error:
+            if not is_outage(error):
+                raise
+            if real_time() >= give_up_at:
+                raise exceptions.TimeoutError(TIMED_OUT) from error
+            return None
 
     def _send_callback(self, request: Any, outcomes: list[Any]) -> None:
         callback = maybe_signature(request.chord, app=self.app)
@@ -161,10 +177,25 @@ class Backend(BaseBackend):  # type: ignore[misc]
         self._results().delete([_group_name(group_id)])
 
     def _results(self) -> AccountQueue:
+        if _may_skip.get():
+            return self._service.results_without_retries()
         return self._service.results(context.is_in_worker())
 
     def _record(self, name: str, value: object) -> Message:
         return Message(self.encode(value), id=name, ttl=min(self.expires or 0, MAX_TTL), content_type=self.content_type)
+
+
+@contextlib.contextmanager
+def skipped_in_outage() -> Iterator[None]:
+    """Ends the block as soon as an attempt to read a result has failed."""
+    previous = _may_skip.set(True)
+    try:
+        yield
+    except exceptions.OperationalError as error:
+        if not is_outage(error):
+            raise
+    finally:
+        _may_skip.reset(previous)
 
 
 def _changes(watch: Watch, give_up_at: float, interval: float, on_interval: Callable[[], None] | None) -> Iterator[str]:
@@ -175,7 +206,7 @@ def _changes(watch: Watch, give_up_at: float, interval: float, on_interval: Call
         changes = watch.next_changes(min(ends_at, last_call + interval) - real_time())
         yield from changes
         if not changes and real_time() >= ends_at:
-            raise exceptions.TimeoutError('The operation timed out.')
+            raise exceptions.TimeoutError(TIMED_OUT)
         if real_time() >= last_call + interval:
             if on_interval:
                 on_interval()

@@ -166,9 +166,8 @@ class Claims:
     def _instead_of_rejection(self, claim: Claim) -> Outcome:
         if not isinstance(claim.outcome, Unreadable):
             return DONE
-        rule = {'dead_letter': {'queue': 'celery.dead', 'max_claims': 10}}
         log.warning('%r is retried in an hour, because no dead-letter queue accepts it. To set one, run: %s',
-                    claim.id, settings_command(self._queue.name, rule))
+                    claim.id, settings_command(self._queue.name, self._queue.advised))
         return Retry(REJECT_RETRY_TIME, claim.outcome)
 
 

@@ -11,6 +11,7 @@ from celery._state import _get_active_apps, get_current_worker_task
 
 from .options import is_burrow_url
 
+is_publishing = contextvars.ContextVar('is_publishing', default=False)
 _keys: contextvars.ContextVar[Iterator[str] | None] = contextvars.ContextVar('keys', default=None)
 
 

@@ -2,7 +2,9 @@
 from __future__ import annotations
 
 import base64
+import binascii
 from datetime import datetime, timedelta, timezone
+from json import JSONDecodeError
 from typing import Any
 
 from celery.utils.time import maybe_iso8601, maybe_make_aware
@@ -29,8 +31,12 @@ def decode(body: bytes) -> Envelope:
         envelope['headers'] = dict(envelope.get('headers') or {})
         envelope['properties']['delivery_info'] = dict(envelope['properties']['delivery_info'])
         due_time(envelope)
+    except (binascii.Error, JSONDecodeError, UnicodeError):
+        raise ValueError('it is not a message of Celery: its body is not JSON') from None
+    except KeyError as error:
+        raise ValueError(f'it is not a message of Celery: it has no field {error}') from None
     except Exception as error:  # kombu's decoder calls the constructors of several types
-        raise ValueError(f'it is not a message of Celery ({type(error).__name__})') from None
+        raise ValueError(f'it is not a message of Celery: its JSON has the wrong form ({error})') from None
     return envelope
 
 

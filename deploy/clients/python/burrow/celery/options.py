@@ -12,9 +12,12 @@ from typing import Any
 from celery.exceptions import ImproperlyConfigured
 
 from ..frameworks.account import account_urls, key_file_or_default
+from ..frameworks.advice import Terms, refuse_misplaced_keys
 from ..values import MAX_HIDE, path_segment, seconds
 
 URL_FORM = 'burrow.https://:KEY@HOST[:PORT]/v1.0/ACCOUNT'
+TERMS = Terms(URL_FORM, key='as the password in the URL', key_file='in the transport option `key_file`',
+              ca_file='in the transport option `ca_file`', queues='the task queues and celery*')
 DEFAULTS = {'nodes': (), 'key_file': None, 'ca_file': None, 'hide': 300, 'deadline': 15, 'prefix': ''}
 KOMBU_OPTIONS = ('max_retries', 'interval_start', 'interval_step', 'interval_max', 'connect_retries_timeout')
 
@@ -74,7 +77,7 @@ def _address(url: str) -> str:
 
 
 def _checked(url: str, user: str | None, key: str | None, transport_options: Mapping[str, Any]) -> Options:
-    if user or 'key' in transport_options or any(str(value).startswith('brw_') for value in transport_options.values()):
+    if user or 'key' in transport_options:
         raise ImproperlyConfigured(f'pass the key as the password, as in {URL_FORM}, or in a `key_file`. '
                                    'Celery would publish a user name or a transport option')
     for name in ('global_keyprefix', 'queue_name_prefix'):  # ignoring these would mix the tasks of two applications
@@ -84,12 +87,14 @@ def _checked(url: str, user: str | None, key: str | None, transport_options: Map
         warn_of_ignored(f'the transport option `{name}`', f'its options are {", ".join(DEFAULTS)}')
     given: dict[str, Any] = {**DEFAULTS, **transport_options}
     try:
+        refuse_misplaced_keys(transport_options, TERMS)
         hide, deadline = seconds(given['hide'], 'hide'), seconds(given['deadline'], 'deadline')
         if not 1 <= hide <= MAX_HIDE or not 0 < deadline <= MAX_HIDE:
             raise ValueError(f'`hide` must be at least 1, `deadline` above 0, and both at most {MAX_HIDE} seconds')
         if given['prefix'] != '':
             path_segment(given['prefix'], 'prefix')
-        return Options(account_urls(url, given['nodes']), key or None, key_file_or_default(key, given['key_file']),
-                       given['ca_file'], math.ceil(hide), deadline, str(given['prefix']))
+        key_file = key_file_or_default(key, given['key_file'], TERMS)
+        return Options(account_urls(url, given['nodes']), key or None, key_file, given['ca_file'], math.ceil(hide),
+                       deadline, str(given['prefix']))
     except (TypeError, ValueError) as error:
         raise ImproperlyConfigured(str(error)) from None

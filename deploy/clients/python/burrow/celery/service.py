@@ -10,17 +10,13 @@ from kombu.exceptions import OperationalError
 
 from ..errors import BurrowError
 from ..frameworks.account import STORAGE_SETTINGS, TASK_SETTINGS, WORKER_DEADLINE, Account, AccountQueue
-from .options import URL_FORM, Options
+from . import context
+from .options import TERMS, Options
 
+DEAD_QUEUE = 'celery.dead'
+RESULTS_QUEUE = 'celery.results'
 CHORD_SETTINGS = STORAGE_SETTINGS | {'overflow': 'reject'}  # an expired chord deserves a warning
 BUILT_IN_EXCHANGES = {'celery.pidbox': 'control', 'reply.celery.pidbox': 'replies', 'celeryev': 'events'}
-ADVICE = {
-    0: 'Check the URL, and that a node is running. A private CA needs the transport option `ca_file`',
-    401: f'Pass a valid key, as in {URL_FORM}, or in the transport option `key_file`',
-    403: 'Use a key of this account with the role `worker`, whose patterns cover the task queues and celery*',
-    404: f'Check the URL, which must be {URL_FORM}',
-    413: "Pass a reference to large data instead, or raise the queue's `max_body` and the limit of any proxy",
-}
 
 
 class ConnectionLost(OperationalError):  # type: ignore[misc]
@@ -28,9 +24,13 @@ class ConnectionLost(OperationalError):  # type: ignore[misc]
 
 
 def explained(error: BurrowError, if_retryable: type[Exception] = OperationalError) -> Exception:
-    advice = f'. {ADVICE[error.status]}' if error.status in ADVICE else ''
-    kind: type[Exception] = if_retryable if error.retryable else OperationalError
-    return kind(f'Burrow: {error}{advice}')
+    kind: type[Exception] = if_retryable if error.retryable and not context.is_publishing.get() else OperationalError
+    return kind(f'Burrow: {error}')
+
+
+def is_outage(error: Exception) -> bool:
+    """False for the stored error of a task, even if that is an `OperationalError`."""
+    return isinstance(error.__cause__, BurrowError) and error.__cause__.retryable
 
 
 @contextlib.contextmanager
@@ -46,17 +46,21 @@ class Service:
 
     def __init__(self, options: Options) -> None:
         self.options = options
-        self.account = Account(options.urls, options.key, options.key_file, options.ca_file)
+        self.account = Account(options.urls, options.key, options.key_file, options.ca_file, TERMS)
 
     def tasks(self, name: str, patient: bool = False) -> AccountQueue:
-        return self._queue(name, TASK_SETTINGS, patient)
+        rule = {'dead_letter': {'queue': self.options.prefix + DEAD_QUEUE, 'max_claims': 10}}
+        return self._queue(name, TASK_SETTINGS, patient, advised=rule)
 
     def broadcasts(self, exchange: str, patient: bool = False) -> AccountQueue:
         name = BUILT_IN_EXCHANGES.get(exchange, f'broadcast.{exchange}')
         return self._queue(f'celery.{name}', STORAGE_SETTINGS, patient)
 
     def results(self, patient: bool = False) -> AccountQueue:
-        return self._queue('celery.results', STORAGE_SETTINGS, patient)
+        return self._queue(RESULTS_QUEUE, STORAGE_SETTINGS, patient)
+
+    def results_without_retries(self) -> AccountQueue:
+        return self.account.queue(self.options.prefix + RESULTS_QUEUE, STORAGE_SETTINGS, 0)
 
     def revocations(self, patient: bool = False) -> AccountQueue:
         return self._queue('celery.revoked', STORAGE_SETTINGS, patient)
@@ -64,10 +68,11 @@ class Service:
     def chords(self, patient: bool = False) -> AccountQueue:
         return self._queue('celery.chords', CHORD_SETTINGS, patient)
 
-    def _queue(self, name: str, settings: Mapping[str, object], patient: bool) -> AccountQueue:
+    def _queue(self, name: str, settings: Mapping[str, object], patient: bool,
+               advised: Mapping[str, object] | None = None) -> AccountQueue:
         options = self.options
         deadline = max(options.deadline, options.hide, WORKER_DEADLINE) if patient else options.deadline
-        return self.account.queue(options.prefix + name, settings, deadline)
+        return self.account.queue(options.prefix + name, settings, deadline, advised)
 
 
 @functools.cache

@@ -50,7 +50,8 @@ class Transport(virtual.Transport):  # type: ignore[misc]
     def establish_connection(self) -> Any:
         if any(str(app.conf.result_backend).partition(':')[0] == 'rpc' for app in self.applications):
             raise ImproperlyConfigured("Burrow does not support rpc://; use the broker's URL as `result_backend`")
-        if not context.is_in_worker():  # a task's sends outlast an outage
+        # A send waits for a node itself, and a task outlasts an outage.
+        if not context.is_publishing.get() and not context.is_in_worker():
             self.service.account.check(self.service.options.deadline)
         return super().establish_connection()
 

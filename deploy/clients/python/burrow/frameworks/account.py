@@ -1,9 +1,11 @@
 """The queues of one account, which share their connections."""
 from __future__ import annotations
 
+import contextlib
 import logging
 import os
 import re
+import time
 import urllib.parse
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
@@ -19,12 +21,13 @@ from ..reports import compact_json
 from ..sending import Sender
 from ..status import JobStatus
 from ..transport import Transport
+from .advice import MAX_BODY, AdvisingTransport, Terms, refuse_misplaced_keys
 
 ACCOUNT_URL = re.compile(r'https?://[^/?#@]+(/[^?#]*)?/v1\.0/[^/?#]+')
 NODE = re.compile(r'(https?://)?[^/?#@\s]+')
-MAX_BODY = 16 << 20
 MAX_DELAY = 365 * 24 * 3600  # a day less than a node accepts, in case the clocks differ
 MAX_PAGE = 1000
+SET_UP_INTERVAL = 10  # while a queue has its own settings, with too few priorities
 WORKER_DEADLINE = 300  # at least, so that an outage does not fail a task that has succeeded
 
 TASK_SETTINGS = {'priorities': 10, 'max_body': MAX_BODY}
@@ -32,6 +35,14 @@ TASK_SETTINGS = {'priorities': 10, 'max_body': MAX_BODY}
 STORAGE_SETTINGS = {'labels': {'workers': 'none'}, 'overflow': 'drop_oldest', 'max_body': MAX_BODY}
 
 log = logging.getLogger('burrow')
+
+# The queues that this process has set up, each with the time before which a lowered priority does not repeat that.
+_set_up: dict[AccountQueue, float] = {}
+
+
+def forget_set_ups() -> None:
+    """For tests that have reset their node."""
+    _set_up.clear()
 
 
 def account_urls(url: str, nodes: str | Iterable[str]) -> tuple[str, ...]:
@@ -49,27 +60,33 @@ def account_urls(url: str, nodes: str | Iterable[str]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(urls))
 
 
-def key_file_or_default(key: str | None, key_file: str | os.PathLike[str] | None) -> str | None:
+def key_file_or_default(key: str | None, key_file: str | os.PathLike[str] | None, terms: Terms) -> str | None:
+    if key and key_file:
+        raise ValueError(f'pass either the key {terms.key}, or its file {terms.key_file}, not both')
     if key_file:
         return os.fspath(key_file)
-    return None if key else os.environ.get('BURROW_KEY_FILE')
+    default = None if key else os.environ.get('BURROW_KEY_FILE')
+    refuse_misplaced_keys({'BURROW_KEY_FILE': default}, terms)
+    return default
 
 
 class Account:
     """Threads can share the object, and it survives a fork. Creating it or its queues sends no request."""
 
-    def __init__(self, urls: Sequence[str], key: str | None, key_file: str | None, ca_file: str | None) -> None:
+    def __init__(self, urls: Sequence[str], key: str | None, key_file: str | None, ca_file: str | None,
+                 terms: Terms) -> None:
         try:
             self.credentials = Credentials(key, key_file)
-            self._template = Transport([url + '/-' for url in urls], self.credentials, 0, ca_file, None, None)
+            self._template = AdvisingTransport([url + '/-' for url in urls], self.credentials, ca_file, terms)
         except OSError as error:
             raise ValueError(f'cannot read {error.filename or ca_file}: {error.strerror}') from None
         self._queues: dict[tuple[str, float], AccountQueue] = {}
 
-    def queue(self, name: str, settings: Mapping[str, object], deadline: float) -> AccountQueue:
-        """The queue gets `settings` before its first message, unless it has any."""
+    def queue(self, name: str, settings: Mapping[str, object], deadline: float,
+              advised: Mapping[str, object] | None = None) -> AccountQueue:
+        """The queue gets `settings` before its first message, unless it has any. Warnings also suggest `advised`."""
         if (name, deadline) not in self._queues:
-            self._queues[name, deadline] = AccountQueue(self._template.sibling(name, deadline), settings)
+            self._queues[name, deadline] = AccountQueue(self._template.sibling(name, deadline), settings, advised or {})
         return self._queues[name, deadline]
 
     def check(self, deadline: float) -> None:
@@ -84,35 +101,43 @@ class Account:
 class AccountQueue:
     """A method with a `timeout` makes one attempt. The others retry until the deadline."""
 
-    def __init__(self, transport: Transport, settings: Mapping[str, object]) -> None:
+    def __init__(self, transport: Transport, settings: Mapping[str, object], advised: Mapping[str, object]) -> None:
         self.name = transport.queue_name
         self.deadline = transport.deadline
+        self.advised = advised
         self._transport = transport
         self._settings = settings
-        self._is_set_up = False
+        self._is_forbidden_to_set_up = False
 
     def set_up(self) -> None:
-        if self._is_set_up:
-            return
+        if self not in _set_up:
+            self._create_settings()
+            _set_up[self] = 0
+
+    def store(self, request: Request) -> None:
+        """Sends a message. The response can show that the settings are gone, because the queue was deleted."""
+        self.set_up()
         try:
-            self.call(Request('PUT', '/~settings', values.settings_json(self._settings), {'If-None-Match': '*'}))
+            response = self.call(request)
         except BurrowError as error:
-            if error.status not in (403, 412):
+            if error.type != '/problems/body-too-large' or len(request.body or b'') > MAX_BODY:
                 raise
-            if error.status == 403 and self._lacks_settings():
-                log.warning('%s has no settings, and this key cannot set them. As its owner, run: %s',
-                            self.name, settings_command(self.name, self._settings))
-        self._is_set_up = True
+            self._create_settings()
+            response = self.call(request)
+        is_lowered = any('priority-lowered' in warning for warning in response.headers.get_all('Burrow-Warning', []))
+        if is_lowered and time.monotonic() >= _set_up.get(self, 0):
+            with contextlib.suppress(BurrowError):  # the message is stored
+                if not self._create_settings():
+                    _set_up[self] = time.monotonic() + SET_UP_INTERVAL
 
     def call(self, request: Request) -> Response:
         return self._transport.call(request)
 
     def send(self, message: Message, idempotency_key: str | None = None) -> None:
         """Unlike a batch, this takes a body of any size that the queue allows."""
-        self.set_up()
         request = raw_request(message)
         request.headers['Idempotency-Key'] = idempotency_key or os.urandom(16).hex()
-        self.call(request)
+        self.store(request)
 
     def send_many(self, messages: Iterable[Message], idempotency_key: str | None = None) -> None:
         self.set_up()
@@ -120,10 +145,10 @@ class AccountQueue:
 
     def send_at_least_once(self, batch: Sequence[Message]) -> None:
         """Sends one request without an idempotency key, which would count towards the queue's limit."""
-        self.set_up()
         if len(batch) == 1:
-            self.call(raw_request(batch[0]))
+            self.store(raw_request(batch[0]))
             return
+        self.set_up()
         request = batch_request([batch_entry(message, position) for position, message in enumerate(batch)], '')
         del request.headers['Idempotency-Key']
         for error in filter(None, _entry_errors(self.call(request))):
@@ -184,11 +209,28 @@ class AccountQueue:
     def visible_count(self) -> int:
         return int(self.call(Request('GET', '/~stats')).document['visible'])
 
+    def _create_settings(self) -> bool:
+        """Returns False if the queue has some, or the key cannot set them."""
+        if self._is_forbidden_to_set_up:
+            return False
+        try:
+            self.call(Request('PUT', '/~settings', values.settings_json(self._settings), {'If-None-Match': '*'}))
+            return True
+        except BurrowError as error:
+            if error.status not in (403, 412):
+                raise
+            self._is_forbidden_to_set_up = error.status == 403
+        if self._is_forbidden_to_set_up and self._lacks_settings():
+            log.warning('%s has no settings, and this key cannot set them. As its owner, run: %s',
+                        self.name, settings_command(self.name, {**self._settings, **self.advised}))
+        return False
+
     def _lacks_settings(self) -> bool:
         """False if the key cannot tell."""
         name = self.name.partition('/')[2]
         request = _list_request({'prefix': name, 'include_empty': 'true', 'detail': 'full', 'limit': 1})
         try:
+            self._transport.sibling(name, 0).call(Request('GET', '/~stats'))  # the list omits a forbidden queue too
             queues = self._transport.sibling(None, 0).call(request).items or []
         except BurrowError:
             return False

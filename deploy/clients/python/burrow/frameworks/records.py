@@ -71,8 +71,7 @@ class Records:
         failures = 0
         while True:  # until the deadline
             try:
-                self._queue.set_up()
-                self._queue.call(request)
+                self._queue.store(request)
                 return True
             except BurrowError as error:
                 if error.status == 412:

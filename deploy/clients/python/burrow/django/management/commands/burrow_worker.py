@@ -49,10 +49,11 @@ def _queue_names(backend: Backend, chosen: list[str] | None) -> list[str]:
 
 
 def _open_queue(backend: Backend, name: str) -> Queue:
-    """Also checks that the key covers the results, because otherwise every task would use up its attempts."""
+    """Also checks that the key covers it and the results, without which every task would use up its attempts."""
     config = backend.config
     try:
         backend.records(config.deadline).read('none')
+        backend.task_queue(name).statuses(['none'])
         backend.task_queue(name).set_up()
     except BurrowError as error:
         if not error.retryable:  # otherwise the worker waits for a node
