@@ -87,7 +87,7 @@ def passwords(checks):
 
         plain = f'{address},{address}/mail@team,http://[::1]:{node.admin}/a:b@c'
         checks.check('an at sign in a path stays', plain in cli(node, 'context', 'show', endpoint=plain).stdout)
-        for text in 'docker://nginx:1.25@sha256:abcd', 'http://shop:8080,bob@mail':
+        for text in 'docker://nginx:1.25@sha256:ab', 'http://shop:8080,bob@mail':
             prepare(node, 'queue put shop/plain ' + text)
             expect_output(checks, node, 'queue messages shop/plain', 0, text)
         prepare(node, 'queue put shop/jobs ' + link)

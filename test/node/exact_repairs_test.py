@@ -235,12 +235,15 @@ def sqs_rule(node, port):
     policy = json.dumps({'deadLetterTargetArn': 'arn:aws:sqs:us-east-1:000000000000:failed', 'maxReceiveCount': 3})
     sqs(port, 'CreateQueue', QueueName='edited', Attributes={'RedrivePolicy': policy})
     expected = native(node, 'GET', 'edited/~settings?detail=full')
-    for edit in {'max_claims': 7}, {'queue': 'failed', 'max_claims': 8, 'expired': False}, {'queue': 'fresh'}:
+    for edit in {'max_claims': 7}, {'queue': 'failed', 'max_claims': 8, 'expired': False}:
         queue(node, 'settings shop/edited ' + ' '.join(f'dead_letter.{name}={str(value).lower()}' for name, value in edit.items()))
         cli(node, 'apply', '-f', '-', '--yes', stdin='burrow_definitions: 1\nqueues: [{queue: shop/edited, sqs: {}}]').check_returncode()
         expected['dead_letter']['value'].update(edit)
         checks.equal(f'{edit} changes nothing else, nor does apply', native(node, 'GET', 'edited/~settings?detail=full'), expected)
-    checks.check('the new target exists, as such a rule requires', 'QueueUrl' in sqs(port, 'GetQueueUrl', QueueName='fresh'))
+    queue(node, 'settings shop/edited dead_letter.queue=fresh')
+    changed = native(node, 'GET', 'edited/~settings?detail=full')
+    checks.equal('another queue keeps the other fields', changed['dead_letter']['value'], {'queue': 'fresh', 'max_claims': 8, 'expired': False})
+    checks.equal('but makes the rule a native one', ['resets_ttl' in json.dumps(one) for one in (expected, changed)], [True, False])
 
 
 def concurrent_rules(node):

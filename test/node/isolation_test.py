@@ -49,9 +49,11 @@ def allowed(method, path, of_account=False):
         return INSERT
     if rest in ('/~ack', '/~extend', '/~settle'):
         return TAKE
+    if (rest, method) == ('/~jobs/{message}', 'delete'):
+        return MANAGE
     if method in ('post', 'delete') and path.endswith(('{queue}', '{message}')):
         return TAKE
-    if rest in ('/~stats', '/~limits', '/~resolve', '/~jobs', '/~jobs/{message}') or (method == 'get' and rest in ('', '/{message}', *SCHEDULES)):
+    if rest in ('/~stats', '/~limits', '/~resolve', '/~finished', '/~jobs', '/~jobs/{message}') or (method == 'get' and rest in ('', '/{message}', *SCHEDULES)):
         return READ
     return MANAGE
 

@@ -222,12 +222,12 @@ def other_causes(secrets: str) -> None:
 
 
 def failures_outlast_a_crash(node: Node) -> None:
-    claim_new_jobs(node, 'timeouts', 1)
-    for hide in (1, 600):
-        wait(lambda: node.client().call('POST', f'/v1.0/shop/timeouts?limit=5&hide={hide}&detail=full').status == 200, 'the claims to expire')
+    call(node, 'POST', 'shop/timeouts/~messages', {'messages': [{'body': 'x'}] * 8})
+    for hide in (1, 1, 600):
+        wait(lambda: node.client().call('POST', f'/v1.0/shop/timeouts?limit=8&hide={hide}&detail=full').status == 200, 'the claims to expire')
     node.kill()
     node.start()
-    views_agree([node], 'timeouts', 'failing', 'At least 5 jobs failed')
+    views_agree([node], 'timeouts', 'failing', 'At least 8 jobs failed')
 
 
 def application_down(nodes: list[Node | Member]) -> None:
