@@ -1,18 +1,17 @@
 """Nodes, the processes of an application, and the file in which its tasks record their runs."""
 import contextlib
-import json
 import os
 import pathlib
 import signal
 import sys
 import tempfile
-import urllib.request
+import urllib.parse
 from unittest import mock
 
 from burrow.testing import DevNode
 from support import matrix
 from support.burrow_cluster import Cluster
-from support.burrow_node import BINARY, ROOT
+from support.burrow_node import BINARY, ROOT, Client
 from support.cli_run import clean_environment, cli
 from support.conda_tools import conda_tools
 from support.partitioned import call_when_led
@@ -51,12 +50,15 @@ def dev_node():
 
 def check_settings_return(checks, node, queue, send):
     """`send(text)` sends a task with the highest priority."""
+    def call(listener, method, path):
+        with contextlib.closing(Client(urllib.parse.urlsplit(node.urls[listener]).port)) as client:
+            return client.call(method, path)
+
     def priorities():
-        with urllib.request.urlopen(f'{node.url}/{queue}?detail=full') as response:
-            return [message.get('priority') for message in json.load(response)]
+        return [message.get('priority') for message in call('http', 'GET', f'/v1.0/default/{queue}?detail=full').json()]
 
     def reset_from_outside():
-        urllib.request.urlopen(node.urls['admin'] + '/admin/v1/reset', b'').close()
+        call('admin', 'POST', '/admin/v1/reset')
 
     send('first')
     node.reset()
