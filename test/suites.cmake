@@ -200,7 +200,6 @@ burrow_test(celery PART node COST 15 COMMAND test/frameworks/celery_test.py)
 burrow_test(oidc PART node COST 20 COMMAND test/node/oidc_test.py)
 burrow_test(progress PART node COST 60 COMMAND test/python test/node/combinations_test.py --progress 1)
 burrow_test(worker_model PART suites COST 10 COMMAND test/workers/model_test.py)
-burrow_test(python_responses PART suites COST 1 COMMAND test/workers/http_response_test.py)
 burrow_test(generated_types PART node COST 1 COMMAND test/lint/fresh_types.sh)
 burrow_test(generated_settings PART node COST 1 COMMAND test/lint/fresh_settings.sh)
 

@@ -21,7 +21,6 @@ from typing import Any
 from .errors import BurrowError
 from .forks import PerProcess
 from .greenlets import socket_owner
-from .http_response import QuickResponse
 from .proxy import Proxy, proxy_note
 from .values import path_segment
 
@@ -186,7 +185,6 @@ class Endpoint:
         # A node can refuse a request before it has read the body. Its response then says why.
         with contextlib.suppress(BrokenPipeError, ConnectionResetError, ssl.SSLEOFError):
             connection.request(request.method, self._path + request.path, request.body, headers)
-        connection.response_class = QuickResponse
         response = connection.getresponse()
         return Response(response.status, response.headers, *_parse_body(response.read()))
 
