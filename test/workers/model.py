@@ -78,7 +78,7 @@ class Queue:
         if request.path == '/~stats':
             due = datetime.fromtimestamp(self._rate_due, timezone.utc).isoformat()
             visible = sum(job.claimed_until is None for job in self.jobs.values())
-            return respond({'visible': visible, 'rate_due': due if self._rate_due > self.world.now else None})
+            return respond({'visible': visible, **({'rate_due': due} if self._rate_due > self.world.now else {})})
         results = [self._apply(entry) for entry in json.loads(request.body)['messages']]
         query = dict(urllib.parse.parse_qsl(request.path.partition('?')[2]))
         deadline = self.world.now + int(query.get('wait', 0))

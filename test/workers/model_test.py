@@ -202,14 +202,16 @@ def low_rate(world: World) -> bool:
     return not limited.jobs and len(process.running) == 4
 
 
-def empty_at_rate(world: World) -> bool:
-    """an empty queue keeps no slot, although its rate is used up"""
-    limited, busy = Queue(world, rate=1 / 3600), Queue(world)
-    slow = busy.send([Job(3) for _ in range(50)])
-    world.after(0.5, lambda: limited.send([Job(0.02)]))
+def bursts_at_rate(world: World) -> bool:
+    """a queue at its rate keeps its slot between bursts"""
+    limited, busy = Queue(world, rate=2), Queue(world)
+    busy.send([Job(12) for _ in range(50)])
+    bursts = {1 + 4 * index: [Job(0.02) for _ in range(6)] for index in range(20)}
+    for start, jobs in bursts.items():
+        world.after(start, lambda jobs=jobs: limited.send(jobs))
     Process(world, 2)
-    world.run(60)
-    return not limited.jobs and sum(job.started_at < 60 for job in slow) >= 38
+    world.run(100)
+    return all(job.started_at < start + 4 for start, jobs in bursts.items() if start > 50 for job in jobs)
 
 
 def rate(world: World) -> bool:
@@ -229,7 +231,7 @@ def main() -> int:
     plan = {one_killer: 70, several_killers: 15, no_rule: 4, long_job: 10, outage: 10, starvation: 5, rate: 10,
             long_last_attempts: 4, suspect_at_rate: 2, many_suspects: 2, waiting_last_attempt: 4, long_neighbour: 6,
             slow_killer: 4, low_rate: 2, scattered_killers: 30, two_last_attempts: 2, running_killer: 4,
-            busy_worker: 6, overtaken_suspect: 2, suspect_behind_last_attempt: 2, empty_at_rate: 2}
+            busy_worker: 6, overtaken_suspect: 2, suspect_behind_last_attempt: 2, bursts_at_rate: 2}
     for scenario, seeds in plan.items():
         failed = [seed for seed in range(int(sys.argv[1]) if sys.argv[1:] else seeds) if not scenario(World(seed))]
         checks.check(scenario.__doc__, not failed, f'{scenario.__name__} fails with the seeds {failed}')

@@ -39,6 +39,7 @@ async function main() {
   const queue = new (load().Queue)(url, { keyFile: process.env.BURROW_KEY_FILE });
   for (let round = 0; round < 2; round++) {
     const ids = await Promise.all(numbers.map((number) => queue.send(number)));
+    assert.equal(setTimeout.clock?.countTimers() ?? 0, 0);
     assert.deepEqual(await Promise.all(ids.map((id) => queue.result(id))), numbers);
   }
   const later = await queue.send(0, { delay: 600, idempotencyKey: tool });

@@ -46,7 +46,6 @@ export const process: Record<'on' | 'off', (name: string, listener: (signal: str
   uptime(): number;
 };
 export const timers: {
-  setImmediate(): Promise<void>;
   setTimeout<Value>(delay: number, value?: Value, options?: { ref: boolean }): Promise<Value>;
 };
 export const util: {

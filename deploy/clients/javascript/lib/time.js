@@ -62,9 +62,27 @@ function setSocketTimeout(callback, milliseconds) {
   };
 }
 
-/** Waits for the next turn of the event loop, or for a millisecond if a test fakes setImmediate(). */
+/** Returns setImmediate(), or null if a test has faked or removed it. */
+function findRealImmediate() {
+  const { setImmediate, clearImmediate } = /** @type {any} */ (globalThis);
+  const probe = setImmediate?.(() => {});
+  clearImmediate?.(probe);
+  return '_onImmediate' in Object(probe) ? setImmediate : null; // if Node.js renames this, a turn only takes longer
+}
+
+/** @type {((callback: (value: unknown) => void) => void) | null} */
+let realImmediate = null;
+
+/** Waits for the next turn of the event loop. That can outlast a call, so it leaves no fake timer behind. */
 function nextTurn() {
-  return realSleep(0.001, (wake) => timers.setImmediate().then(wake));
+  realImmediate ??= findRealImmediate();
+  return new Promise((resolve) => {
+    if (realImmediate) {
+      realImmediate(resolve);
+    } else {
+      const cancel = setSocketTimeout(() => resolve(cancel()), 1);
+    }
+  });
 }
 
 /**

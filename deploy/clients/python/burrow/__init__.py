@@ -37,5 +37,8 @@ if not typing.TYPE_CHECKING:  # a type checker would accept every misspelt name
         """Celery imports the schemes of `burrow.http://` and `burrow.https://` as attributes of this package."""
         if name not in ('http', 'https'):
             raise AttributeError(f'module {__name__!r} has no attribute {name!r}')
-        from .celery import HttpScheme, HttpsScheme
+        try:
+            from .celery import HttpScheme, HttpsScheme
+        except ModuleNotFoundError as error:  # `hasattr` must not raise
+            raise AttributeError(f'{__name__}.{name} needs Celery: {error}') from error
         return HttpScheme if name == 'http' else HttpsScheme

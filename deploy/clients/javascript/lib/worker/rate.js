@@ -13,6 +13,7 @@ const MAX_HARMLESS_WAIT = 1; // which also limits the effect of a wrong clock
 class RateWatch {
   isLimited = false;
   #isSlowed = false; // it is limited, and other queues free their slots too seldom
+  #isGroupRate = false; // which stays used up for long, so its slot is kept only while a job is near
   #expectsJob = false;
   #transport;
   #tasks;
@@ -29,12 +30,12 @@ class RateWatch {
   }
 
   get needsSlot() {
-    return this.#isSlowed && this.#expectsJob;
+    return this.#isSlowed && (this.#expectsJob || !this.#isGroupRate);
   }
 
   /** @param {number} now */
   advance(now) {
-    if (!this.#isSlowed || now < this.#checkedAt + RECHECK_INTERVAL) return;
+    if (!this.#isSlowed || !this.#isGroupRate || now < this.#checkedAt + RECHECK_INTERVAL) return;
     this.#checkedAt = now;
     this.#readStats((stats) => this.#updateExpectation(stats));
   }
@@ -74,6 +75,7 @@ class RateWatch {
   #onStats(stats) {
     this.#updateExpectation(stats);
     const wait = limitedFor(stats);
+    this.#isGroupRate = !stats.rate_due;
     if (wait === null) {
       this.reset();
     } else if (!this.isLimited) {

@@ -24,6 +24,7 @@ class RateWatch:
     def __init__(self, transport: Transport, pool: ThreadPool) -> None:
         self.is_limited = False
         self._is_slowed = False  # it is limited, and other queues free their slots too seldom
+        self._is_group_rate = False  # which stays used up for long, so its slot is kept only while a job is near
         self._expects_job = False
         self._transport = transport
         self._pool = pool
@@ -32,10 +33,10 @@ class RateWatch:
 
     @property
     def needs_slot(self) -> bool:
-        return self._is_slowed and self._expects_job
+        return self._is_slowed and (self._expects_job or not self._is_group_rate)
 
     def advance(self, now: float) -> None:
-        if self._is_slowed and now >= self._checked_at + RECHECK_INTERVAL:
+        if self._is_slowed and self._is_group_rate and now >= self._checked_at + RECHECK_INTERVAL:
             self._checked_at = now
             self._read_stats(self._update_expectation)
 
@@ -71,6 +72,7 @@ class RateWatch:
     def _on_stats(self, stats: dict[str, Any]) -> None:
         self._update_expectation(stats)
         wait = _limited_for(stats)
+        self._is_group_rate = not stats.get('rate_due')
         if wait is None:
             self.reset()
         elif not self.is_limited:
