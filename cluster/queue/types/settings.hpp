@@ -92,9 +92,9 @@ struct queue_rules {
   std::optional<bool> release_holds_group;                       ///< indexes/group_limits.hpp
   std::optional<std::uint32_t> group_rate, group_rate_period_s;  ///< likewise; a rate of 0 = no limit
   std::optional<std::uint32_t> group_rate_burst;
-  std::optional<std::uint32_t> expected_wait_s;                  ///< only the verdict and the alerts use it
-  std::optional<std::uint32_t> keep_finished_s;                  ///< records/endings.hpp; 0 = off
-  std::optional<std::uint64_t> keep_finished_bytes;              ///< 0 = no limit
+  std::optional<std::uint32_t> expected_wait_s;     ///< only the verdict and the alerts use it
+  std::optional<std::uint32_t> keep_finished_s;     ///< records/endings.hpp; 0 = off
+  std::optional<std::uint64_t> keep_finished_bytes; ///< 0 = no limit
   bool operator==(const queue_rules&) const = default;
 
   [[nodiscard]] bool is_topic() const { return topic.value_or(false); }

@@ -60,9 +60,8 @@ void job_lookups::applied(shard_id shard, const queue_ref& name, const state_rea
   std::set<std::string> listed;
   for (const auto& item : page.items) {
     const bool may_be_dead = item.claimed && rules.dead_letter && item.claims >= rules.dead_letter->max_claims;
-    here.jobs[item.shown_id()].current = {.id = item.id,
-                                          .is_live = true,
-                                          .may_be_trimmed = may_be_dead && !rules.keeps_endings()};
+    here.jobs[item.shown_id()].current = {
+        .id = item.id, .is_live = true, .may_be_trimmed = may_be_dead && !rules.keeps_endings()};
     listed.insert(item.shown_id());
   }
   for (auto& [id, history] : here.jobs) {

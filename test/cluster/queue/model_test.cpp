@@ -128,14 +128,14 @@ class life {
       if (auto wrong = idle(meta, c); !wrong.empty()) return wrong;
     outcome out;
     before_ = view_.pairs;
-    if (const auto wrong = apply_cold(meta, entry, out); !wrong.empty()) return wrong;
-    if (const auto wrong = view_.accept(out.changes); !wrong.empty()) return wrong;
+    if (auto wrong = apply_cold(meta, entry, out); !wrong.empty()) return wrong;
+    if (auto wrong = view_.accept(out.changes); !wrong.empty()) return wrong;
     history_.add(out.changes);
-    if (const auto wrong = bodies_of(entry, out, meta); !wrong.empty()) return wrong;
+    if (auto wrong = bodies_of(entry, out, meta); !wrong.empty()) return wrong;
     const auto awaited = awaited_jobs();
-    if (const auto wrong = compare(meta, entry, out); !wrong.empty()) return wrong;
+    if (auto wrong = compare(meta, entry, out); !wrong.empty()) return wrong;
     if (auto wrong = check_waiters(awaited, out); !wrong.empty()) return wrong;
-    if (const auto wrong = test::check_state(view_, bodies_); !wrong.empty()) return wrong;
+    if (auto wrong = test::check_state(view_, bodies_); !wrong.empty()) return wrong;
     return questions();
   }
 

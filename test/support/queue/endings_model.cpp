@@ -43,7 +43,7 @@ void endings_model::correct(const queue::message& job, queue::job_state state) {
 }
 
 std::string endings_model::name_after_redrive(const queue::message& letter, instant now) const {
-  const std::string original = letter.name.empty() && letter.dead_letter ? letter.dead_letter->id : letter.name;
+  std::string original = letter.name.empty() && letter.dead_letter ? letter.dead_letter->id : letter.name;
   const auto ending = look_up({{original}}, {}, now).items.front();
   if (!ending || ending->state != queue::job_state::dead || original == letter.id.text26()) return letter.name;
   if (ending->id == letter.id) return original;

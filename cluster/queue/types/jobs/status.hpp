@@ -44,10 +44,10 @@ struct job_status {
   message_id id{};            ///< the internal one, which tells apart two jobs of one name
   std::uint32_t attempts = 0; ///< message::claims
   instant created{};
-  instant ended{};          ///< no_instant while it is live
+  instant ended{};                ///< no_instant while it is live
   instant due{}, first_claimed{}; ///< while it is live: message::hidden_until and message::first_claimed
-  std::string progress{};   ///< empty = none
-  std::string result{};     ///< likewise
+  std::string progress{};         ///< empty = none
+  std::string result{};           ///< likewise
   result_omission result_omitted = result_omission::none;
   std::optional<job_error> last_error{};
   std::string dead_queue{}, dead_reason{}; ///< if it is dead; the reason as in dead_letter_origin
