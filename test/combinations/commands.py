@@ -32,7 +32,7 @@ LEFT_OUT: dict[str, tuple[str, ...]] = {
     'it only sends the requests of other commands': ('apply', 'bench', 'tenant prune'),
     'the ledger has no route that changes or ends': ('topic delete', 'subscription set', 'subscription delete'),
     'the scenarios share one cluster': ('node', 'shard', 'rebalance', 'recover', 'upgrade finalize'),
-    'no step exists for it': ('queue retry', 'queue cancel', 'subscription pause', 'subscription resume',
+    'no step exists for it': ('queue retry', 'queue erase', 'queue cancel', 'subscription pause', 'subscription resume',
                               'subscription rotate', 'subscription retry', 'schedule resume', 'schedule run',
                               'schedule delete', 'tenant suspend', 'tenant resume', 'serve'),
 }
@@ -43,4 +43,4 @@ CHANGES_NO_QUEUE: tuple[str, ...] = (
     'subscription test', 'schedule list', 'schedule show', 'tenant usage', 'tenant create', 'tenant list',
     'tenant revoke-urls', 'backup list', 'backup delete', 'backup status', 'backup cancel', 'backup verify',
     'upgrade status', 'export', 'config', 'key', 'cert', 'auth', 'status', 'top', 'doctor', 'members', 'shards', 'events',
-    'queue errors', 'queue job', 'queue result', 'audit', 'context', 'simulate', 'completion', 'version')
+    'queue errors', 'queue finished', 'queue job', 'queue result', 'audit', 'context', 'simulate', 'completion', 'version')

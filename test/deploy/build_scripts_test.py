@@ -130,7 +130,7 @@ def full_check_continues(scratch):
         parts += ['optimized', 'arm64']
     suites = ''.join(f'add_test({part}/one test ! -e {scratch}/build/fail-{part})\n'
                      f'set_tests_properties({part}/one PROPERTIES LABELS {part} COST 1)\n' for part in parts)
-    scripts = ('test/check.sh', 'test/support/summary.py', 'test/support/expected_time.py', 'deploy/install')
+    scripts = ('test/check.sh', 'test/support/summary.py', 'test/support/node_logs.py', 'test/support/expected_time.py', 'deploy/install')
     create_files(scratch, {
         **{name: pathlib.Path(ROOT, name).read_text() for name in scripts},
         **{f'build/{tree}/test/CTestTestfile.cmake': suites for tree in ('dev', 'asan', 'release', 'arm64-dev')},
