@@ -108,6 +108,15 @@ bool set_detail(std::string_view text, std::uint32_t known, std::optional<detail
   return false;
 }
 
+/// ~jobs reads only `full`. It warns of any other value, because 0.6.0 accepts them all.
+bool set_lookup_detail(std::string_view text, parameters& out) {
+  if (text == "full")
+    out.detail = detail_level::full;
+  else if (out.ignored.empty())
+    out.ignored = "detail";
+  return true;
+}
+
 bool set_meta(std::string_view text, std::vector<std::pair<std::string, std::string>>& out) {
   const auto colon = text.find(':');
   if (colon == std::string_view::npos || colon == 0 || out.size() == limits::meta_count_max) return false;
@@ -128,7 +137,8 @@ bool set(std::uint32_t bit, std::string& value, std::uint32_t known, parameters&
   case with_limit: return set_limit(value, out.limit);
   case with_marker: out.marker = std::move(value); return true;
   case with_match_hidden: out.match_hidden = equal_ignoring_case(value, "true"); return true;
-  case with_detail: return set_detail(value, known, out.detail);
+  case with_detail:
+    return (known & with_id) != 0 ? set_lookup_detail(value, out) : set_detail(value, known, out.detail);
   case with_wait: return set_wait(value, out.wait);
   case with_persistent: return set_bool(value, out.persistent);
   case with_order: out.lifo = value == "lifo"; return value == "lifo" || value == "fifo";

@@ -193,6 +193,9 @@ def listed_results(t):
     that('result' not in listed[17], listed[17].keys())
     eq(listed[18], {**job(t, 'j17'), 'result_included': True})
     that(b'"result' not in t.get(path).body, 'a plain lookup has results')
+    for value in '', 'results':
+        ignored = want(t.get(f'{path}&detail={value}'), 200)
+        eq((ignored.headers['burrow-warning'].split()[0], b'"result' in ignored.body), ('ignored-parameter', False))
 
 
 @check('finished jobs are listed by state and in pages, and can be erased')
