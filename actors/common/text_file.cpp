@@ -1,5 +1,7 @@
 #include "actors/common/text_file.hpp"
 
+#include "cluster/identity/token.hpp"
+
 #include <boost/locale/utf.hpp>
 #include <fmt/format.h>
 
@@ -68,8 +70,12 @@ bool has_no_width(utf::code_point c) { return c == 0x200B || c == 0x2060 || c ==
 
 error read_failure() { return {errc::io_failed, "cannot be read: " + std::generic_category().message(errno)}; }
 
-error naming_file(const std::string& name, const error& why) {
-  return {why.code, fmt::format("{}: {}", name, why.context)};
+/// A key is easily passed in place of its file, and errors end up in logs.
+error naming_file(std::string name, const error& why) {
+  const auto* const advice =
+      identity::has_secret(name) ? "; this is a key, so save it in a file and pass the path" : "";
+  identity::mask_secrets(name);
+  return {why.code, fmt::format("{}: {}{}", name, why.context, advice)};
 }
 
 result<std::string> read_all_text(int file, const std::string& name) {

@@ -95,5 +95,16 @@ def passwords(checks):
             expect_output(checks, node, 'queue ' + line, 0, link)  # a body is the user's data
 
 
+def key_instead_of_path(checks):
+    key = f'brw_{"K" * 20}_{"sesame" * 7}'
+    with Node(arguments=['--shards=1']) as node:
+        node.start()
+        endpoint = f'http://127.0.0.1:{node.admin}'
+        for done in (burrow('status', '--endpoint', endpoint, env={'BURROW_KEY_FILE': key}),
+                     burrow('context', 'add', 'shop', endpoint, '--key-file', key, env={'XDG_CONFIG_HOME': node.scratch})):
+            checks.check(f'{done.args[1]} does not repeat the key',
+                         done.returncode == 2 and 'this is a key' in done.stderr and 'sesame' not in done.stderr, done)
+
+
 if __name__ == '__main__':
-    sys.exit(run_cases([settings, passwords]))
+    sys.exit(run_cases([settings, passwords, key_instead_of_path]))

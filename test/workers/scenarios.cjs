@@ -36,6 +36,7 @@ const scenarios = {
       [/cannot be/, () => queue.cancel('..')], [/must be text/, () => queue.cancel()], [/either/, () => queue.reschedule('x', 5)],
       [/keyFile/, () => new Queue(url, { key: '/etc/mail.key' })], [/list of pairs/, () => work({ mail: hold })],
     ]) await rejects(async () => call(), { name: 'TypeError', message });
+    await rejects(async () => new Queue(url, { keyFile: `brw_${'K'.repeat(20)}_sesame` }), { code: 'ENOENT', message: /^(?!.*sesame).*use `key`/ });
   },
 
   async managing() {

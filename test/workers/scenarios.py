@@ -58,6 +58,7 @@ def arguments():
                          ('cannot be', lambda: queue.cancel('..')), ('key_file', lambda: Queue(sys.argv[2], '/etc/mail.key')),
                          ('either', lambda: queue.reschedule('x')), ('for each Queue', lambda: work({}))):
         raises((TypeError, ValueError), remedy, call)
+    raises(FileNotFoundError, '^(?!.*sesame).*use `key`', Queue, sys.argv[2], key_file=f'brw_{"K" * 20}_sesame')
 
 
 def managing():

@@ -5,6 +5,7 @@ const { fs, path } = require('#builtins');
 const { monotonic } = require('./time.js');
 
 const REREAD_INTERVAL = 1;
+const KEY_START = /brw_[A-Za-z0-9]{16,}_/;
 
 /** No key, a fixed key, or the key in a file that may be replaced at any time. */
 class Credentials {
@@ -18,6 +19,10 @@ class Credentials {
    */
   constructor(key, keyFile) {
     if (key && keyFile) throw new TypeError('pass either `key` or `keyFile`, not both');
+    if (keyFile && KEY_START.test(keyFile) && !fs.existsSync(keyFile)) {
+      // The usual error would put the key into a log.
+      throw Object.assign(new Error('`keyFile` must be a path; for the key itself, use `key`'), { code: 'ENOENT' });
+    }
     this.#file = keyFile && path.resolve(keyFile);
     this.isReplaceable = Boolean(keyFile);
     this.#token = this.#file ? readToken(this.#file) : findToken(key ?? '');

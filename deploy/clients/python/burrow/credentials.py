@@ -2,12 +2,14 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import os
 import pathlib
 import re
 import time
 
 REREAD_INTERVAL = 1
+KEY_START = re.compile(r'brw_[A-Za-z0-9]{16,}_')
 
 
 class Credentials:
@@ -16,6 +18,9 @@ class Credentials:
     def __init__(self, key: str | None, key_file: str | os.PathLike[str] | None) -> None:
         if key and key_file:
             raise ValueError('pass either `key` or `key_file`, not both')
+        if key_file and KEY_START.search(os.fspath(key_file)) and not os.path.exists(key_file):
+            # The usual error would put the key into a log.
+            raise FileNotFoundError(errno.ENOENT, '`key_file` must be a path; for the key itself, use `key`')
         self._file = pathlib.Path(key_file).absolute() if key_file else None
         self.is_replaceable = self._file is not None
         self._read_at = time.monotonic()
