@@ -15,6 +15,10 @@ class Correction:
     reason: str
     changelog: str
 
+    def __post_init__(self) -> None:
+        if self.explains(self.check):
+            raise ValueError(f'the correction of "{self.check}" matches every failure; set `output` to a part of the expected one')
+
     def explains(self, failure: str) -> bool:
         return failure.removeprefix('three nodes: ').startswith(self.check) and self.output in failure
 
