@@ -3,6 +3,7 @@
 #include "actors/webhooks/rules/retry.hpp"
 #include "actors/webhooks/rules/signature.hpp"
 #include "actors/webhooks/rules/target.hpp"
+#include "node/base/url_passwords.hpp"
 
 #include <tuple>
 
@@ -19,5 +20,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     BURROW_ASSERT(*delay >= std::chrono::seconds{1} && *delay <= std::chrono::hours{1});
   if (const auto guard = address_guard::parse(text)) std::ignore = guard->allows({});
   std::ignore = check_post_data(text);
+  // Errors repeat URLs. Masking changes only text with credentials, and no text before a URL exposes its password.
+  for (const auto mask : {mask_url_passwords, mask_endpoint_passwords}) {
+    BURROW_ASSERT(mask(text) == text || text.find('@') != std::string::npos);
+    BURROW_ASSERT(mask(text + " https://user:secret@host").ends_with("://user:****@host"));
+  }
   return 0;
 }
