@@ -286,6 +286,10 @@ def low_rate(node: Node) -> None:
         sent = cli(node, 'queue', 'put', tenant + '/news', 'x', PATIENT, **owner)
         equal(f'put looks for a topic only with requests to spare: {rate} per second',
               (sent.returncode, 'SNS topic' in sent.stderr), (0, warns))
+    for n, line in enumerate(('settings {} keep_finished=1m', 'settings {} --defaults', 'purge {} --id a --yes')):
+        owner = new_owner(node, f'slowest{n}', '--requests', '1')
+        run(node, 'queue', 'create', queue := f'slowest{n}/jobs', 'keep_finished=1h')
+        equal(f'reads for a warning do not displace queue {line}', cli(node, 'queue', *line.format(queue).split(), **owner).returncode, 0)
 
 
 def sends_without_refusals(node: Node) -> None:

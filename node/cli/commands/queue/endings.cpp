@@ -145,7 +145,7 @@ void note_endings_kept_by_purge(const cli_context& context, const cli_json& stat
 }
 
 void note_endings_kept_by_purge(const cli_context& context, cli_client& client) {
-  if (context.quiet) return;
+  if (context.quiet || !client.has_spare_requests()) return;
   const auto stats = optional_reads(client).get("the queue's counters", context.target.path() + "/~stats", "visible");
   note_endings_kept_by_purge(context, stats.value);
 }

@@ -130,8 +130,8 @@ int purge_selected(const cli_context& context) {
     throw cli_failure(exit_usage, "--older-than cannot be combined with --text, --error-group or --id");
   cli_client client(context);
   const auto selected = has_search(context) ? select_messages(context, client) : select_by_ids(context, client);
-  note_endings_kept_by_purge(context, client);
   if (context.has("dry-run")) {
+    note_endings_kept_by_purge(context, client);
     if (!print_json_list(context, cli_json{{"messages", selected.count}}))
       fmt::print("{} would be removed\n", human_count(selected.count));
     return exit_done;
@@ -148,6 +148,7 @@ int purge_selected(const cli_context& context) {
     throw failure.followed_by(
         fmt::format("at least {} removed; repeat the command for the rest", human_count(removed)));
   }
+  note_endings_kept_by_purge(context, client); // last, so that its read cannot use up the account's rate
   if (!print_json_list(context, cli_json{{"removed", removed}, {"skipped", skipped}}))
     fmt::print("{} removed\n", human_count(removed));
   if (skipped > 0)
