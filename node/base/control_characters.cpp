@@ -41,6 +41,17 @@ std::string escape_controls(std::string_view text, std::string_view kept) {
   return out;
 }
 
+std::string printable_prefix(std::string_view text, std::size_t columns) {
+  std::string prefix;
+  for (std::size_t used = 0; !text.empty(); ++used) {
+    if (used == columns) return prefix + "...";
+    const auto character = first_character(text);
+    prefix += character.what == text_character::kind::plain ? text.substr(0, character.size) : std::string_view{"."};
+    text.remove_prefix(character.size);
+  }
+  return prefix;
+}
+
 std::string control_filter::pass(std::string_view piece) {
   const auto joined = std::string(partial_.data(), partial_size_) + std::string(piece);
   const std::string_view text = joined;

@@ -28,6 +28,10 @@ struct text_character {
 /// `kept`. Bytes that are not UTF-8 remain, since they may be part of a file name, but 8-bit controls become `\x9b`.
 [[nodiscard]] std::string escape_controls(std::string_view text, std::string_view kept = {});
 
+/// The first `columns` characters, with dots for those that are not plain, and an ellipsis if more follow. Unlike
+/// one_line() it masks no passwords, so it suits message bodies.
+[[nodiscard]] std::string printable_prefix(std::string_view text, std::size_t columns);
+
 /// The layout that multi-line output keeps.
 inline constexpr std::string_view layout_characters = "\n\t";
 

@@ -110,16 +110,7 @@ std::string table_text(const std::vector<std::string>& heads, const std::vector<
 
 std::string one_line(std::string_view text, std::size_t columns) {
   // A password cannot be recognized once its URL is cut.
-  const auto masked = mask_url_passwords(text);
-  text = masked;
-  std::string out;
-  for (std::size_t used = 0; !text.empty(); ++used) {
-    if (used == columns) return out + "...";
-    const auto c = first_character(text);
-    out += c.what == text_character::kind::plain ? text.substr(0, c.size) : std::string_view{"."};
-    text.remove_prefix(c.size);
-  }
-  return out;
+  return printable_prefix(mask_url_passwords(text), columns);
 }
 
 std::string lower_case(std::string_view text) {

@@ -91,6 +91,8 @@ def passwords(checks):
             prepare(node, 'queue put shop/plain ' + text)
             expect_output(checks, node, 'queue messages shop/plain', 0, text)
         prepare(node, 'queue put shop/jobs ' + link)
+        for line in 'peek shop/jobs', 'messages shop/jobs', 'tail shop/jobs --limit 1':
+            expect_output(checks, node, 'queue ' + line, 0, 'anna:sesame@')
         for line in 'peek shop/jobs --body', 'peek shop/jobs --output json', 'export shop/jobs':
             expect_output(checks, node, 'queue ' + line, 0, link)  # a body is the user's data
 

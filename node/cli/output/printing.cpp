@@ -1,5 +1,6 @@
 #include "node/cli/output/printing.hpp"
 
+#include "node/base/control_characters.hpp"
 #include "node/base/text.hpp"
 
 #include <unistd.h>
@@ -11,7 +12,7 @@ namespace burrow {
 std::string shown_body(const cli_json& message, std::size_t columns) {
   const auto body = body_of(message);
   return message.contains("body_encoding") ? fmt::format("({}, no text)", human_size(body.size()))
-                                           : one_line(body, columns);
+                                           : printable_prefix(body, columns);
 }
 
 bool print_json_list(const cli_context& context, const cli_json& list) {

@@ -1,5 +1,6 @@
 #include "node/cli/commands/queue/failures.hpp"
 
+#include "node/base/control_characters.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/commands/queue/search.hpp"
 #include "node/cli/names/names.hpp"
@@ -41,7 +42,7 @@ void print_dead_groups(const cli_context& context, const cli_json& groups) {
     rows.push_back({one_line(holder_name(group), 40), one_line(text_of(group, "from"), 32), text_of(group, "reason"),
                     human_count(count_in(group, "count")), text_of(group, "first").substr(0, 19),
                     text_of(group, "last").substr(0, 19), text_of(group, "error_group"),
-                    one_line(text_of(group.at("sample"), "preview"), 24)});
+                    printable_prefix(text_of(group.at("sample"), "preview"), 24)});
     if (has_errors) rows.back().push_back(group_error_text(group));
     if (group.contains("oldest_expires")) expiries[holder_name(group)] = text_of(group, "oldest_expires");
   }

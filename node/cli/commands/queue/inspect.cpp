@@ -3,6 +3,7 @@
 #include "actors/text/json_document.hpp"
 #include "actors/text/timestamp.hpp"
 #include "cluster/base/time_format.hpp"
+#include "node/base/control_characters.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/commands/queue/search.hpp"
 #include "node/cli/names/names.hpp"
@@ -42,7 +43,7 @@ void print_message_table(const cli_context& context, const cli_json& list) {
     rows.push_back({one_line(text_of(m, "id"), 32), text_of(m, "state"),
                     human_time(static_cast<double>(std::max<std::time_t>(0, now - time_in(m, "created")))),
                     human_count(count_in(m, "claims")), one_line(text_of(m, "type"), 26),
-                    human_size(count_in(m, "size")), one_line(text_of(m, "preview"), 30)});
+                    human_size(count_in(m, "size")), printable_prefix(text_of(m, "preview"), 30)});
     if (has_progress) rows.back().push_back(one_line(text_of(m, "progress_json"), 40));
   }
   if (!rows.empty()) fmt::print("{}", table_text(heads, rows, context.heads));

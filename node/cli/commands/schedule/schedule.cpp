@@ -5,6 +5,7 @@
 #include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/queue/types/schedule.hpp"
 #include "node/base/files/document.hpp"
+#include "node/base/control_characters.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/client/cluster_reader.hpp"
 #include "node/cli/client/managed_queues.hpp"
@@ -62,7 +63,7 @@ int print_schedule(const cli_context& context, const http_reply& reply) {
   row("when", schedule_when(item));
   row("state", item.at("paused") == true ? "paused" : "active");
   row("overlap", text_of(item, "overlap"));
-  if (item.contains("message")) row("message", one_line(scheduled_message_text(reply), 200));
+  if (item.contains("message")) row("message", printable_prefix(scheduled_message_text(reply), 200));
   std::string_view label = "next";
   for (const auto& time : item.at("next")) row(std::exchange(label, ""), time.get<std::string>());
   row("last", schedule_last_run(item));
