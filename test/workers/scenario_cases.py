@@ -1,4 +1,5 @@
 """Runs the programs in scenarios.py and scenarios.cjs. Most of them check their own results."""
+import contextlib
 import pathlib
 import re
 import shutil
@@ -36,6 +37,12 @@ def silent_node(case):
     ended.set()
     silent.close()
     case.check('a silent node leaves time for the next one', code == 0 and len(silent.paths) == 1, silent.paths)
+
+
+def foreign_server(case):
+    with contextlib.closing(StandIn(case.service.nodes[0].http, '')) as server:
+        server.rules[''] = lambda path: ('application/json', '[]')
+        case.check("another server's JSON array is no success", start(case, 'foreign_server', f'{server.url}/v1.0/{case.queue}').exit_code() == 0)
 
 
 class WarningProxy(StandIn):
@@ -154,6 +161,7 @@ def renamed_package(case):
 
 KEY_FILES = (replaced_key, late_key, key_never_replaced)
 QUICK = (self_checking('arguments', 'natural arguments work, or fail with the remedy'),
+         foreign_server,
          self_checking('managing', 'jobs are looked up, rescheduled and cancelled'),
          self_checking('recipes', 'follow-up, unique and debounced jobs need no raw HTTP'),
          self_checking('ordered_sending', 'a group stays in order in a full or partitioned queue'),

@@ -39,6 +39,13 @@ const scenarios = {
     await rejects(async () => new Queue(url, { keyFile: `brw_${'K'.repeat(20)}_sesame` }), { code: 'ENOENT', message: /^(?!.*sesame).*use `key`/ });
   },
 
+  async foreign_server(target) {
+    const queue = new Queue(target, { deadline: 0 });
+    for (const call of [() => queue.stats(), () => queue.cancel('a'), () => queue.send('x', { id: 'a', ifAbsent: true })]) {
+      await rejects(call, /200 from a proxy/);
+    }
+  },
+
   async managing() {
     const queue = connect(), name = 'a ?ü#%41', at = new Date(Date.now() + 2 * 86400e3);
     equal([await queue.get(name), await queue.cancel(name), await queue.reschedule(name, { delay: 1 })], [null, false, false]);

@@ -61,6 +61,12 @@ def arguments():
     raises(FileNotFoundError, '^(?!.*sesame).*use `key`', Queue, sys.argv[2], key_file=f'brw_{"K" * 20}_sesame')
 
 
+def foreign_server(url):
+    queue = Queue(url, deadline=0)
+    for call in (queue.stats, lambda: queue.cancel('a'), lambda: queue.send('x', id='a', if_absent=True)):
+        raises(BurrowError, '200 from a proxy', call)
+
+
 def managing():
     queue, name, due = connect(), 'a ?ü#%41', datetime.now(timezone.utc).replace(microsecond=0) + timedelta(days=2)
     equal((queue.get(name), queue.cancel(name), queue.reschedule(name, delay=1)), (None, False, False))

@@ -153,7 +153,7 @@ class Transport {
 
 /** @param {Response} response */
 function throwUnlessSuccessful({ status, headers, document }) {
-  const isFromNode = document || 'burrow-durability' in headers; // not a proxy's login page
+  const isFromNode = (document && !Array.isArray(document)) || 'burrow-durability' in headers; // not a proxy's login page
   if (status < 300 && isFromNode) return;
   throw new BurrowError(status, document ?? {}, Math.min(Number(headers['retry-after']) || 0, MAX_RETRY_AFTER));
 }

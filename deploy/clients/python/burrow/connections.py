@@ -37,6 +37,7 @@ class Request:
     expected_warning: str | None = None  # a code that is not logged
     is_in_doubt: bool = False  # set when an attempt may have taken effect unnoticed, even if a resend gets a response
     checks_connection: bool = False  # before reusing it, so that a connection that was already closed causes no doubt
+    expects_array: bool = False
 
 
 @dataclasses.dataclass

@@ -125,7 +125,7 @@ class Transport:
             if response.status == 401 and (new_token := self.credentials.token(reread=True)) != token:
                 response = self.endpoints[index].send(request, new_token, timeout, interrupter)
             self._log_warnings(request, response)
-            _raise_unless_successful(response)
+            _raise_unless_successful(request, response)
             return response
         except BurrowError as error:
             if _may_depend_on_node(error) and index == self._current.index and not interrupter.is_interrupted:
@@ -190,8 +190,8 @@ class Attempts:
         return min(share, MAX_ATTEMPT_TIME)
 
 
-def _raise_unless_successful(response: Response) -> None:
-    has_json = bool(response.document) or response.items is not None
+def _raise_unless_successful(request: Request, response: Response) -> None:
+    has_json = bool(response.document) or (request.expects_array and response.items is not None)
     is_from_node = has_json or 'Burrow-Durability' in response.headers  # not a proxy's login page
     if response.status >= 300 or not is_from_node:
         header = response.headers.get('Retry-After', '')

@@ -201,7 +201,7 @@ class AccountQueue:
 
     def purge(self) -> int:
         """Deletes the messages that no worker holds, and returns their number."""
-        visible = int(self.call(Request('DELETE', '?on_empty=200')).headers['Burrow-Count'] or 0)
+        visible = int(self.call(Request('DELETE', '?on_empty=200', expects_array=True)).headers['Burrow-Count'] or 0)
         unclaimed = [message['id'] for message in self.scan(match_hidden='true', detail='full') if 'due' in message]
         self.delete(unclaimed)
         return visible + len(unclaimed)
@@ -249,7 +249,8 @@ def settings_command(queue: str, settings: Mapping[str, object]) -> str:
 
 def _list_request(parameters: Mapping[str, object]) -> Request:
     present = {name: str(value) for name, value in parameters.items() if value is not None}
-    return Request('GET', '?on_empty=200&' + urllib.parse.urlencode(present, quote_via=urllib.parse.quote))
+    query = urllib.parse.urlencode(present, quote_via=urllib.parse.quote)
+    return Request('GET', '?on_empty=200&' + query, expects_array=True)
 
 
 def _entry_errors(response: Response) -> list[BurrowError | None]:
