@@ -28,6 +28,18 @@ async function skipToTimeout(queue, clock) {
   assert((await queue.status(id)).lastError);
 }
 
+/** And to the deadline of a call during an outage. */
+async function skipOutage(clock) {
+  const server = require('node:net').createServer((socket) => {
+    clock.tick(2000_000);
+    socket.destroy();
+  });
+  await new Promise((resolve) => { server.listen(0, '127.0.0.1', resolve); });
+  const queue = new (load().Queue)(`http://127.0.0.1:${server.address().port}/v1.0/a/b`, { deadline: 3600 });
+  await assert.rejects(queue.result('a', { timeout: 15_000 }), { name: 'BurrowError' });
+  server.close();
+}
+
 async function main() {
   if (tool.startsWith('late')) load();
   if (tool.endsWith('sinon')) {
@@ -48,6 +60,7 @@ async function main() {
   const own = new (load().Queue)(`${url}-${tool}`, { keyFile: process.env.BURROW_KEY_FILE });
   await runWorkers(own);
   if (setTimeout.clock) await skipToTimeout(own, setTimeout.clock);
+  if (setTimeout.clock) await skipOutage(setTimeout.clock);
 }
 
 process.exitCode = 1; // in case the event loop runs empty first

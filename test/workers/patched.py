@@ -1,10 +1,12 @@
 """Uses the client while a tool has patched the standard library. usage: patched.py TOOL URL"""
 import asyncio
 import os
+import socket
 import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from unittest import TestCase, mock
 
 import freezegun
 import gevent
@@ -14,9 +16,9 @@ TOOL, URL = sys.argv[1:]
 NUMBERS = list(range(150))  # more than a queue object has connections and polls
 
 
-def connect(kind='Queue', url=URL):
+def connect(kind='Queue', url=URL, **options):
     import burrow  # some tools come first
-    return getattr(burrow, kind)(url, key_file=os.environ['BURROW_KEY_FILE'])
+    return getattr(burrow, kind)(url, key_file=os.environ['BURROW_KEY_FILE'], **options)
 
 
 def run_workers():
@@ -38,6 +40,26 @@ def skip_to_timeout(clock):
     assert queue.status(name).last_error
 
 
+def unserved_url(listener):
+    listener.bind(('127.0.0.1', 0))
+    return f'http://127.0.0.1:{listener.getsockname()[1]}/v1.0/a/b'
+
+
+def wait_for_silent_node():
+    """The call's timeout ends a request that could otherwise take an hour."""
+    with socket.socket() as listener, mock.patch('burrow.results.RESPONSE_TIME', 3600):
+        queue = connect(url=unserved_url(listener))
+        listener.listen()
+        TestCase().assertRaises(TimeoutError, queue.result, 'a', 1)
+
+
+def skip_outage():
+    pauses = []
+    with socket.socket() as closed, mock.patch('time.monotonic', lambda: sum(pauses)), mock.patch('time.sleep', pauses.append):
+        TestCase().assertRaisesRegex(Exception, 'refused', connect(url=unserved_url(closed), deadline=20).result, 'a')
+    assert sum(pauses) < 200  # other threads may sleep too
+
+
 def with_gevent(is_late, **options):
     if not is_late:
         monkey.patch_all(**options)
@@ -51,6 +73,7 @@ def with_gevent(is_late, **options):
     calls = [gevent.spawn(lambda number: queue.result(queue.send(number)), number) for number in NUMBERS]
     assert [call.get() for call in calls] == NUMBERS
     run_workers()
+    wait_for_silent_node()
 
 
 async def with_asyncio():
@@ -74,6 +97,7 @@ def with_freezegun(is_late, **options):
         run_workers()
         if not options.get('tick'):
             skip_to_timeout(clock)
+    skip_outage()
 
 
 {'gevent': lambda: with_gevent(False),

@@ -197,10 +197,10 @@ def common_types(case):
 class ListProxy(StandIn):
     """Counts the lookups of results.py's parked waiters. `rule` gets the seconds since the first list, and can return a status."""
 
-    def __init__(self, case, rule):
+    def __init__(self, case, rule, headers):
         super().__init__(case.service.nodes[0].http, '')
         self.server.socket.listen(128)
-        self.rule, self.lists, self.singles = rule, [], []
+        self.rule, self.headers, self.lists, self.singles = rule, headers, [], []
 
     def answer(self, request):
         if '~jobs?' in request.path:
@@ -210,6 +210,9 @@ class ListProxy(StandIn):
         elif '~jobs/job-' in request.path:
             self.singles.append(request.path)
         super().answer(request)
+
+    def pass_on(self, request, status, fields, body):
+        super().pass_on(request, status, {**fields, **self.headers}, body)
 
 
 def claim_numbered_jobs(case, count, result_bytes=0):
@@ -225,9 +228,9 @@ def claim_numbered_jobs(case, count, result_bytes=0):
     return finish
 
 
-def wait_parked(case, count, rule=lambda seconds: None, timeout=60):
+def wait_parked(case, count, rule=lambda seconds: None, timeout=60, **headers):
     """Returns the proxy, or None if a waiter has not got its result."""
-    with contextlib.closing(ListProxy(case, rule)) as proxy:
+    with contextlib.closing(ListProxy(case, rule, headers)) as proxy:
         return proxy if passes(case, 'parked', str(count), str(timeout), urls=[proxy.url]) else None
 
 
@@ -250,6 +253,12 @@ def paced_rounds(case):
     case.check('rounds are limited, and become rare for old waiters', 0 < len(times) <= 35 and sum(each > 4 for each in times) <= 5, times)
     proxy = wait_parked(case, 50, lambda seconds: seconds < 2 and 429)
     case.check('and after a 429', proxy and len(proxy.lists) <= 3)
+
+
+def rounds_near_rate_limit(case):
+    finish = claim_numbered_jobs(case, 50)
+    proxy = wait_parked(case, 50, lambda seconds: seconds > 2.5 and finish(), RateLimit='"requests";r=19;t=1')
+    case.check("rounds leave the rest of the account's rate to others", proxy and len(proxy.lists) <= 5, proxy and proxy.lists)
 
 
 def successive_results(case):

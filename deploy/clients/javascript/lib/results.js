@@ -11,7 +11,7 @@ const { ConnectionLimit } = require('./connection_limit.js');
 const { Interrupter } = require('./connections.js');
 const { BurrowError, JobFailedError, ResultOmittedError, ResultTimeoutError, UnknownJobError } = require('./errors.js');
 const { JOB_NOT_FOUND, parseStatus, readResults, requestJobs } = require('./status.js');
-const { backOff, realSleep, realTime, timerDelay } = require('./time.js');
+const { backOff, monotonic, realSleep, realTime, timerDelay } = require('./time.js');
 const { MIN_ATTEMPT_TIME } = require('./transport.js');
 const values = require('./values.js');
 
@@ -26,12 +26,14 @@ const POLL_INTERVAL = 0.1; // at least, because a node that is shutting down end
 const ROUND_INTERVAL = 0.05; // at least
 const SLOW_INTERVAL = 1;
 const MAX_THROTTLED_INTERVAL = 4;
+const RESERVED_REQUESTS = 20; // of the account's allowance, which fast rounds would take from its producers
 const INTERVALS_BY_AGE = [[0.5, ROUND_INTERVAL], [1, 0.1], [3, 0.25]];
 const LAST_LOOK_TIME = 0.15; // before a timeout, in addition to the time from one round to the next
 
 /** One call of result(). */
 class Waiter {
   calledAt = realTime();
+  deadlineStart = monotonic(); // the same moment on the clock that a test can move
   checkAt = this.calledAt; // while it is parked
   pollAt = this.calledAt + SLOW_INTERVAL; // from then on, it can leave the rounds for a free poll
   isFinished = false;
@@ -101,12 +103,19 @@ class Waiter {
   }
 }
 
-/** When the next round may start. It slows down after a failure, and recovers gradually. */
+/** When the next round may start. It slows down near the account's rate limit, and for a while after a failure. */
 class Pace {
   nextAt = -Infinity;
   admitsNew = false; // new waiters can have a round before `nextAt`
   period = ROUND_INTERVAL; // from the start of the last round to that of the next
   #interval = ROUND_INTERVAL;
+  #isNearLimit = false;
+
+  /** @param {import('./connections.js').Response} response */
+  onResponse({ headers }) {
+    const allowance = /^"requests";r=(\d+)/.exec(String(headers.ratelimit));
+    this.#isNearLimit = allowance !== null && Number(allowance[1]) < RESERVED_REQUESTS;
+  }
 
   /**
    * @param {number} startedAt
@@ -119,7 +128,7 @@ class Pace {
     }
     if (this.admitsNew && startedAt < this.nextAt) return; // the older waiters keep their turn
     this.#interval = Math.max(this.#interval * 0.75, ROUND_INTERVAL);
-    this.period = Math.max(this.#interval, realTime() - startedAt);
+    this.period = Math.max(this.#interval, realTime() - startedAt, this.#isNearLimit ? SLOW_INTERVAL : 0);
     this.nextAt = startedAt + this.period;
   }
 
@@ -242,6 +251,7 @@ class Results {
    */
   async #send(request, wait, interrupter) {
     const response = await this.#transport.attempt(request, wait + RESPONSE_TIME, interrupter);
+    this.#pace.onResponse(response);
     this.#failingSince = Infinity;
     return response;
   }
@@ -255,10 +265,10 @@ class Results {
       waiter.finish(error.type === JOB_NOT_FOUND ? new UnknownJobError(error.detail) : error);
       return;
     }
-    const now = realTime();
+    const now = monotonic();
     waiter.lastFailure = error;
     this.#failingSince = Math.min(this.#failingSince, now);
-    if (now >= Math.max(this.#failingSince, waiter.calledAt) + this.#transport.deadline) waiter.finish(error);
+    if (now >= Math.max(this.#failingSince, waiter.deadlineStart) + this.#transport.deadline) waiter.finish(error);
   }
 
   /** @param {Waiter} waiter */

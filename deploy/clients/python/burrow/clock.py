@@ -14,6 +14,13 @@ def real_time() -> float:
     return time.monotonic()
 
 
+def sleep_or_skip(seconds: float) -> float:
+    """Calls `time.sleep`. Returns by how much a test has meanwhile moved `time.monotonic` ahead of the real time."""
+    started_at, reading = real_time(), time.monotonic()
+    time.sleep(seconds)
+    return max(time.monotonic() - reading - (real_time() - started_at), 0)
+
+
 class RunningClock:
     """`time.monotonic` for one thread. A test can move it forward, but it runs on while the test has frozen it."""
 

@@ -12,6 +12,7 @@ import concurrent.futures
 import contextlib
 import functools
 import math
+import re
 import threading
 import time
 from collections.abc import Iterator
@@ -19,7 +20,7 @@ from concurrent.futures import Future, InvalidStateError
 from typing import Any
 
 from . import values
-from .clock import real_time
+from .clock import real_time, sleep_or_skip
 from .connections import Interrupter, Request, Response
 from .errors import BurrowError, JobFailedError, ResultOmittedError, ResultTimeoutError, UnknownJobError
 from .executor import DaemonExecutor
@@ -37,6 +38,7 @@ POLL_INTERVAL = 0.1  # at least, because a node that is shutting down ends its p
 ROUND_INTERVAL = 0.05  # at least
 SLOW_INTERVAL = 1
 MAX_THROTTLED_INTERVAL = 4
+RESERVED_REQUESTS = 20  # of the account's allowance, which fast rounds would take from its producers
 INTERVALS_BY_AGE = ((0.5, ROUND_INTERVAL), (1, 0.1), (3, 0.25), (math.inf, SLOW_INTERVAL))
 LAST_LOOK_TIME = 0.15  # before a timeout, in addition to the time from one round to the next
 
@@ -58,11 +60,12 @@ class Waiter:
         self.interrupter = Interrupter()
         self.status: JobStatus | None = None
         self.last_failure: BurrowError | None = None
+        self.skipped_time = 0.0  # of the current outage, by a test's fake clock
         self._error: Exception | None = None
 
     def on_status(self, status: JobStatus) -> None:
         now = real_time()
-        self.status, self.last_failure = status, None
+        self.status, self.last_failure, self.skipped_time = status, None, 0
         if status.ended or now >= self.ends_at:
             self.finish()
         else:
@@ -105,13 +108,18 @@ class Waiter:
 
 
 class Pace:
-    """When the next round may start. It slows down after a failure, and recovers gradually."""
+    """When the next round may start. It slows down near the account's rate limit, and for a while after a failure."""
 
     def __init__(self) -> None:
         self.next_at = -math.inf
         self.admits_new = False  # new waiters can have a round before `next_at`
         self.period: float = ROUND_INTERVAL  # from the start of the last round to that of the next
         self._interval: float = ROUND_INTERVAL
+        self._is_near_limit = False
+
+    def on_response(self, response: Response) -> None:
+        allowance = re.match(r'"requests";r=(\d+)', response.headers.get('RateLimit', ''))
+        self._is_near_limit = allowance is not None and int(allowance[1]) < RESERVED_REQUESTS
 
     def on_success(self, started_at: float, new_waiters: list[Waiter]) -> None:
         if new_waiters:
@@ -120,7 +128,7 @@ class Pace:
         if self.admits_new and started_at < self.next_at:
             return  # the older waiters keep their turn
         self._interval = max(self._interval * 0.75, ROUND_INTERVAL)
-        self.period = max(self._interval, real_time() - started_at)
+        self.period = max(self._interval, real_time() - started_at, SLOW_INTERVAL if self._is_near_limit else 0)
         self.next_at = started_at + self.period
 
     def on_failure(self, error: BurrowError) -> None:
@@ -217,19 +225,23 @@ class Results:
                     return
                 self._on_failure(waiter, error)
                 if not waiter.is_finished:
-                    time.sleep(max(min(back_off(failures), SLOW_INTERVAL), error.retry_after))
+                    waiter.skipped_time += sleep_or_skip(max(min(back_off(failures), SLOW_INTERVAL), error.retry_after))
                 failures += 1
 
     def _look_up(self, waiter: Waiter, wait: int) -> None:
-        response = request_jobs(functools.partial(self._send, waiter.interrupter, wait),
+        timeout: float = wait + RESPONSE_TIME
+        if waiter.patience and locks_block_greenlets():  # the caller makes the request, and cannot leave it behind
+            timeout = min(timeout, max(waiter.called_at + waiter.patience - real_time(), 0) + LAST_LOOK_TIME)
+        response = request_jobs(functools.partial(self._send, waiter.interrupter, timeout),
                                 f'/{waiter.encoded_id}?wait={wait}')
         status = JobStatus(response.document)
         if not status.ended and 'Burrow-Keep-Finished' not in response.headers:
             raise UnknownJobError(f'{self._transport.queue_name} keeps no results; set its `keep_finished`', status)
         waiter.on_status(status)
 
-    def _send(self, interrupter: Interrupter, wait: int, request: Request) -> Response:
-        response = self._transport.attempt(request, wait + RESPONSE_TIME, interrupter)
+    def _send(self, interrupter: Interrupter, timeout: float, request: Request) -> Response:
+        response = self._transport.attempt(request, timeout, interrupter)
+        self._pace.on_response(response)
         self._failing_since = math.inf
         return response
 
@@ -240,7 +252,7 @@ class Results:
         now = real_time()
         waiter.last_failure = error
         self._failing_since = min(self._failing_since, now)
-        if now >= max(self._failing_since, waiter.called_at) + self._transport.deadline:
+        if now + waiter.skipped_time >= max(self._failing_since, waiter.called_at) + self._transport.deadline:
             waiter.finish(error)
         elif waiter.patience and now >= waiter.called_at + waiter.patience:
             waiter.finish()
@@ -284,7 +296,8 @@ class Results:
     def _run_round(self, waiters: list[Waiter]) -> None:
         started_at = real_time()
         new_waiters = [waiter for waiter in waiters if not waiter.status]
-        statuses = read_results(functools.partial(self._send, Interrupter(), 0), [each.encoded_id for each in waiters])
+        statuses = read_results(functools.partial(self._send, Interrupter(), RESPONSE_TIME),
+                                [each.encoded_id for each in waiters])
         checked = 0
         try:
             for waiter, status in zip(waiters, statuses):
