@@ -126,6 +126,12 @@ def user_directory(checks):
         checks.check('the command works through a link', shell('ln -s .local/bin/burrow link; ./link version').startswith('burrow '))
 
 
+def target_directory(checks):
+    with project({'job.py': PYTHON_JOB}) as (_, shell):
+        shell(f'python3 -m pip {INSTALL} --target vendor')
+        checks.equal('a job runs after pip install --target', shell('PYTHONPATH=vendor python3 job.py'), '42\n')
+
+
 def celery(checks):
     with project({'conftest.py': "pytest_plugins = ['burrow.pytest_plugin']", 'test_task.py': CELERY_TEST}) as (_, shell):
         printed = shell(f'{VENV}; venv/bin/python -m pytest test_task.py')
@@ -138,6 +144,8 @@ def npm_project(checks):
         shell('npm install --offline --ignore-scripts --no-audit "$PACKAGES"/*.tgz')
         checks.equal('a job runs in a new npm project', shell('node job.mjs'), '42\n')
         checks.check('npx finds the command', shell('npx --offline burrow version').startswith('burrow '))
+        checks.check('it tries no other program if it cannot find its own',
+                     '//bin/burrow' not in shell('! PATH=/none node_modules/.bin/burrow version 2>&1'))
         checks.equal('the types are found', shell('cp job.mjs job.mts; tsc --strict --noEmit --target es2022 --module node16 job.mts'), '')
 
 
@@ -150,4 +158,4 @@ def bad_archives(checks):
 
 
 if __name__ == '__main__':
-    sys.exit(run_cases([contents, virtual_environment, user_directory, celery, npm_project, bad_archives]))
+    sys.exit(run_cases([contents, virtual_environment, user_directory, target_directory, celery, npm_project, bad_archives]))

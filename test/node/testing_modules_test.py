@@ -23,6 +23,8 @@ from burrow.testing import DevNode
 if 'ON_MACOS' in os.environ:
     platform.system = lambda: 'Darwin'
 node = DevNode(**json.loads(sys.argv[1]))
+if 'FORKS' in os.environ and os.fork() == 0:
+    os._exit(len(sys.stdin.read()))
 print(json.dumps({'url': node.url, 'urls': node.urls, 'env': node.env}), flush=True)
 for method in sys.stdin:
     getattr(node, method.strip())()
@@ -96,7 +98,7 @@ def start_reset_stop(checks):
 
 def crash(checks):
     for language in COMMANDS:
-        with application(language, {}) as app:
+        with application(language, {}, FORKS='1') as app:
             checks.check(f'{language}: a node runs', app.remains())
             app.process.kill()
             checks.check('nothing remains after kill -9', eventually(lambda: not app.remains(), 30), app.remains())

@@ -31,6 +31,18 @@ CONTAINER_ADVICE = (
 # removes the directory $0 and stops the node's process group.
 GUARD_SCRIPT = 'exec 3<&0; (read -r _ <&3; rm -rf "$0"; kill 0) & exec "$@" 3<&- </dev/null'
 
+_lifelines: set[int] = set()  # our ends of those pipes
+
+
+def _close_inherited_lifelines() -> None:
+    """A forked worker that outlives the tests must not keep their node running."""
+    while _lifelines:
+        os.close(_lifelines.pop())
+
+
+if hasattr(os, 'register_at_fork'):
+    os.register_at_fork(after_in_child=_close_inherited_lifelines)
+
 
 class DevNodeError(Exception):
     """The node could not be started, reached or reset."""
@@ -100,6 +112,7 @@ class _Process:
         variables = {name: value for name, value in os.environ.items() if not name.startswith('BURROW_')}
         # Unlike a file object, a descriptor stays open if the caller keeps only the node's URL.
         guard_input, self._lifeline = os.pipe()
+        _lifelines.add(self._lifeline)
         with self._log_file.open('wb') as log, open(guard_input, 'rb') as stdin:
             self._child = subprocess.Popen(['/bin/sh', '-c', GUARD_SCRIPT, str(self._directory), *command],
                                            stdin=stdin, stdout=log, stderr=log, env=variables, start_new_session=True)
@@ -122,15 +135,19 @@ class _Process:
             self._child.kill()
             self._child.wait()
         shutil.rmtree(self._directory, ignore_errors=True)
-        os.close(self._lifeline)
+        if self._lifeline in _lifelines:
+            _lifelines.remove(self._lifeline)
+            os.close(self._lifeline)
 
 
 def _packaged_program() -> str | None:
     """It is not on the PATH after `pip install --user`, or in a virtual environment that was not activated."""
     with contextlib.suppress(importlib.metadata.PackageNotFoundError):
-        for file in importlib.metadata.files('burrow-queue-server') or ():
-            if file.match('bin/burrow'):
-                return shutil.which(str(file.locate()))
+        package = importlib.metadata.distribution('burrow-queue-server')
+        # `pip install --target` moves the file after it has recorded its path.
+        for file in (Path('bin/burrow'), *(package.files or ())):
+            if file.match('bin/burrow') and (program := shutil.which(str(package.locate_file(file)))):
+                return program
     return None
 
 
