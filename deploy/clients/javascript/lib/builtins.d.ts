@@ -32,7 +32,7 @@ export const crypto: {
   createHash(algorithm: string): { update(text: string): { digest(encoding: string): string } };
   randomUUID(): string;
 };
-export const fs: { readFileSync(path: string, encoding: string): string };
+export const fs: { existsSync(path: string): boolean; readFileSync(path: string, encoding: string): string };
 export const http: {
   Agent: new (options: { keepAlive: boolean; timeout: number }) => Agent;
   request(options: object): ClientRequest;

@@ -153,7 +153,8 @@ class Transport {
 
 /** @param {Response} response */
 function throwUnlessSuccessful({ status, headers, document }) {
-  const isFromNode = (document && !Array.isArray(document)) || 'burrow-durability' in headers; // not a proxy's login page
+  // A proxy's login page has neither.
+  const isFromNode = (document && !Array.isArray(document)) || 'burrow-durability' in headers;
   if (status < 300 && isFromNode) return;
   throw new BurrowError(status, document ?? {}, Math.min(Number(headers['retry-after']) || 0, MAX_RETRY_AFTER));
 }
