@@ -59,7 +59,8 @@ def on_three_nodes():
             (*sharing_cases.FULL, fault_cases.fault_scripts), at_once=3)
         run(service, result_cases.SHARED, (*result_cases.COMMAND, result_cases.result_in_shell),
             (result_cases.job_lookups, result_cases.thousands_of_waiters, result_cases.listed_results, result_cases.unlisted_results,
-             result_cases.paced_rounds, result_cases.rounds_near_rate_limit, result_cases.successive_results), at_once=3)
+             result_cases.paced_rounds, result_cases.rounds_near_rate_limit, result_cases.first_look,
+             result_cases.successive_results), at_once=3)
         run(service, [shared_cases.leader_killed], clients=[application_cases.web_application, result_cases.result_programs])
 
 

@@ -53,6 +53,12 @@ def wait_for_silent_node():
         TestCase().assertRaises(TimeoutError, queue.result, 'a', 1)
 
 
+def wait_for_stopped_node():
+    """And likewise the pause after a failure."""
+    with socket.socket() as closed, mock.patch.multiple('burrow.results', SLOW_INTERVAL=3600, back_off=lambda _: 3600):
+        TestCase().assertRaises(TimeoutError, connect(url=unserved_url(closed)).result, 'a', 1)
+
+
 def skip_outage():
     pauses = []
     with socket.socket() as closed, mock.patch('time.monotonic', lambda: sum(pauses)), mock.patch('time.sleep', pauses.append):
@@ -74,6 +80,7 @@ def with_gevent(is_late, **options):
     assert [call.get() for call in calls] == NUMBERS
     run_workers()
     wait_for_silent_node()
+    wait_for_stopped_node()
 
 
 async def with_asyncio():

@@ -206,7 +206,7 @@ class ListProxy(StandIn):
         if '~jobs?' in request.path:
             self.lists.append(time.monotonic())
             if refusal := self.rule(self.lists[-1] - self.lists[0]):
-                return self.send(request, refusal, {}, b'')
+                return self.send(request, refusal, self.headers, b'')
         elif '~jobs/job-' in request.path:
             self.singles.append(request.path)
         super().answer(request)
@@ -259,6 +259,12 @@ def rounds_near_rate_limit(case):
     finish = claim_numbered_jobs(case, 50)
     proxy = wait_parked(case, 50, lambda seconds: seconds > 2.5 and finish(), RateLimit='"requests";r=19;t=1')
     case.check("rounds leave the rest of the account's rate to others", proxy and len(proxy.lists) <= 5, proxy and proxy.lists)
+
+
+def first_look(case):
+    claim_numbered_jobs(case, 1)()
+    with contextlib.closing(ListProxy(case, lambda seconds: seconds == 0 and 429, {'Retry-After': '60'})) as proxy:
+        case.check('a call gets its result although its timeout is before the next round', passes(case, 'first_look', urls=[proxy.url]))
 
 
 def successive_results(case):

@@ -48,6 +48,16 @@ const scenarios = {
     await polls;
   },
 
+  async first_look() {
+    const [queue, stop] = [connect(), new AbortController()];
+    setMaxListeners(64, stop.signal);
+    const polls = Promise.allSettled(Array.from({ length: 64 }, () => queue.result('stuck', { signal: stop.signal })));
+    await fails(burrow.ResultTimeoutError, /./, queue.result('stuck', { timeout: 2 }));
+    assert.equal(await queue.result('job-0', { timeout: 6 }), '0');
+    stop.abort();
+    await polls;
+  },
+
   async successive() {
     process.uptime = () => 0;
     const [queue, stop] = [connect(), new AbortController()];

@@ -76,6 +76,14 @@ async def parked(count, timeout):
     assert [int(text) for text in map(str.strip, results)] == list(range(int(count))) and all([poll.cancel() for poll in polls])
 
 
+async def first_look():
+    queue = connect(burrow.AsyncQueue)
+    polls = [asyncio.create_task(queue.result('stuck')) for _ in range(64)]
+    refused, = await asyncio.gather(queue.result('stuck', 2), return_exceptions=True)
+    assert isinstance(refused, burrow.ResultTimeoutError)
+    assert await queue.result('job-0', 6) == '0' and all([poll.cancel() for poll in polls])
+
+
 async def successive(count):
     time.clock_gettime = lambda _: 0
     queue = connect(burrow.AsyncQueue)

@@ -25,6 +25,7 @@ const RESPONSE_TIME = 5; // after which the next node is tried
 const POLL_INTERVAL = 0.1; // at least, because a node that is shutting down ends its polls at once
 const ROUND_INTERVAL = 0.05; // at least
 const SLOW_INTERVAL = 1;
+const WATCH_INTERVAL = 0.2; // between slow rounds, to notice a waiter that needs its first look
 const MAX_THROTTLED_INTERVAL = 4;
 const RESERVED_REQUESTS = 20; // of the account's allowance, which fast rounds would take from its producers
 const INTERVALS_BY_AGE = [[0.5, ROUND_INTERVAL], [1, 0.1], [3, 0.25]];
@@ -57,6 +58,7 @@ class Waiter {
     this.#name = `job ${JSON.stringify(values.text(id, 'id'))}`;
     this.#timeout = Math.max(values.seconds(timeout, 'timeout'), 0);
     this.endsAt = this.calledAt + this.#timeout;
+    this.firstLookBy = this.calledAt + Math.max(this.#timeout, MIN_ATTEMPT_TIME) / 2; // however slow the rounds are
     /** @type {Promise<unknown>} With the error, if there is one. */
     this.finished = new Promise((resolve) => { this.#resolve = resolve; });
   }
@@ -72,6 +74,11 @@ class Waiter {
       const interval = INTERVALS_BY_AGE.find(([age]) => now < this.calledAt + age)?.[1] ?? SLOW_INTERVAL;
       this.checkAt = (Math.floor(now / interval) + 1) * interval; // the same for all waiters with this interval
     }
+  }
+
+  /** @param {number} now */
+  needsFirstLook(now) {
+    return now >= this.firstLookBy && !this.status && !this.lastFailure;
   }
 
   /** @param {unknown} [error] */
@@ -288,7 +295,7 @@ class Results {
       if (due.length) {
         await this.#runRound(due);
       } else {
-        const pause = now < this.#pace.nextAt ? Math.min(this.#pace.nextAt - now, SLOW_INTERVAL) : ROUND_INTERVAL;
+        const pause = now < this.#pace.nextAt ? Math.min(this.#pace.nextAt - now, WATCH_INTERVAL) : ROUND_INTERVAL;
         await realSleep(pause, (wake) => { this.#wakeWatcher = wake; });
       }
     }
@@ -300,11 +307,12 @@ class Results {
    * @param {number} now
    */
   #dueWaiters(now) {
-    if (now < this.#pace.nextAt) {
-      return this.#pace.admitsNew ? [...this.#parked].filter(({ status, checkAt }) => !status && checkAt <= now) : [];
+    const parked = [...this.#parked];
+    if (now < this.#pace.nextAt && !parked.some((waiter) => waiter.needsFirstLook(now))) {
+      return this.#pace.admitsNew ? parked.filter(({ status, checkAt }) => !status && checkAt <= now) : [];
     }
     const horizon = now + this.#pace.period + LAST_LOOK_TIME;
-    const due = [...this.#parked].filter(({ checkAt, endsAt }) => checkAt <= now || endsAt <= horizon);
+    const due = parked.filter(({ checkAt, endsAt }) => checkAt <= now || endsAt <= horizon);
     return due.sort((one, other) => one.checkAt - other.checkAt);
   }
 

@@ -37,6 +37,7 @@ RESPONSE_TIME = 5  # after which the next node is tried
 POLL_INTERVAL = 0.1  # at least, because a node that is shutting down ends its polls at once
 ROUND_INTERVAL = 0.05  # at least
 SLOW_INTERVAL = 1
+WATCH_INTERVAL = 0.2  # between slow rounds, to notice a waiter that needs its first look
 MAX_THROTTLED_INTERVAL = 4
 RESERVED_REQUESTS = 20  # of the account's allowance, which fast rounds would take from its producers
 INTERVALS_BY_AGE = ((0.5, ROUND_INTERVAL), (1, 0.1), (3, 0.25), (math.inf, SLOW_INTERVAL))
@@ -54,6 +55,7 @@ class Waiter:
         self.called_at = real_time()
         self.ends_at = self.called_at + self._timeout
         self.check_at = self.called_at  # while it is parked
+        self.first_look_by = self.called_at + (self.patience or math.inf) / 2  # however slow the rounds are
         self.poll_at = self.called_at + SLOW_INTERVAL  # from then on, it can leave the rounds for a free poll
         self.finished: Future[None] = Future()
         self.is_finished = False  # much cheaper to read than the future
@@ -71,6 +73,15 @@ class Waiter:
         else:
             interval = next(interval for age, interval in INTERVALS_BY_AGE if now < self.called_at + age)
             self.check_at = (now // interval + 1) * interval  # the same for all waiters with this interval
+
+    def needs_first_look(self, now: float) -> bool:
+        return now >= self.first_look_by and not self.status and not self.last_failure
+
+    def limit_blocking(self, seconds: float) -> float:
+        """A greenlet makes its own requests and pauses, and cannot leave them behind when its patience is over."""
+        if not self.patience or not locks_block_greenlets():
+            return seconds
+        return min(seconds, max(self.called_at + self.patience - real_time(), 0) + LAST_LOOK_TIME)
 
     def finish(self, error: Exception | None = None) -> None:
         self.is_finished = True
@@ -177,7 +188,7 @@ class Results:
             return
         self._follow(waiter, may_poll=True)
         while not waiter.is_finished:  # the node has too many waiters
-            time.sleep(SLOW_INTERVAL)
+            time.sleep(waiter.limit_blocking(SLOW_INTERVAL))
             self._follow(waiter, may_poll=False)
 
     def _start_poll(self, waiter: Waiter) -> bool:
@@ -225,13 +236,12 @@ class Results:
                     return
                 self._on_failure(waiter, error)
                 if not waiter.is_finished:
-                    waiter.skipped_time += sleep_or_skip(max(min(back_off(failures), SLOW_INTERVAL), error.retry_after))
+                    pause = max(min(back_off(failures), SLOW_INTERVAL), error.retry_after)
+                    waiter.skipped_time += sleep_or_skip(waiter.limit_blocking(pause))
                 failures += 1
 
     def _look_up(self, waiter: Waiter, wait: int) -> None:
-        timeout: float = wait + RESPONSE_TIME
-        if waiter.patience and locks_block_greenlets():  # the caller makes the request, and cannot leave it behind
-            timeout = min(timeout, max(waiter.called_at + waiter.patience - real_time(), 0) + LAST_LOOK_TIME)
+        timeout = waiter.limit_blocking(wait + RESPONSE_TIME)
         response = request_jobs(functools.partial(self._send, waiter.interrupter, timeout),
                                 f'/{waiter.encoded_id}?wait={wait}')
         status = JobStatus(response.document)
@@ -282,11 +292,11 @@ class Results:
                 self._run_round(due)
             else:
                 pause = self._pace.next_at - now
-                self._wake_watcher.wait(min(pause, SLOW_INTERVAL) if pause > 0 else ROUND_INTERVAL)
+                self._wake_watcher.wait(min(pause, WATCH_INTERVAL) if pause > 0 else ROUND_INTERVAL)
 
     def _due_waiters(self, now: float) -> list[Waiter]:
         """Those that a failed round has not reached come first."""
-        if now < self._pace.next_at:
+        if now < self._pace.next_at and not any(waiter.needs_first_look(now) for waiter in self._parked):
             admitted = self._parked if self._pace.admits_new else ()
             return [waiter for waiter in admitted if not waiter.status and waiter.check_at <= now]
         horizon = now + self._pace.period + LAST_LOOK_TIME
