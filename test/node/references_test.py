@@ -289,7 +289,8 @@ def low_rate(node: Node) -> None:
     for n, line in enumerate(('settings {} keep_finished=1m', 'settings {} --defaults', 'purge {} --id a --yes')):
         owner = new_owner(node, f'slowest{n}', '--requests', '1')
         run(node, 'queue', 'create', queue := f'slowest{n}/jobs', 'keep_finished=1h')
-        equal(f'reads for a warning do not displace queue {line}', cli(node, 'queue', *line.format(queue).split(), **owner).returncode, 0)
+        done = cli(node, 'queue', *line.format(queue).split(), **owner)
+        check(f'reads for a warning displace neither queue {line} nor its output', done.returncode == 0 and done.stdout, done)
 
 
 def sends_without_refusals(node: Node) -> None:

@@ -47,6 +47,7 @@ std::optional<std::chrono::milliseconds> retry_pause(retry_policy policy, const 
   const int status = attempt.failure.http_status;
   switch (policy) {
   case retry_policy::none: break;
+  case retry_policy::low_rate: return pause_if(status == 429 && attempt.number == 1, std::chrono::seconds(1));
   case retry_policy::other_node: return pause_for_other_node(attempt, false);
   case retry_policy::refusals:
   case retry_policy::startup:

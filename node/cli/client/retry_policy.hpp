@@ -12,6 +12,7 @@ namespace burrow {
 /// Each retry goes to the first endpoint that is ready, so only `none` keeps a command on one node.
 enum class retry_policy : std::uint8_t {
   none,
+  low_rate,   ///< a 429, once and a second later, when even the lowest rate has room again
   other_node, ///< once, if there are other endpoints and the request changed nothing; for a command that polls
 
   // These add to `other_node`, and retry a request for a minute.

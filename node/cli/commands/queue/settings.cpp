@@ -11,8 +11,6 @@
 
 #include <fmt/format.h>
 
-#include <thread>
-
 namespace burrow {
 namespace {
 
@@ -94,17 +92,6 @@ std::string erasure_by_patch(optional_reads& reads, const named_queue& target, c
   return erased_endings_warning(reads, target, before, after);
 }
 
-/// The reads before the change can use up a low request rate, which has recovered a second later.
-http_reply change_settings(cli_client& client, const std::string& path, const cli_json& patch) {
-  const auto send = [&](const std::vector<int>& expected) {
-    if (patch.empty()) return client.send("DELETE", path + "/~settings", {.expected = expected});
-    return client.send("PATCH", path + "/~settings", {.json = patch, .headers = patch_fields, .expected = expected});
-  };
-  if (auto reply = send({429}); reply.status != 429) return reply;
-  std::this_thread::sleep_for(std::chrono::seconds(1));
-  return send({});
-}
-
 int settings_of(const cli_context& context) {
   const auto path = context.target.path();
   auto patch = settings_in_arguments(context);
@@ -120,8 +107,11 @@ int settings_of(const cli_context& context) {
   }
   if (!patch.empty()) warn_of_mistaken_name(context, client);
   print_resolution(context, resolve_dead_letter_queue(client, context.target.account, patch));
+  client.retry(retry_policy::low_rate); // the reads for warnings must displace neither the change nor its output
   const auto erasure = erasure_by_patch(reads, context.target, patch);
-  const auto reply = change_settings(client, path, patch);
+  const auto reply = patch.empty()
+                         ? client.send("DELETE", path + "/~settings")
+                         : client.send("PATCH", path + "/~settings", {.json = patch, .headers = patch_fields});
   if (!erasure.empty()) fmt::print(stderr, "warning: {}\n", erasure);
   if (context.quiet) return exit_done;
   if (!patch.empty() && !reply.field("burrow-ttl-extended").empty())
