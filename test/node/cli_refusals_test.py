@@ -6,7 +6,7 @@ import sys
 
 from support.burrow_node import Client, Node, operator_token
 from support.cases import run_cases
-from support.cli_jobs import expect_output, prepare, run
+from support.cli_jobs import Claim, expect_output, prepare, run
 from support.cli_run import burrow, cli
 
 MISTAKES = [
@@ -95,6 +95,12 @@ def passwords(checks):
             expect_output(checks, node, 'queue ' + line, 0, 'anna:sesame@')
         for line in 'peek shop/jobs --body', 'peek shop/jobs --output json', 'export shop/jobs':
             expect_output(checks, node, 'queue ' + line, 0, link)  # a body is the user's data
+        prepare(node, 'queue settings shop/links keep_finished=1h', 'queue put shop/links x')
+        claim = Claim(Client(node.http, token=operator_token(node.data)), 'shop/links')
+        claim.report(link)
+        expect_output(checks, node, 'queue messages shop/links', 0, 'anna:sesame@')
+        claim.finish(json.dumps(link))
+        expect_output(checks, node, 'queue finished shop/links', 0, 'anna:sesame@')
 
 
 def key_instead_of_path(checks):

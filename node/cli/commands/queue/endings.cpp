@@ -4,6 +4,7 @@
 #include "actors/text/json_document.hpp"
 #include "actors/text/json_members.hpp"
 #include "node/admin/messages/job_view.hpp"
+#include "node/base/control_characters.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/client/erased_endings.hpp"
 #include "node/cli/output/job_output.hpp"
@@ -80,15 +81,13 @@ ending_list read_endings(const cli_context& context) {
 }
 
 std::vector<std::string> ending_row(const cli_json& job) {
-  const auto cell = [](const std::string& text, std::size_t columns) {
-    return text.empty() ? "-" : one_line(text, columns);
-  };
+  const auto cell = [](const std::string& text) { return text.empty() ? "-" : text; };
   return {text_of(job, "id"),
           text_of(job, "state"),
           text_of(job, "ended").substr(0, 19),
           number_of(job, "attempts"),
-          cell(job_error_text(job), 40),
-          cell(job.value("result_json", omitted_result_text(job)), 60)};
+          cell(one_line(job_error_text(job), 40)),
+          cell(printable_prefix(job.value("result_json", omitted_result_text(job)), 60))};
 }
 
 int list_finished_jobs(const cli_context& context) {

@@ -44,7 +44,7 @@ void print_message_table(const cli_context& context, const cli_json& list) {
                     human_time(static_cast<double>(std::max<std::time_t>(0, now - time_in(m, "created")))),
                     human_count(count_in(m, "claims")), one_line(text_of(m, "type"), 26),
                     human_size(count_in(m, "size")), printable_prefix(text_of(m, "preview"), 30)});
-    if (has_progress) rows.back().push_back(one_line(text_of(m, "progress_json"), 40));
+    if (has_progress) rows.back().push_back(printable_prefix(text_of(m, "progress_json"), 40));
   }
   if (!rows.empty()) fmt::print("{}", table_text(heads, rows, context.heads));
 }
