@@ -23,11 +23,18 @@ bool continue_task_request(std::shared_ptr<operation>& what, std::shared_ptr<par
   return true;
 }
 
-/// A claim is submitted together with the acknowledgement that precedes it. In a partitioned queue it may have looked
-/// for messages before that unblocked their group or made room under max_claimed.
+bool left_visible_messages(const preceding_operation& preceding) {
+  const auto* const reply = preceding.outcome ? std::get_if<queue::targets_reply>(&preceding.outcome->what) : nullptr;
+  return reply != nullptr && reply->visible_left;
+}
+
+/// A claim is submitted together with the acknowledgement that precedes it. In a partitioned queue, or while the leader
+/// changes, it may have looked for messages before that made one visible, unblocked their group or made room under
+/// max_claimed.
 bool repeat_early_claim(plan& current, const operation_result& outcome) {
   const auto* const taken = std::get_if<queue::take_reply>(&outcome.what);
-  if (taken == nullptr || !outcome.cursor || !current.preceding) return false;
+  if (taken == nullptr || !current.preceding) return false;
+  if (!outcome.cursor && !left_visible_messages(*current.preceding)) return false;
   if (taken->problem != errc::ok || taken->replayed || !taken->items.empty() || current.operation->wait.count() > 0)
     return false;
   if (std::exchange(current.preceding->has_repeated_main, true)) return false;

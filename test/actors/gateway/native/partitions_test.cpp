@@ -134,7 +134,10 @@ TEST_CASE("partitions: a claim that may have overtaken its acknowledgement is re
   operation_result nothing;
   nothing.what = queue::take_reply{};
   CHECK_FALSE(prepare_resubmission(both, nothing, true));
-  nothing.cursor.emplace();
+  SUBCASE("with several partitions") { nothing.cursor.emplace(); }
+  SUBCASE("with one, if messages were left") {
+    std::get<queue::targets_reply>(both.preceding->outcome->what).visible_left = true;
+  }
   CHECK(prepare_resubmission(both, nothing, true));
   CHECK(std::holds_alternative<queue::take>(both.operation->what));
   CHECK_FALSE(prepare_resubmission(both, nothing, true));
