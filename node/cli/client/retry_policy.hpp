@@ -9,7 +9,7 @@
 
 namespace burrow {
 
-/// Each retry goes to the first endpoint that is ready, so only `none` keeps a command on one node.
+/// A retry goes to the first endpoint that is ready, except after a 429. Only `none` and `low_rate` stay on one node.
 enum class retry_policy : std::uint8_t {
   none,
   low_rate,   ///< a 429, once and a second later, when even the lowest rate has room again
