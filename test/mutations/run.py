@@ -22,7 +22,7 @@ SIMULATOR = 'burrow_sim'
 TEST_SECONDS = 120
 # A mutation can keep one seed busy for ever, so a search tries a few seeds at a time, and gives up on those that hang.
 SEARCH_SEEDS, SEARCH_STEP, STEP_SECONDS, SEARCH_SECONDS = 4000, 20, 30, 600
-SEED_RANGE = 10 ** 9  # each range of seeds enables other features (cluster/sim/README.md)
+SEED_RANGE = 500_000  # features are enabled from multiples of this on (cluster/sim/README.md)
 LIST_LOCK = threading.Lock()
 
 
