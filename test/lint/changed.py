@@ -136,15 +136,25 @@ def python(changed, _):
     yield from reported(output, changed)
 
 
+def package_of(path):
+    """The outermost Python package that contains the file, or else the file."""
+    folder = os.path.dirname(path)
+    return package_of(folder) if folder and os.path.isfile(os.path.join(ROOT, folder, '__init__.py')) else path
+
+
 def types(changed, options):
     """mypy on the Python files outside test/ that were added after the rule on type annotations."""
     if options.since == SINCE:
         changed = changed_lines(first_commit(TYPES_SINCE))
+    # A run takes seconds even with its cache, so the modules of a package share one. Scripts can have equal module names.
+    runs = collections.defaultdict(list)
     for path, lines in changed.items():
         if lines == ALL and is_python(path) and not path.startswith('test/'):
-            done = run('mypy', '--strict', '--ignore-missing-imports', '--no-error-summary', '--cache-dir=build/mypy', path)
-            if done.returncode != 0:
-                yield from (done.stdout + done.stderr).splitlines()
+            runs[package_of(path)].append(path)
+    for paths in runs.values():
+        done = run('mypy', '--strict', '--ignore-missing-imports', '--no-error-summary', '--cache-dir=build/mypy', *paths)
+        if done.returncode != 0:
+            yield from (done.stdout + done.stderr).splitlines()
 
 
 def has_code(path, ranges):

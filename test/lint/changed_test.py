@@ -64,6 +64,8 @@ def linters(scratch):
     project.expect('tests need no type annotations', 'types', 0)
     project.write({'deploy/tool': '#!/usr/bin/env python3\nimport os\n\n\ndef f(x):\n    return x\n'})
     project.expect('other new Python does', 'types', 1, 'deploy/tool:5:')
+    project.write({'deploy/kit/__init__.py': 'A = 1\n', 'deploy/kit/a.py': 'B: int = "b"\n', 'deploy/kit/b.py': 'C: str = 1\n'})
+    project.expect('so does each module of a package', 'types', 1, 'deploy/kit/a.py:1:', 'deploy/kit/b.py:1:')
     project.expect('flake8 checks scripts without a suffix', 'python', 1, 'deploy/tool:2:')
 
 

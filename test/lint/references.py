@@ -112,7 +112,7 @@ def lacks(page, kind, number):
 
 
 def page_findings(t, path, text):
-    for m in PAGE.finditer(text):
+    for m in PAGE.finditer(text) if '.md' in text else ():
         if m[1].startswith(('/', '../')) and not path.endswith('.md') or PLACEHOLDER.search(m[1]):
             continue
         page = t.page(m[1], path)
@@ -126,7 +126,7 @@ def page_findings(t, path, text):
         bold = re.findall(r'^#+ .*|\*\*.*?\*\*', t.texts[page], re.M | re.S)
         if title and not any(title in re.sub(r'\s+', ' ', b) for b in bold):
             yield m.start(4), f'{page} has no "{title}"'
-    for m in SECTION.finditer(text):
+    for m in SECTION.finditer(text) if 'section' in text else ():
         if OTHERS.search(m[1].rstrip(',')) or path == 'LICENSE':
             continue
         for number in numbers_in(m[2]):

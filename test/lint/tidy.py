@@ -4,6 +4,7 @@
 usage: tidy.py [--root DIR]     prints `file:line: what is wrong`; exit 1 if anything is
 Exceptions to the sizes stand in size_allow.txt, each with its reason.
 """
+import functools
 import os
 import re
 import sys
@@ -49,6 +50,7 @@ DEFINITION = re.compile(r'(?:enum\s+class|class|struct|union|enum)\s+([\w:]*\w)(
 WRITTEN = re.compile(r'//[^\n]*|/\*.*?\*/|R"\(.*?\)"|"(?:\\.|[^"\\\n])*"|(?<![0-9a-fA-F])\'(?:\\.|[^\'\\\n])+\'', re.S)
 
 
+@functools.lru_cache(maxsize=1)
 def blank(text):
     """The text with comments and literals turned into spaces, line by line in place."""
     return WRITTEN.sub(lambda m: re.sub(r'[^\n]', ' ', m[0]), text)
@@ -81,7 +83,8 @@ def blocks(text):
     """
     stack, start, line = [], 0, 1
     code = without_directives(blank(text))
-    for at, c in enumerate(code):
+    for mark in re.finditer(r'[\n{};]', code):
+        at, c = mark.start(), mark[0]
         if c == '\n':
             line += 1
         elif c == '{':
@@ -194,6 +197,8 @@ def unordered_loops(path, code, root):
 
 
 def line_findings(path, text, code):
+    banned = [(what, why) for where, not_where, what, why in BANNED
+              if path.endswith(('.cpp', '.hpp')) and where.match(path) and not not_where.match(path)]
     for number, (line, bare) in enumerate(zip(text.split('\n'), code.split('\n')), 1):
         if len(line) > LINE_COLUMNS_MAX and path.endswith(('.cpp', '.hpp', '.c')) and 'http' not in line:
             yield number, f'{len(line)} columns, at most {LINE_COLUMNS_MAX}'
@@ -201,10 +206,9 @@ def line_findings(path, text, code):
             yield number, 'tab or trailing space'
         if TODO.search(line) and not path.startswith('test/lint/'):
             yield number, 'a note to self needs its issue: TODO(#123)'
-        if path.endswith(('.cpp', '.hpp')):
-            for where, not_where, what, why in BANNED:
-                if where.match(path) and not not_where.match(path) and what.search(bare):
-                    yield number, f'`{what.search(bare)[0].strip()}`: {why}'
+        for what, why in banned:
+            if what.search(bare):
+                yield number, f'`{what.search(bare)[0].strip()}`: {why}'
 
 
 def findings(path, root, allowed):
