@@ -219,11 +219,16 @@ def no_wider_selection(checks, node):
         checks.equal(f'purge {flag}', (shop.output(f'purge {queue} {flag[:-1]}b --yes')['removed'], shop.found(queue)), (1, ['ab']))
     checks.equal('repeated kinds must all hold', shop.found('jobs0 --kind ab --kind b'), [])
     checks.check('and the CLI warns of that', 'a job has only one' in shop.queue('messages jobs0 --kind ab --kind b').stderr)
-    wider = ('kind=', 'kind', 'kind=ab&kind=', 'meta=a', 'where=a%3D', 'where=', 'group=', 'from=', 'reason=', 'state=', 'error_group=', 'knd=ab',
-             'customer=a', 'text=a&knd=b', 'text=a&kind=', 'kind=ab&group=', 'kind=ab&text=', 'kind=ab&customer=a')
+    wider = ('kind=', 'kind', 'kind=ab&kind=', 'meta=a', 'where=a%3D', 'where=', 'knd=ab', 'text=a&knd=b', 'text=a&kind=', 'kind=ab&group=',
+             'kind=ab&text=', 'kind=ab&customer=a', 'customer=a&kind=ab')
     checks.equal('the API refuses empty and unknown criteria', [query for query in wider if shop.view('selection', 'jobs0', query).status != 400], [])
-    earlier = ('', 'text=&after=', 'id=', '_=1', 'order=oldest', 'group=ab&from=&text=&ts=1&client=mine')
-    checks.equal('but serves the requests of 0.7.0', [shop.view('selection', 'jobs0', query).json().get('ids') for query in earlier], [['ab']] * len(earlier))
+    earlier = {'': '', '_=1': '', 'order=oldest&limit=5000': '', 'text=&after=': 'text must', 'id=': 'id must', 'group=': 'group must', 'customer=a': 'customer',
+               'state=&from=&reason=&error_group=': 'must not be empty', 'group=ab&ts=1': 'parameter ts', 'grop=ab': 'did you mean group?'}
+    for query, warning in earlier.items():
+        page = shop.view('selection', 'jobs0', query).json()
+        checks.check(f'but serves ?{query} as 0.7.0 did, and warns of what it ignores',
+                     page.get('ids') == ['ab'] and warning in page.get('warning', '') and ('warning' in page) == bool(warning), page)
+    checks.equal('a list ignores an empty group', shop.view('messages', 'jobs0', 'group=').status, 200)
     criteria = {'kind': ['a b'], 'meta': ['x=1', 'y=2'], 'group': ['g']}
     checks.equal('and echoes the others', shop.view('selection', 'jobs0', urllib.parse.urlencode(criteria, True)).json()['criteria'], criteria)
 

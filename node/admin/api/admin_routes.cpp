@@ -8,6 +8,7 @@ using enum problem_type;
 using identity::right;
 
 constexpr std::string_view any_string = R"({"type": "string"})";
+constexpr std::string_view any_strings = R"({"type": "array", "items": {"type": "string"}})";
 constexpr std::string_view any_time = R"({"type": "string", "format": "date-time"})";
 constexpr std::string_view any_count = R"({"type": "integer", "minimum": 0})";
 constexpr std::string_view up_to_1000 = R"({"type": "integer", "minimum": 1, "maximum": 1000})";
@@ -23,9 +24,9 @@ constexpr admin_parameter by_state{
     "visible jobs are waiting, and the other delayed ones deferred"};
 constexpr admin_parameter by_kind{"kind", any_string, "Only jobs of this kind"};
 constexpr admin_parameter by_message_group{"group", any_string, "Only messages of this message group"};
-constexpr admin_parameter by_meta{"meta", any_string, "NAME=VALUE: only messages with this metadata. May be repeated"};
+constexpr admin_parameter by_meta{"meta", any_strings, "NAME=VALUE: only messages with this metadata. May be repeated"};
 constexpr admin_parameter by_argument{
-    "where", any_string, "PATH=VALUE: only jobs with this value in their JSON, such as kwargs.id=42. May be repeated"};
+    "where", any_strings, "PATH=VALUE: only jobs with this value in their JSON, such as kwargs.id=42. May be repeated"};
 constexpr admin_parameter by_id_prefix{"id", any_string, "Only ids with this prefix, or this MessageId"};
 constexpr admin_parameter by_text{
     "text", any_string,

@@ -172,27 +172,29 @@ message_choice read_message_choice(query_reader& read, const queue_api::viewer& 
   return choice;
 }
 
-/// A selection leads to a deletion, so an empty criterion or an unknown parameter must not widen it. Requests for
-/// earlier releases keep working: they may have both beside a criterion, and may search for an empty text or prefix.
-std::optional<std::string> check_selection_query(std::string_view query) {
-  const std::vector<std::string> earlier{"state", "id", "text", "from", "reason", "error_group", "group"};
-  const std::vector<std::string> later{"kind", "meta", "where"};
+/// A selection leads to a deletion, and an empty criterion or an unknown parameter can widen it. Earlier releases
+/// served such requests, so this returns a warning. It refuses only those that use or misspell a newer criterion.
+std::string check_selection_query(std::string_view query, query_reader& read) {
+  const std::vector<std::string> newer{"kind", "meta", "where"};
   const std::vector<std::string> options{"account", "queue", "after", "limit", "samples", "order"};
-  auto criteria = earlier;
-  criteria.insert(criteria.end(), later.begin(), later.end());
-  const auto is_set = [query](const std::string& name) { return !query_value(query, name).empty(); };
-  const bool is_earlier_request = std::ranges::none_of(later, is_set);
-  const bool is_lenient = is_earlier_request && std::ranges::any_of(earlier, is_set);
+  std::vector<std::string> criteria{"state", "id", "text", "from", "reason", "error_group", "group"};
+  criteria.insert(criteria.end(), newer.begin(), newer.end());
+  std::string mistake;
+  bool uses_newer = false;
   for (const auto& name : query_names(query)) {
     if (name.starts_with('_') || std::ranges::count(options, name) > 0) continue; // `_` defeats caches
-    if (is_earlier_request && (name == "text" || name == "id")) continue;
-    if (std::ranges::count(criteria, name) > 0) {
-      if (!is_lenient && !is_set(name)) return fmt::format("{} must not be empty.", name);
-    } else if (const auto meant = name.size() > 2 ? nearest(name, criteria) : std::nullopt; meant || !is_lenient) {
-      return fmt::format("Unknown parameter {}{}", one_line(name, 64), meant ? "; did you mean " + *meant + "?" : ".");
-    }
+    const bool is_criterion = std::ranges::count(criteria, name) > 0;
+    const auto meant = is_criterion || name.size() <= 2 ? std::nullopt : nearest(name, criteria);
+    uses_newer |= std::ranges::count(newer, meant.value_or(name)) > 0;
+    if (!is_criterion)
+      mistake =
+          fmt::format("Unknown parameter {}{}", one_line(name, 64), meant ? "; did you mean " + *meant + "?" : ".");
+    else if (query_value(query, name).empty())
+      mistake = fmt::format("{} must not be empty.", name);
   }
-  return std::nullopt;
+  if (mistake.empty()) return {};
+  if (uses_newer) read.wrong(mistake);
+  return mistake + " It was ignored, and does not narrow the selection.";
 }
 
 /// A node ignores the parameters that it does not know, so a client compares these with its own before it deletes.
@@ -350,7 +352,6 @@ queue_api::answer queue_api::history(std::string_view query, const viewer& of) {
 queue_api::answer queue_api::messages(std::string_view query, const viewer& of, search_meter& meter) {
   query_reader read(query, of);
   auto choice = read_message_choice(read, of, o_, meter);
-  read.criteria("group"); // refuses an empty one; for a selection, check_selection_query() decides
   choice.newest_first = read.one_of("order", ages) == "newest";
   choice.limit = read.number("limit", 50, 1, messages_page_max);
   if (const auto& mistake = read.mistake()) return *mistake;
@@ -359,13 +360,17 @@ queue_api::answer queue_api::messages(std::string_view query, const viewer& of, 
 
 queue_api::answer queue_api::selection(std::string_view query, const viewer& of, search_meter& meter) {
   query_reader read(query, of);
-  if (auto mistake = check_selection_query(query)) read.wrong(std::move(*mistake));
+  const auto warning = check_selection_query(query, read);
   auto choice = read_message_choice(read, of, o_, meter);
-  choice.limit = read.number("limit", limits::redrive_ids_max, 1, limits::redrive_ids_max);
+  // Earlier releases ignored the limit, so a larger one gets a full page.
+  choice.limit =
+      std::min<std::uint64_t>(read.number("limit", limits::redrive_ids_max, 1, UINT32_MAX), limits::redrive_ids_max);
   choice.samples = read.number("samples", 0, 0, samples_max);
   choice.selection_bytes_max = json_request_limits.bytes - 4 * limits::kib; // a deletion must have room for the page
   if (const auto& mistake = read.mistake()) return *mistake;
-  return metered_page(views_->selection(choice), choice.criteria, meter);
+  auto page = views_->selection(choice);
+  if (page && !warning.empty()) page->body["warning"] = warning;
+  return metered_page(std::move(page), choice.criteria, meter);
 }
 
 queue_api::answer queue_api::retry_errors(std::string_view query, const viewer& of) {

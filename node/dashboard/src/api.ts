@@ -65,7 +65,7 @@ export namespace admin {
   export type Criteria = Record<string, (string)[]>;
   export type MessageSeen = { id: Name; stamp?: string; state: "visible" | "delayed" | "claimed"; until: MaybeTime; created: Time; expires: MaybeTime; claims: Count; claims_total: Count; first_claimed?: Time; priority: Count; type: string; size: Count; dead_letter: DeadLetterSource; last_error?: LastError; progress_json?: JsonText; kind?: Kind; stack?: string; release_reason?: string; arguments?: string; preview: string | null; preview_encoding?: "base64"; };
   export type Messages = { criteria?: Criteria; kinds_hidden?: boolean; unreadable?: number; messages: (MessageSeen)[]; looked_at: number; total: number; next: string | null; };
-  export type Selection = { criteria?: Criteria; kinds_hidden?: boolean; unreadable?: number; kinds?: CommonKinds; samples?: (MessageSeen)[]; ids: (string)[]; stamps?: Stamps; group?: string; claimed: number; newest: number; looked_at: Count; total: number; next: string | null; };
+  export type Selection = { criteria?: Criteria; kinds_hidden?: boolean; unreadable?: number; kinds?: CommonKinds; samples?: (MessageSeen)[]; ids: (string)[]; stamps?: Stamps; group?: string; warning?: string; claimed: number; newest: number; looked_at: Count; total: number; next: string | null; };
   export type MessageDeletion = { account?: Name; queue: Name; ids: (string)[]; stamps?: Stamps; newest?: number; dry_run?: boolean; };
   export type MessagesDeleted = { ids?: (string)[]; stamps?: Stamps; removed: Count; skipped: number; };
   export type MessagesRetried = { retried: Count; refused: number; skipped: number; };
