@@ -10,6 +10,7 @@ import time
 from support.backup_drills import call
 from support.burrow_cluster import Cluster
 from support.burrow_node import TIMING, Checks, Client, Node
+from support.cli_run import remote
 from support.waiting import eventually, wait
 from support.zone_cluster import metric
 
@@ -112,6 +113,12 @@ def cluster():
         becomes('the new leaders report the queues of a killed node',
                 lambda: (total('burrow_queue_messages'), total('burrow_nodes', state='down'),
                          total('burrow_shards_under_replicated'), total('burrow_shards_without_leader')), (24, 2, 18, 0))
+        counts = set()
+        for shard in range(1, 9):
+            for member in c[0], c[1]:
+                remote(c[0], 'shard', 'transfer-leader', str(shard), '--to', member.name)
+                counts.add(c[0].admin_client().call('GET', '/admin/v1/status').json()['cluster']['short_of_replicas'])
+        checks.equal('the status has the same count while leaders change', counts - {None}, {9})
         rejected_jobs(c[0], [c[0], c[1]])
         c[1].kill()
         becomes('with two nodes dead, no shard has a leader',

@@ -3,6 +3,7 @@
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
+#include "node/admin/metrics/cluster_health.hpp"
 #include "node/base/resource_usage.hpp"
 #include "node/version.hpp"
 
@@ -99,7 +100,7 @@ void describe_cluster(const admin_context& admin, json& out) {
   out["can_lose_text"] = seen->whole ? json(loss.said) : out["can_lose"];
   out["hint"] = seen->whole ? loss.hint : "";
   std::set<zone_id> zones;
-  std::size_t nodes = 0, up = 0, without = seen->view.map.shards.size() - seen->view.shards.size(), short_of = 0;
+  std::size_t nodes = 0, up = 0, without = seen->view.map.shards.size() - seen->view.shards.size();
   for (const auto& n : seen->view.nodes) {
     if (n.state == placement::node_state::gone) continue;
     ++nodes;
@@ -107,16 +108,13 @@ void describe_cluster(const admin_context& admin, json& out) {
     const auto m = std::ranges::find(seen->members, n.node, &membership::member::id);
     up += m != seen->members.end() && m->state == membership::member_state::alive ? 1 : 0;
   }
-  for (const auto& s : seen->view.shards) {
-    const auto heard = std::ranges::count_if(s.members, [&](const placement::member_seen& m) {
-      return m.heard && !m.damaged && can_write(placement::disk_of(seen->view, m.who.node)) &&
-             std::ranges::find(s.config.voters, m.who) != s.config.voters.end();
-    });
-    short_of += static_cast<std::size_t>(heard) < s.config.voters.size() ? 1 : 0;
-  }
-  out["cluster"] = {{"nodes", nodes}, {"up", up}, {"zones", zones.size()}, {"epoch", seen->view.map.epoch},
-                    {"shards", seen->view.map.shards.size()}, {"without_leader", seen->whole ? json(without) : json()},
-                    {"short_of_replicas", seen->whole ? json(short_of) : json()}};
+  out["cluster"] = {{"nodes", nodes},
+                    {"up", up},
+                    {"zones", zones.size()},
+                    {"epoch", seen->view.map.epoch},
+                    {"shards", seen->view.map.shards.size()},
+                    {"without_leader", seen->whole ? json(without) : json()},
+                    {"short_of_replicas", seen->whole ? json(count_under_replicated(*seen)) : json()}};
   auto& catching_up = out["cluster"]["catching_up"] = json::array();
   for (const auto& one : placement::nodes_catching_up(seen->view))
     catching_up.push_back({{"node", one.node},

@@ -57,15 +57,14 @@ void add_member_metrics(metric_page& page, const cluster_groups& cluster) {
 }
 
 void add_replication_metrics(metric_page& page, const cluster_groups& cluster) {
-  std::size_t under_replicated = 0, in_one_zone = 0;
+  std::size_t in_one_zone = 0;
   for (const auto& voters : voters_by_shard(cluster, membership::disk_condition::full)) {
     std::set<zone_id> zones;
     for (const auto voter : voters.available)
       if (const auto* const entry = placement::find(cluster.view.nodes, voter)) zones.insert(entry->zone);
-    if (voters.available.size() < voters.all) ++under_replicated;
     if (zones.size() == 1) ++in_one_zone;
   }
-  page.add("burrow_shards_under_replicated", under_replicated);
+  page.add("burrow_shards_under_replicated", count_under_replicated(cluster));
   page.add("burrow_shards_in_one_zone", in_one_zone);
 }
 
@@ -97,6 +96,12 @@ std::set<shard_id> shards_without_leader(const cluster_groups& cluster, const no
   for (const auto& replica : own.shards)
     if (replica.running && !replica.led(self)) out.insert(replica.shard);
   return out;
+}
+
+std::size_t count_under_replicated(const cluster_groups& cluster) {
+  const auto is_short = [](const shard_voters& voters) { return voters.available.size() < voters.all; };
+  return static_cast<std::size_t>(
+      std::ranges::count_if(voters_by_shard(cluster, membership::disk_condition::full), is_short));
 }
 
 void add_cluster_metrics(metric_page& page, const cluster_groups& cluster, const node_status& own, node_id self) {

@@ -1,4 +1,4 @@
-// The state of the cluster's nodes and shards as one node sees it, for /metrics. Pure.
+// The state of the cluster's nodes and shards as one node sees it, for /metrics and the status. Pure.
 #pragma once
 
 #include "actors/membership/placement_actor.hpp"
@@ -11,6 +11,10 @@ namespace burrow {
 /// Does not need a leader of shard 0: without its reports, the result comes from the map and from membership.
 [[nodiscard]] std::set<shard_id> shards_without_leader(const cluster_groups& cluster, const node_status& own,
                                                        node_id self);
+
+/// Shards with a voter that is down, silent, damaged or unable to write. A leader's report alone would not do: a new
+/// leader assumes for a second that every follower responds.
+[[nodiscard]] std::size_t count_under_replicated(const cluster_groups& cluster);
 
 void add_cluster_metrics(metric_page& page, const cluster_groups& cluster, const node_status& own, node_id self);
 
