@@ -14,6 +14,8 @@
 
 #include <arpa/inet.h>
 
+#include <algorithm>
+#include <array>
 #include <ctime>
 #include <memory>
 
@@ -83,11 +85,29 @@ std::int64_t seconds_of(const ASN1_TIME* time) {
   return ASN1_TIME_to_tm(time, &parts) == 1 ? static_cast<std::int64_t>(::timegm(&parts)) : 0;
 }
 
+/// certificate_names() leaves them out, because an address never identifies a node.
+void add_addresses(const X509* certificate, std::vector<std::string>& names) {
+  const std::unique_ptr<GENERAL_NAMES, freed_by<GENERAL_NAMES_free>> all{
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr))};
+  for (int index = 0; index < sk_GENERAL_NAME_num(all.get()); ++index) {
+    int type = 0;
+    const void* const value = GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(all.get(), index), &type);
+    if (type != GEN_IPADD) continue;
+    const auto* const address = static_cast<const ASN1_OCTET_STRING*>(value);
+    const auto size = static_cast<std::size_t>(ASN1_STRING_length(address));
+    if (size != sizeof(in_addr) && size != sizeof(in6_addr)) continue;
+    std::array<char, INET6_ADDRSTRLEN> text{};
+    ::inet_ntop(size == sizeof(in_addr) ? AF_INET : AF_INET6, ASN1_STRING_get0_data(address), text.data(), text.size());
+    if (std::ranges::count(names, std::string(text.data())) == 0) names.emplace_back(text.data());
+  }
+}
+
 certificate_facts facts_of(X509* one) {
   certificate_facts out;
   out.subject = text_of_name(X509_get_subject_name(one));
   out.issuer = text_of_name(X509_get_issuer_name(one));
   out.names = certificate_names(one);
+  add_addresses(one, out.names);
   out.when = {seconds_of(X509_get0_notBefore(one)), seconds_of(X509_get0_notAfter(one))};
   out.authority = X509_check_ca(one) != 0;
   const bool server = X509_check_purpose(one, X509_PURPOSE_SSL_SERVER, 0) == 1;

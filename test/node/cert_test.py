@@ -76,7 +76,7 @@ def several(checks):
     checks.check('several nodes at once', done.returncode == 0
                  and sorted(os.listdir(nodes)) == ['ca.pem', 'n1.key', 'n1.pem', 'n2.key', 'n2.pem', 'secret-keys'],
                  shown(done))
-    done = burrow('cert', 'server', 'localhost', '--ca', http, '--out', nodes)
+    done = burrow('cert', 'server', 'localhost', '127.0.0.1', '::1', '--ca', http, '--out', nodes)
     again = burrow('cert', 'client', 'till-7', 'anna@shop', '--ca', http, '--out', nodes)
     checks.check('servers and clients have one CA, whose key stays apart', done.returncode == again.returncode == 0
                  and 'http-ca.key' in os.listdir(http) and 'http-ca.key' not in os.listdir(nodes), shown(again))
@@ -84,6 +84,7 @@ def several(checks):
              for n in ('ca', 'n1', 'http', 'till-7')]
     checks.check('each says what it is for', [k['kind'] for k in kinds] == ['CA', 'node', 'server', 'client']
                  and kinds[3]['subject'] == 'CN=till-7', kinds)
+    checks.equal('a server shows its addresses', kinds[2]['names'], ['localhost', '127.0.0.1', '::1'])
     before = {n: open(os.path.join(nodes, n), 'rb').read() for n in os.listdir(nodes)}
     kept = [burrow('cert', *words, '--out', nodes, '--keep') for words in (
         ('node', 'n1', 'n2', '--ca', AT), ('server', 'localhost', '--ca', http), ('client', 'till-7', '--ca', http))]
