@@ -26,6 +26,7 @@ class dialer {
 
   dialer(shell<dialer>* self, dialer_options options)
       : self_(self)
+      , keep_alive_(caf::actor_cast<caf::actor>(self))
       , o_(std::move(options))
       , broker_(self->system().middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"))) {
     self_->monitor(o_.published);
@@ -91,6 +92,8 @@ class dialer {
   }
 
   shell<dialer>* self_;
+  /// Until it quits. Otherwise a dial could drop the last handle on the sockets' thread, which would then join itself.
+  const caf::actor keep_alive_;
   const dialer_options o_;
   const caf::actor broker_;
   transport::host_cache hosts_;
