@@ -7,6 +7,7 @@ import os
 import types
 from unittest import mock
 
+import psycopg
 from django.tasks import signals
 from django.test import override_settings
 from django.utils import timezone
@@ -160,6 +161,11 @@ def settings_as_text(checks):
         checks.check('a slip in the URL gets a warning', """'shop"'""" in ''.join(logged), logged)
 
 
+def last_statements(database):
+    with psycopg.connect(host='127.0.0.1', port=database.ports[0], user='postgres') as connection:
+        return connection.execute("SELECT pid, query FROM pg_stat_activity WHERE query LIKE 'SELECT _, pg_sleep%' ORDER BY pid").fetchall()
+
+
 def pooled_connections(checks):
     with Project() as site, Postgres(1) as database:
         site.configure()
@@ -168,6 +174,9 @@ def pooled_connections(checks):
             results = [query.enqueue(number) for number in range(8)]
             wait(lambda: all(result.refresh() or result.is_finished for result in results), 'the tasks')
             checks.equal(name, [result.status for result in results], ['SUCCESSFUL'] * 8)
+            before, unrelated = last_statements(database), run.enqueue()
+            wait(lambda: unrelated.refresh() or unrelated.is_finished, 'a task without a query')
+            checks.check('a task without a query leaves the pool alone', before and last_statements(database) == before, before)
             database.crash_and_restart(60)
             wait(lambda: database.log_tail().rstrip().endswith('ready to accept connections'), 'PostgreSQL')
 

@@ -1,7 +1,6 @@
 """Runs a job as a Django task. The record is written before the job's outcome, so a crash in between loses nothing."""
 from __future__ import annotations
 
-import contextlib
 import dataclasses
 import hashlib
 import logging
@@ -10,7 +9,7 @@ import uuid
 from typing import Any
 
 from django import db
-from django.core.exceptions import ImproperlyConfigured
+from django.db.backends.signals import connection_created
 from django.tasks.base import TaskContext
 from django.tasks.exceptions import InvalidTask
 from django.tasks.signals import task_finished, task_started
@@ -39,6 +38,7 @@ class TaskHandler:
         self._queue = queue
         self._records = backend.records(max(backend.config.deadline, WORKER_DEADLINE))
         self._has_warned = False
+        connection_created.connect(_replace_broken_pooled)
 
     def __call__(self, job: Job) -> None:
         if not job.max_attempts and not self._has_warned:
@@ -169,14 +169,12 @@ def _close_broken_connections() -> None:
     for connection in db.connections.all(initialized_only=True):
         if connection.connection is not None and not connection.is_usable():
             connection.close()
-    for alias, database in db.connections.settings.items():
-        if database['OPTIONS'].get('pool'):
-            _check_pool(alias)
 
 
-def _check_pool(alias: str) -> None:
-    """The idle connections of PostgreSQL's pool belong to no thread. Oracle's pool checks its own."""
-    with contextlib.suppress(ImproperlyConfigured):  # only a task that uses this database fails
-        connection = db.connections[alias]
-        if connection.vendor == 'postgresql' and connection.pool and not connection.pool.closed:
-            connection.pool.check()
+def _replace_broken_pooled(connection: Any, **_: object) -> None:
+    """Runs when a task takes a connection. The whole pool is checked only after one has failed, because that check
+    waits for every idle connection, and adds one to the pool. Oracle's pool checks its own."""
+    if connection.vendor == 'postgresql' and connection.pool and not connection.is_usable():
+        connection.close()
+        connection.pool.check()
+        connection.connect()
