@@ -193,29 +193,27 @@ def revoke_cost(checks):
 def fifo_queue(checks):
     with CeleryDeployment() as site, logged_warnings() as logged:
         site.configure(task_acks_late=True)
+        run.apply_async(['urgent'], queue='ranked.fifo', priority=9)
+        checks.equal('*.fifo has priorities, as in 0.7.0', [each['priority'] for each in site.messages('ranked.fifo')], [9])
+        command = 'queue settings shop/ranked.fifo priorities=1 groups=fifo'
+        checks.check('and a warning says how to order its groups', len(logged) == 1 and command in logged[0], logged)
+        cli(site.node, *command.split()).check_returncode()
+        cli(site.node, *command.replace('ranked', 'orders').split()).check_returncode()
         for label, gate, group in (('a1', 'first', 'a'), ('a2', None, 'a'), ('b1', None, 'b')):
             run.apply_async([label, gate], queue='orders.fifo', MessageGroupId=group)
         site.worker('threads', '-Q', 'orders.fifo')
         site.wait_for_run('b1')
         site.wait_for_run('a1')
-        checks.equal("a task waits for its group's earlier one", (sorted(site.runs()), logged), (['a1', 'b1'], []))
+        checks.equal("a task then waits for its group's earlier one", (sorted(site.runs()), logged[1:]), (['a1', 'b1'], []))
         site.open_gate('first')
         site.wait_for_run('a2')
-        site.call('PUT', 'old.fifo/~settings', {'priorities': 10})
-        run.apply_async(['old'], queue='old.fifo')
-        checks.check('existing settings get a warning', 'shop/old.fifo priorities=1 groups=fifo' in str(logged), logged)
-        checks.equal('and stay', site.call('GET', 'old.fifo/~settings').json()['priorities'], 10)
 
 
 def lowered_priorities(checks):
     with CeleryDeployment() as site:
         site.configure()
         site.call('PUT', 'few/~settings', {'priorities': 2})
-        for queue, advice in (('new.fifo', 'to another queue'), ('few', 'unless it has `groups`, raise')):
-            with logged_warnings() as logged:
-                for _ in range(2):
-                    run.apply_async(['urgent'], queue=queue, priority=9)
-            checks.check(f'{queue} gets one warning, with advice that it can follow', len(logged) == 1 and advice in logged[0], logged)
-        cli(site.node, 'queue', 'settings', 'shop/ranked.fifo', 'priorities=10', 'max_body=16MiB').check_returncode()
-        run.apply_async(['urgent'], queue='ranked.fifo', priority=9)
-        checks.equal("the manual's command keeps the priorities of *.fifo", [each['priority'] for each in site.messages('ranked.fifo')], [9])
+        with logged_warnings() as logged:
+            for _ in range(2):
+                run.apply_async(['urgent'], queue='few', priority=9)
+        checks.check('a lowered priority gets one warning', len(logged) == 1 and 'unless it has `groups`, raise' in logged[0], logged)

@@ -123,6 +123,7 @@ def wrong_settings(checks):
                 ({'options': {'nodes': [KEY]}}, '`nodes` must be'),
                 ({'options': {'nodes': 'localhost:port'}}, '`nodes` must be'),
                 ({'options': {'ca_file': 5}}, '`ca_file` must be'),
+                ({'options': {'proxy_url': 'socks5://localhost'}}, '`proxy_url` must be'),
                 ({'url': url.replace('burrow', 'burrows'), 'options': {'ca_file': 'missing'}}, 'cannot read'),
                 ({'broker_connection_timeout': 'soon', 'options': {'prefix': 'soon.'}}, '`broker_connection_timeout` must be'),
                 ({'options': {'key': 'brw_a_secret'}}, 'as the password'),
@@ -204,7 +205,7 @@ def warnings(checks):
     checks.check('a key without TLS gets one warning', len(logged) == 1 and 'burrows://' in logged[0] and KEY not in logged[0], logged)
     for silent in ('burrows' + remote, 'burrow://queue.example.com/v1.0/shop', f'burrow://:{KEY}@localhost/v1.0/a.b', f'burrow://:{KEY}@[::1]/v1.0/shop'):
         checks.equal(f'{silent} gets none', warnings_at_start(silent), [])
-    for options, settings, advice in (({'priority_steps': [0, 9]}, {}, 'priority 9 runs first'), ({'proxy': 'socks5://localhost'}, {}, '`proxy` must be'),
+    for options, settings, advice in (({'priority_steps': [0, 9]}, {}, 'priority 9 runs first'), ({'proxy': 'socks5://localhost'}, {}, 'pass `proxy_url`'),
                                       ({}, {'result_chord_expires': 5}, '30 days'), ({}, {'result_cache_max': 'many'}, '`result_cache_max`')):
         logged = warnings_at_start(url, options, **settings)
         checks.check(f'a warning mentions {advice}', advice in str(logged), logged)
@@ -255,7 +256,9 @@ def proxy(checks):
         site.configure(f'burrow://{origin}/v1.0/shop', {'deadline': 0.1})
         with mock.patch.dict(os.environ, https_proxy=forwarder.url):
             error = error_of(lambda: add.delay(1, 1))
-        checks.check('the error advises the option', 'pass the option `proxy`' in error, error)
-        site.configure(site.url, {'proxy': forwarder.url})
+        checks.check('the error advises the option', 'pass the option `proxy_url`' in error, error)
+        site.configure(options={'proxy': f'http://{origin}', 'ca_file': True})
+        checks.check('options that had no effect in 0.7.0 still have none', add.apply_async([1, 1], queue='direct').id)
+        site.configure(f'burrow://{origin}/v1.0/shop', {'proxy_url': forwarder.url})
         site.worker('solo')
         checks.equal('which the broker and the backend use', run.delay('proxied').get(TIMEOUT), 'proxied')

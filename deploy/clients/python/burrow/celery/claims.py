@@ -211,7 +211,7 @@ class Claims:
             claim.copy_once(claim.outcome or Reject())
             return DONE
         log.warning('%r is retried in an hour, because no dead-letter queue accepts it. To set one, run: %s',
-                    claim.id, settings_command(self._queue.name, self._queue.advised))
+                    claim.id, settings_command(self._queue.name, {'dead_letter': self._queue.advised['dead_letter']}))
         return Retry(REJECT_RETRY_TIME, claim.outcome)
 
 

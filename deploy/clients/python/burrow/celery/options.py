@@ -22,14 +22,15 @@ from ..values import MAX_HIDE, path_segment
 URL_FORM = 'burrows://:KEY@HOST[:PORT]/v1.0/ACCOUNT'
 TERMS = Terms(URL_FORM, key='as the password in the URL', key_file='in the transport option `key_file`',
               ca_file='in the transport option `ca_file`', queues='the task queues and celery*', nodes='nodes',
-              proxy='proxy', plain_scheme='burrow://', tls_scheme='burrows://')
-DEFAULTS = {'nodes': (), 'key_file': None, 'ca_file': None, 'proxy': None, 'hide': 300, 'deadline': 15, 'prefix': '',
-            'keep_failed': False}
+              proxy='proxy_url', plain_scheme='burrow://', tls_scheme='burrows://')
+DEFAULTS = {'nodes': (), 'key_file': None, 'ca_file': None, 'proxy_url': None, 'hide': 300, 'deadline': 15,
+            'prefix': '', 'keep_failed': False}
 DEAD_QUEUE = 'celery.dead'
 KOMBU_DURATIONS = ('interval_start', 'interval_step', 'interval_max', 'connect_retries_timeout')
 KOMBU_OPTIONS = (*KOMBU_DURATIONS, 'max_retries', 'retry_errors')
 PRIORITY_ADVICE = 'priority 9 runs first and 0 last, which is the reverse of Redis'
-ADVICE = {'priority_steps': PRIORITY_ADVICE, 'queue_order_strategy': f'queues take turns, and {PRIORITY_ADVICE}'}
+ADVICE = {'priority_steps': PRIORITY_ADVICE, 'queue_order_strategy': f'queues take turns, and {PRIORITY_ADVICE}',
+          'proxy': 'to use a proxy, pass `proxy_url`'}  # applications may still have it, because 0.7.0 ignored it
 MAX_RESULT_TTL = 10 * 365 * 24 * 3600
 DEFAULT_RESULT_TTL = 24 * 3600  # as in Celery
 
@@ -164,12 +165,10 @@ def _convert_kombu_options(transport_options: dict[str, Any]) -> None:
 
 
 def _checked_proxy(value: object) -> str | None:
-    with _warning_of_errors():  # 0.7.0 ignored this option
-        proxy = settings.proxy_url(value, 'proxy')
-        if proxy and '@' in proxy:
-            warn_once("`inspect conf` and `inspect stats` publish the password in the transport option `proxy`")
-        return proxy
-    return None
+    proxy = settings.proxy_url(value, 'proxy_url')
+    if proxy and '@' in proxy:
+        warn_once("`inspect conf` and `inspect stats` publish the password in the transport option `proxy_url`")
+    return proxy
 
 
 def _queue_of_failures(value: object) -> str | None:
@@ -206,5 +205,5 @@ def _checked(url: str, user: str | None, key: str | None, transport_options: Map
         path_segment(chosen['prefix'], 'prefix')
     key_file = settings.key_file_or_default(bool(key), settings.file_path(chosen['key_file'], 'key_file'), TERMS)
     return Options(account_urls(url, chosen['nodes'], TERMS), key or None, key_file,
-                   settings.file_path(chosen['ca_file'], 'ca_file'), _checked_proxy(chosen['proxy']), math.ceil(hide),
-                   deadline, str(chosen['prefix']), _queue_of_failures(chosen['keep_failed']))
+                   settings.ca_path(chosen['ca_file'], 'ca_file'), _checked_proxy(chosen['proxy_url']),
+                   math.ceil(hide), deadline, str(chosen['prefix']), _queue_of_failures(chosen['keep_failed']))

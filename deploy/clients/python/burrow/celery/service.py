@@ -10,13 +10,13 @@ from kombu.exceptions import OperationalError
 
 from ..errors import BurrowError
 from ..frameworks.account import STORAGE_SETTINGS, TASK_SETTINGS, WORKER_DEADLINE, Account, AccountQueue
-from ..frameworks.advice import MAX_BODY
 from . import context
 from .options import DEAD_QUEUE, TERMS, Options
 
 RESULTS_QUEUE = 'celery.results'
 BRIEF_DEADLINE = 3  # enough to try three nodes
-FIFO_SETTINGS = {'groups': 'fifo', 'max_body': MAX_BODY}  # a queue has either groups or priorities
+# Only advised, because applications rely on priorities and countdowns in such queues, and `groups` changes both.
+FIFO_SETTINGS = {'priorities': 1, 'groups': 'fifo'}
 DEAD_SETTINGS = TASK_SETTINGS | {'default_ttl': 30 * 24 * 3600}
 CHORD_SETTINGS = STORAGE_SETTINGS | {'overflow': 'reject'}  # an expired chord deserves a warning
 BUILT_IN_EXCHANGES = {'celery.pidbox': 'control', 'reply.celery.pidbox': 'replies', 'celeryev': 'events'}
@@ -53,9 +53,8 @@ class Service:
 
     def tasks(self, name: str, patient: bool = False) -> AccountQueue:
         rule = {'dead_letter': {'queue': self.options.prefix + DEAD_QUEUE, 'max_claims': 10}}
-        if name.endswith('.fifo'):
-            return self._queue(name, FIFO_SETTINGS, patient, advised=rule)
-        return self._queue(name, TASK_SETTINGS, patient, advised=rule)
+        advised = {**rule, **FIFO_SETTINGS} if name.endswith('.fifo') else rule
+        return self._queue(name, TASK_SETTINGS, patient, advised)
 
     def failed_tasks(self) -> AccountQueue:
         return self._queue(self.options.keep_failed or DEAD_QUEUE, DEAD_SETTINGS, patient=True)

@@ -53,7 +53,7 @@ class Options:
             self.key = _checked_key(chosen['KEY'])
             key_file = settings.file_path(chosen['KEY_FILE'], 'KEY_FILE')
             self.key_file = settings.key_file_or_default(bool(self.key), key_file, TERMS)
-            self.ca_file = settings.file_path(chosen['CA_FILE'], 'CA_FILE')
+            self.ca_file = settings.ca_path(chosen['CA_FILE'], 'CA_FILE')
             self.proxy = settings.proxy_url(chosen['PROXY'], 'PROXY')
             self.deadline = settings.duration(chosen['DEADLINE'], 'DEADLINE')
             self.result_ttl = settings.duration(chosen['RESULT_TTL'], 'RESULT_TTL')

@@ -88,7 +88,8 @@ class AccountQueue:
 
     def set_up(self) -> None:
         if self not in _set_up:
-            if not self._create_settings() and 'groups' in self._settings:
+            self._create_settings()
+            if 'groups' in self.advised:
                 self._warn_of_missing_groups()
             _set_up[self] = 0
 
@@ -187,15 +188,12 @@ class AccountQueue:
 
     def _warn_of_lowered_priority(self) -> None:
         """The node's own warning advises more `priorities`, which a queue with groups cannot have."""
-        advice = 'unless it has `groups`, raise its setting `priorities`'
-        if 'groups' in self._settings:
-            advice = 'a queue with `groups` has no priorities, so send urgent tasks to another queue'
-        warn_once(f'{self.name}: a priority was lowered to the highest that the queue has; {advice} '
-                  f'({PRIORITY_LOWERED})')
+        warn_once(f'{self.name}: a priority was lowered to the highest that the queue has; unless it has `groups`, '
+                  f'raise its setting `priorities` ({PRIORITY_LOWERED})')
 
     def _warn_of_missing_groups(self) -> None:
         """A producer's key cannot read the settings, so only its workers warn."""
-        groups = self._settings['groups']
+        groups = self.advised['groups']
         with contextlib.suppress(BurrowError):
             if self.call(Request('GET', '/~settings')).document.get('groups') != groups:
                 warn_once(f'{self.name} lacks the setting `groups`, so the tasks of a group can run in any order. As '

@@ -67,6 +67,11 @@ def file_path(value: object, setting: str) -> str | None:
     return os.fsdecode(value)
 
 
+def ca_path(value: object, setting: str) -> str | None:
+    """True selects the system's CAs, as it does in other HTTP clients."""
+    return None if value is True else file_path(value, setting)
+
+
 def proxy_url(value: object, setting: str) -> str | None:
     if not value:
         return None
