@@ -34,6 +34,13 @@ x-node: &node
   stop_grace_period: 60s
   ulimits:
     nofile: ${BURROW_OPEN_FILES:-65536}
+  # An image in the OCI format, which Podman builds, has no health check of its own.
+  healthcheck:
+    test: ["CMD", "/usr/bin/burrow", "status", "--timeout", "3"]
+    interval: 5s
+    timeout: 4s
+    start_period: 60s
+    retries: 3
   environment:
     # The engine restarts a node after every exit. After status 9, this file keeps it from opening its data.
     # Its volume is at /tmp, which every user can write, also in the image of 0.7.0.
