@@ -356,7 +356,7 @@ std::vector<cli_command> redrive_commands() {
        "       [--kind KIND] [--meta NAME=VALUE]... [--where PATH=VALUE]... [--dry-run] [--yes]",
        "Make the jobs that wait in back-off visible now, and end the holds of groups. Running jobs and other delayed "
        "messages stay as they are. With a selection other than --group alone, it shows the matches, asks for "
-       "confirmation, and ends no hold.",
+       "confirmation, and ends no hold. A selection includes jobs that were postponed after an attempt.",
        "  burrow queue retry demo/jobs\n  burrow queue retry demo/jobs --group acme\n", queue_retry_flags,
        arg::list(arg::queue), retry_waiting_jobs},
       {"queue tasks", "burrow queue tasks ACCOUNT/QUEUE", "List the last 50 redrives of a queue, newest first.",
