@@ -52,7 +52,7 @@ class Service:
         self.account = Account(options.urls, options.key, options.key_file, options.ca_file, options.proxy, TERMS)
 
     def tasks(self, name: str, patient: bool = False) -> AccountQueue:
-        rule = {'dead_letter': {'queue': self.options.prefix + DEAD_QUEUE, 'max_claims': 10}}
+        rule: dict[str, object] = {'dead_letter': {'queue': self.options.prefix + DEAD_QUEUE, 'max_claims': 10}}
         advised = {**rule, **FIFO_SETTINGS} if name.endswith('.fifo') else rule
         return self._queue(name, TASK_SETTINGS, patient, advised)
 
