@@ -105,6 +105,12 @@ def in_parallel(function, items, job_mib=100):
         return list(pool.map(function, items))
 
 
+def unformatted(paths):
+    """The files in which clang-format would change any line, or all of them if it fails."""
+    done = run('clang-format-14', '--dry-run', '--ferror-limit=1', *paths)
+    return [path for path in paths if done.returncode != 0 or f'{path}:' in done.stderr]
+
+
 def format_cpp(changed, options):
     if options.since == SINCE:
         recent = changed_lines(first_commit(LAYOUT_SINCE))
@@ -120,7 +126,10 @@ def format_cpp(changed, options):
         differ = [i for i, (a, b) in enumerate(zip(now, made), 1) if a != b] or [len(now)]
         return [] if made == now else [f'{path}:{differ[0]}: not as clang-format-14 writes it: changed.py --fix format']
 
-    for found in in_parallel(look, [path for path in changed if path.endswith(('.cpp', '.hpp')) and changed[path]]):
+    paths = [path for path in changed if path.endswith(('.cpp', '.hpp')) and changed[path]]
+    # Starting the program costs more than formatting a file, so most files are ruled out in large groups.
+    groups = in_parallel(unformatted, [paths[first:first + 100] for first in range(0, len(paths), 100)])
+    for found in in_parallel(look, [path for group in groups for path in group]):
         yield from found
 
 
