@@ -277,13 +277,15 @@ void queue_shell::withdraw_one(const withdraw& m) {
   }
 }
 
-/// A take that is with the replica goes on, but is not held again.
+/// A take or list that is with the replica goes on, but is not held again.
 void queue_shell::on_end_wait(const end_wait& m) {
   const auto is_named = [&](key k) { return at(k).number == m.number && at(k).from == m.from; };
-  // A dispatcher ends its takes in order of arrival, so a held one is near the front.
-  if (const auto held = std::ranges::find_if(takers_, is_named); held != takers_.end()) {
-    const key k = *held;
-    takers_.erase(held);
+  // A dispatcher ends its requests in order of arrival, so a held one is near the front of its set.
+  for (auto* held : {&takers_, &readers_}) {
+    const auto found = std::ranges::find_if(*held, is_named);
+    if (found == held->end()) continue;
+    const key k = *found;
+    held->erase(found);
     finish(k, empty_result(*at(k).what, queue_exists_));
     return flush_later();
   }

@@ -17,6 +17,7 @@ from support.waiting import wait
 
 CLAIM = ('POST', '/v1.0/default/idle?wait=60&hide=60')
 DELETE = ('DELETE', '/v1.0/default/idle?wait=60')
+LIST = ('GET', '/v1.0/default/idle?wait=60')
 SETTLE = ('POST', '/v1.0/default/idle/~ack?take=true&wait=60&hide=60', {'messages': []})
 RECEIVE = ('POST', '/', {'QueueUrl': 'http://localhost/default/idle', 'WaitTimeSeconds': 20},
            {'X-Amz-Target': 'AmazonSQS.ReceiveMessage', 'Content-Type': 'application/x-amz-json-1.0'})
@@ -66,11 +67,12 @@ def stop_beside_silent_leader(checks, cluster, sqs_ports):
 
     cluster[0].client().call('PATCH', '/v1.0/default/idle/~settings', {'default_ttl': 600})
     member = follower_of(cluster)
-    requests = [(member.client(), *request) for request in (CLAIM, DELETE, SETTLE)]
+    requests = [(member.client(), *request) for request in (CLAIM, DELETE, SETTLE, LIST)]
     requests.append((Client(sqs_ports[member]), *RECEIVE))
-    claim, delete, settle, receive = responses_at_stop(cluster, member, requests, freeze_others)
+    claim, delete, settle, page, receive = responses_at_stop(cluster, member, requests, freeze_others)
     checks.equal('the outcome is reported as unknown', (claim.status, delete.status, receive.status), (504, 504, 503))
     checks.equal('also beside acknowledgements', (settle.status, settle.json()['take_error']['status']), (200, 504))
+    checks.equal('a list is not reported as empty', page.status, 503)
 
 
 def three_nodes(checks):
@@ -82,7 +84,8 @@ def three_nodes(checks):
         cluster.wait(lambda: cluster.settled(3), 60, 'three voters in every shard')
         member = cluster[0]
         stop_under_load(checks, member, lambda: member.endpoint, lambda: restart_member(cluster, member))
-        responses = responses_at_stop(cluster, member, [(member.client(), *request) for request in (CLAIM, DELETE) * 10])
+        requests = [(member.client(), *request) for request in (CLAIM, DELETE, LIST) * 10]
+        responses = responses_at_stop(cluster, member, requests)
         checks.equal('idle polls get the response of a timeout', {response.status for response in responses}, {404})
         restart_member(cluster, member)
         stop_beside_silent_leader(checks, cluster, sqs_ports)
@@ -98,8 +101,9 @@ def beside_the_previous_release(checks):
         member.kill(signal.SIGTERM)
         member.program = BINARY
         restart_member(cluster, member)
-        claim, delete = responses_at_stop(cluster, member, [(member.client(), *request) for request in (CLAIM, DELETE)])
-        checks.equal('a claim gets the response of a timeout', claim.status, 404)
+        requests = [(member.client(), *request) for request in (CLAIM, DELETE, LIST)]
+        claim, delete, page = responses_at_stop(cluster, member, requests)
+        checks.equal('a claim and a list get the response of a timeout', (claim.status, page.status), (404, 404))
         checks.check('a DELETE gets that, or 504', delete.status in (404, 504), delete.body)
 
 

@@ -269,9 +269,11 @@ void dispatcher::drain() {
   const auto is_held = [](const request& r) { return r.op->wait > duration{0} && !r.is_withdrawn; };
   for (const request_number number : numbers_where(requests_, is_held)) {
     request& r = requests_.at(number);
-    // An older leader would not reply, and every idle worker would get an error. It undoes a withdrawn claim instead.
-    const bool is_withdrawn_claim = !all_nodes_end_waits() && r.at == stage::remote && is_claim(*r.op);
-    if (is_read(*r.op) || is_withdrawn_claim)
+    // The empty result of a watch or a lookup only says "read again". That of a list says that there is no message.
+    const bool is_list = r.result_for == recipient::client && std::holds_alternative<queue::list_messages>(r.op->what);
+    // An older leader would not reply, and every idle client would get an error. It undoes a withdrawn claim instead.
+    const bool is_at_older_leader = !all_nodes_end_waits() && r.at == stage::remote && (is_list || is_claim(*r.op));
+    if ((is_read(*r.op) && !is_list) || is_at_older_leader)
       abandon(r, empty_result_of(r));
     else
       end_wait(r);
@@ -290,9 +292,9 @@ void dispatcher::end_wait(request& r) {
   if (r.at == stage::remote) return static_cast<void>(effects_.emplace_back(end_wait_remote{r.number}));
   if (r.at == stage::here && r.queue->is_open)
     return static_cast<void>(effects_.emplace_back(end_wait_here{r.number, r.queue}));
-  // No leader has it now. If an earlier attempt may have claimed something, only the next attempt can tell.
+  // No leader has it now. Only the next attempt can tell what a list shows, or what an earlier attempt has claimed.
   r.op->wait = duration{0};
-  if (!r.is_unsure) end(r, empty_result_of(r));
+  if (!r.is_unsure && !is_read(*r.op)) end(r, empty_result_of(r));
 }
 
 void dispatcher::abandon(request& r, result_ptr outcome) {
@@ -303,8 +305,10 @@ void dispatcher::abandon(request& r, result_ptr outcome) {
 void dispatcher::abandon_unfinished_takes() {
   abandon_at_ = no_instant;
   const auto is_unfinished = [](const request& r) { return r.has_ended_wait && !r.is_withdrawn; };
-  for (const request_number number : numbers_where(requests_, is_unfinished))
-    abandon(requests_.at(number), failure(errc::unknown_outcome));
+  for (const request_number number : numbers_where(requests_, is_unfinished)) {
+    request& r = requests_.at(number);
+    abandon(r, failure(is_read(*r.op) ? errc::unavailable : errc::unknown_outcome));
+  }
 }
 
 result_ptr dispatcher::empty_result_of(const request& r) {

@@ -181,7 +181,7 @@ void dispatcher::pause(request& r, const error& why_at_last) {
   r.sent_at = no_instant;
   back_off(r.leader, r.queue->shard);
   if (r.from.hops > 0 || r.is_withdrawn) return end(r, partitioning::failure(why_at_last));
-  if (r.has_ended_wait && !r.is_unsure) return end(r, empty_result_of(r));
+  if (r.has_ended_wait && !r.is_unsure && !is_read(*r.op)) return end(r, empty_result_of(r));
   if (now_ >= std::min(r.leader.gives_up_at, r.deadline)) {
     ++totals_.no_leader;
     return end(r, partitioning::failure(why_at_last));

@@ -29,6 +29,14 @@ struct dispatch_fixture : partitioning::cluster_view, dispatching::environment {
     pass(0ms);
     return number;
   }
+  dispatching::request_number start_list(duration wait) {
+    auto list = std::make_shared<operation>(claim_operation(1, wait));
+    list->what = queue::list_messages{};
+    core.set_time(now);
+    const auto number = core.start(std::move(list), {});
+    pass(0ms);
+    return number;
+  }
   void respond(dispatching::request_number number, errc code) {
     core.operation_returned(number, {leader, leader, {}}, partitioning::failure(code));
   }
@@ -191,6 +199,32 @@ TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: at a stop, a resent claim that fi
   CHECK(failures == std::vector{errc::unknown_outcome});
 }
 
+TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: a stop delivers the page that the leader has for a waiting list") {
+  const auto list = start_list(20s);
+  drain();
+  CHECK(ended_waits == 1);
+  CHECK(taken_counts.empty());
+  auto page = std::make_shared<operation_result>();
+  page->what.emplace<queue::messages_answer>().items.emplace_back();
+  core.operation_returned(list, {leader, leader, {}}, page);
+  pass(0ms);
+  CHECK(taken_counts == std::vector<std::size_t>{1});
+}
+
+TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: at a stop, a list that finds no leader fails instead of being empty") {
+  const auto before = start_list(20s), after = start_list(20s);
+  respond(before, errc::not_leader);
+  drain();
+  respond(after, errc::not_leader);
+  pass(10ms);
+  REQUIRE(sent.size() == 4);
+  CHECK(sent[2].wait.count() == 0);
+  CHECK(sent[3].wait.count() == 0);
+  pass(2s);
+  CHECK(taken_counts.empty());
+  CHECK(failures == std::vector{errc::unavailable, errc::unavailable});
+}
+
 TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: a poll that was passed on stops waiting when its sender's link ends") {
   core.set_time(now);
   const auto poll = core.start(std::make_shared<operation>(claim_operation(1, 20s)), {}, {1, node_id{3}, 50s});
@@ -200,12 +234,13 @@ TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: a poll that was passed on stops w
   CHECK(withdrawals == 0);
 }
 
-TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: before the upgrade is finalized, a stop withdraws a forwarded claim") {
+TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: before the upgrade is finalized, a stop withdraws a claim or list") {
   version = queue::version_0_7;
   start(20s);
+  start_list(20s);
   drain();
-  CHECK(taken_counts == std::vector<std::size_t>{0});
-  CHECK(withdrawals == 1);
+  CHECK(taken_counts == std::vector<std::size_t>{0, 0});
+  CHECK(withdrawals == 2);
   CHECK(ended_waits == 0);
 }
 
