@@ -172,9 +172,9 @@ burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --
 # Every test/node/NAME_test.py is in the part `node` unless it is listed here.
 set(default_suites cluster documents)
 set(timing_suites fairness rates weights)
-set(slow_suites account_limits addresses cluster_damage cluster_operate deep_backlog floods foreign_cluster job_failover
-  key_restarts keys_after_removal layout_repair many_threads openstack pinned_leader recover repair
-  shards_per_account shipped tasks turning_on zone_bodies)
+set(slow_suites account_limits addresses claims cli_failures cluster_damage cluster_operate deep_backlog floods
+  foreign_cluster job_failover key_restarts keys_after_removal layout_repair many_threads openstack partitions
+  pinned_leader readiness recover repair shards_per_account shipped tasks turning_on zone_bodies)
 set(other_suites horizon keystone large_cluster lost_leader_keys oidc package prometheus schedule_cluster sqs_move
   unsaved_map upgrade upgrade_from zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
@@ -196,18 +196,20 @@ endforeach()
 burrow_test(crash_loop PART suites COST 30 COMMAND test/python test/node/crash_loop.py --rounds 10 --seed 1)
 burrow_test(dashboard_quantities PART node COMMAND test/dashboard/quantities_test.py)
 burrow_test(dashboard_display PART node COMMAND test/dashboard/display_test.py)
-burrow_test(dashboard PART node COST 90 HEAVY COMMAND test/dashboard/browser_test.py)
+burrow_test(dashboard PART node COST 60 HEAVY COMMAND test/dashboard/browser_test.py
+  first_steps every_page queues put_and_purge settings settings_form dead_letters signed_in)
+burrow_test(dashboard PART slow COST 250 HEAVY COMMAND test/dashboard/browser_test.py)
 burrow_test(lost_leader_keys PART slow COST 20 COMMAND test/node/lost_leader_keys_test.py)
 burrow_test(celery PART node COST 15 COMMAND test/frameworks/celery_test.py)
 burrow_test(oidc PART node COST 20 COMMAND test/node/oidc_test.py)
-burrow_test(progress PART node COST 60 COMMAND test/python test/node/combinations_test.py --progress 1)
+burrow_test(progress PART slow COST 60 COMMAND test/python test/node/combinations_test.py --progress 1)
 burrow_test(worker_model PART suites COST 10 COMMAND test/workers/model_test.py)
 burrow_test(generated_types PART node COST 1 COMMAND test/lint/fresh_types.sh)
 burrow_test(generated_settings PART node COST 1 COMMAND test/lint/fresh_settings.sh)
 
 # The corners of test/support/matrix.py. The default check runs the conformance suites in the plain corner. CI runs them,
-# and chaos, also in the corner that is closest to production. The native suite leaves that corner and its longest checks
-# to `slow`. The part `matrix` runs the other corners.
+# and chaos, also in the corner that is closest to production. The native and SQS suites leave that corner to `slow`, except
+# for SQS's signatures, and so do the longest native checks. The part `matrix` runs the other corners.
 execute_process(COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python support/matrix.py
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} OUTPUT_VARIABLE corners COMMAND_ERROR_IS_FATAL ANY)
 string(REGEX MATCHALL "[a-z,]+" corners "${corners}")
@@ -222,7 +224,7 @@ foreach(corner ${corners})
   endif()
   foreach(dialect native sqs)
     set(part ${conformance_part})
-    if("${dialect}:${corner}" MATCHES "^native:(plain|tls,close,nginx,keys)$")
+    if("${dialect}:${corner}" MATCHES "^(native:plain|.*:tls,close,nginx,keys)$")
       set(part slow)
     endif()
     burrow_test(${dialect}:${corner} PART ${part} COST 120 HEAVY COMMAND test/conformance/${dialect}/run --matrix ${corner})
@@ -236,6 +238,7 @@ foreach(corner ${corners})
   endif()
 endforeach()
 burrow_test(native:plain PART suites COST 120 HEAVY COMMAND test/conformance/native/run --quick)
+burrow_test(sqs:tls,close,nginx,keys PART node COMMAND test/conformance/sqs/run --only signed --matrix tls,close,nginx,keys)
 
 # The parts that --full adds.
 
