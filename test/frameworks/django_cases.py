@@ -181,6 +181,16 @@ def pooled_connections(checks):
             wait(lambda: database.log_tail().rstrip().endswith('ready to accept connections'), 'PostgreSQL')
 
 
+def every_pooled_connection_breaks(checks):
+    with Project() as site, Postgres(1) as database:
+        site.configure()
+        site.manage('burrow_worker', DATABASE_PORT=str(database.ports[0]), HAS_POOL='1', BREAKS_CONNECTIONS='1')
+        result = query.enqueue(1)
+        wait(lambda: result.refresh() or result.errors, 'the first attempt')
+        error = result.errors[0]
+        checks.equal('the task fails with the error of the database', error.exception_class_path, 'django.db.utils.OperationalError')
+
+
 def wrong_settings(checks):
     with Project() as site:
         site.node.kill()
@@ -277,5 +287,5 @@ def incidents(checks):
             renamed_text='InvalidTask: cannot import shop.tasks.old_name', renamed_page='#queue/shop/default'))
 
 
-CASES = (incidents, features, other_senders, failed_tasks, scheduled_id, moved_task, settings_as_text, pooled_connections, wrong_settings,
-         settings_return, wrong_access, production)
+CASES = (incidents, features, other_senders, failed_tasks, scheduled_id, moved_task, settings_as_text, pooled_connections,
+         every_pooled_connection_breaks, wrong_settings, settings_return, wrong_access, production)

@@ -2,6 +2,8 @@
 import json
 import os
 
+from django.db.backends.signals import connection_created
+
 from support.manual_pages import blocks
 
 INSTALLED_APPS, TASKS = [], {}
@@ -13,3 +15,5 @@ if 'DATABASE_PORT' in os.environ:
                              'NAME': 'postgres', 'USER': 'postgres', 'CONN_MAX_AGE': None}}
     if 'HAS_POOL' in os.environ:
         DATABASES['default'].update(CONN_MAX_AGE=0, OPTIONS={'pool': True})
+    if 'BREAKS_CONNECTIONS' in os.environ:
+        connection_created.connect(lambda connection, **_: connection.connection.close(), weak=False)

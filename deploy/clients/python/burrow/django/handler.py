@@ -1,6 +1,7 @@
 """Runs a job as a Django task. The record is written before the job's outcome, so a crash in between loses nothing."""
 from __future__ import annotations
 
+import contextvars
 import dataclasses
 import hashlib
 import logging
@@ -28,6 +29,7 @@ UNKNOWN_TASK_PATIENCE = 3600
 WORKER_ID = uuid.uuid4().hex
 
 log = logging.getLogger('burrow')
+_is_reconnecting = contextvars.ContextVar('is_reconnecting', default=False)
 
 
 class TaskHandler:
@@ -174,7 +176,12 @@ def _close_broken_connections() -> None:
 def _replace_broken_pooled(connection: Any, **_: object) -> None:
     """Runs when a task takes a connection. The whole pool is checked only after one has failed, because that check
     waits for every idle connection, and adds one to the pool. Oracle's pool checks its own."""
-    if connection.vendor == 'postgresql' and connection.pool and not connection.is_usable():
-        connection.close()
-        connection.pool.check()
+    if connection.vendor != 'postgresql' or not connection.pool or _is_reconnecting.get() or connection.is_usable():
+        return
+    connection.close()
+    connection.pool.check()
+    token = _is_reconnecting.set(True)  # connect() sends this signal again
+    try:
         connection.connect()
+    finally:
+        _is_reconnecting.reset(token)
