@@ -60,16 +60,21 @@ void job_lookups::applied(shard_id shard, const queue_ref& name, const state_rea
   std::set<std::string> listed;
   for (const auto& item : page.items) {
     const bool may_be_dead = item.claimed && rules.dead_letter && item.claims >= rules.dead_letter->max_claims;
-    here.jobs[item.shown_id()].current = {
-        .id = item.id, .is_live = true, .may_be_trimmed = may_be_dead && !rules.keeps_endings()};
+    here.jobs[item.shown_id()].current = {.id = item.id,
+                                          .is_live = true,
+                                          .dies_at = may_be_dead ? item.hidden_until : no_instant,
+                                          .may_be_trimmed = may_be_dead && !rules.keeps_endings()};
     listed.insert(item.shown_id());
   }
   for (auto& [id, history] : here.jobs) {
     job& state = history.current;
     if (state.is_live && !listed.contains(id)) state = {.id = state.id, .ending = queue::job_state::dead};
-    if (!state.is_live && !rules.keeps_endings()) state = {};
+    // A purge first ends the claims that have run out, but only as far as its budget allows.
+    const bool is_purged_last_attempt = !state.is_live && state.dies_at != no_instant;
+    if (is_purged_last_attempt && state.dies_at <= reach.now) state.ending = queue::job_state::dead;
+    if (!state.is_live && (!state.ending || !rules.keeps_endings())) state = {};
     if (state.ending && state.ended == no_instant) state.ended = reach.now;
-    if (state.ending) state.may_be_trimmed = state.ended <= reach.kept_since;
+    if (state.ending) state.may_be_trimmed = is_purged_last_attempt || state.ended <= reach.kept_since;
     if (state != history.versions.back().state) history.versions.push_back({now, state});
   }
 }

@@ -37,6 +37,7 @@ class job_lookups {
     std::optional<queue::job_state> ending{};
     std::string result{};
     instant ended{};
+    instant dies_at{};           ///< when the claim of its last attempt runs out
     bool may_be_trimmed = false; ///< it has ended at the horizon or earlier, or can leave without an ending
     bool operator==(const job&) const = default;
     [[nodiscard]] bool explains(const std::optional<queue::job_status>& found) const;

@@ -39,6 +39,10 @@ void deliveries::finished(const client_request& request, const operation_result&
   history->has_failed = history->has_failed || reply == nullptr || reply->problem != errc::ok;
   history->responded_at = world_.now();
   for (const auto& message : messages_of(outcome)) history->delivered.insert(message.body.hash);
+  const auto limit = std::get<queue::take>(request.what.what).limit;
+  const bool ended_early = reply != nullptr && reply->more && !outcome.shards.empty() && reply->items.size() < limit;
+  for (auto& [shard, message, is_excused] : history->taken)
+    is_excused = is_excused || (ended_early && std::ranges::count(outcome.shards, shard) == 0);
 }
 
 void deliveries::check() const {

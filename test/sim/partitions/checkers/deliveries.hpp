@@ -3,6 +3,7 @@
 //
 // A take that was resent is excused in two cases. The claim of its first copy may have lost a message before the second
 // copy runs, for example to a purge. And a copy that was delayed may run after a later one has found nothing.
+// A scan whose page ends early with `more` is excused for the partition that failed (cluster/routing/reads/README.md).
 #pragma once
 
 #include "test/sim/partitions/checkers/events.hpp"
