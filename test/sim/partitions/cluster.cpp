@@ -48,6 +48,9 @@ void cluster::change_leader(shard_id shard, duration silence) {
 void cluster::announce_leader(shard_id shard) {
   for (const auto& [node, running] : running_)
     world_.after(world_.draw(1ms, leader_change_max / 2), [one = running, shard] { one->learn_leader(shard); });
+  // One that is stopping may have been replaced already, and still needs leaders for its last requests.
+  for (auto& one : dispatchers_)
+    if (!one.accepts_requests()) one.learn_leader(shard);
 }
 
 dispatcher& cluster::dispatcher_of(node_id node) {
