@@ -270,7 +270,7 @@ void dispatcher::drain() {
   for (const request_number number : numbers_where(requests_, is_held)) {
     request& r = requests_.at(number);
     // The empty result of a watch or a lookup only says "read again". That of a list says that there is no message.
-    const bool is_list = r.result_for == recipient::client && std::holds_alternative<queue::list_messages>(r.op->what);
+    const bool is_list = std::holds_alternative<queue::list_messages>(r.op->what);
     // An older leader would not reply, and every idle client would get an error. It undoes a withdrawn claim instead.
     const bool is_at_older_leader = !all_nodes_end_waits() && r.at == stage::remote && (is_list || is_claim(*r.op));
     if ((is_read(*r.op) && !is_list) || is_at_older_leader)
