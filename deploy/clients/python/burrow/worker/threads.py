@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import collections
+import contextlib
 import functools
 import threading
 import time
@@ -18,33 +19,43 @@ Result = TypeVar('Result')
 
 
 class _Mailbox(Generic[Item]):
-    """gevent replaces the classes of `queue` even if it leaves threads alone, and its own cannot connect threads."""
+    """gevent replaces the classes of `queue` even if it leaves threads alone, and its own cannot connect threads.
+
+    No lock guards the items, because a hundred threads would spend much of their time waiting for it.
+    """
 
     def __init__(self) -> None:
         self._items: collections.deque[Item] = collections.deque()
-        self._changed = threading.Condition(threading.Lock())
+        self._wakeup = threading.Lock()  # a reader waits by acquiring it; any thread releases it
 
     def put(self, item: Item) -> None:
-        with self._changed:
-            self._items.append(item)
-            self._changed.notify()
+        self._items.append(item)
+        self._wake_reader()
 
     def take(self) -> Item:
-        with self._changed:
-            while not self._items:
-                self._changed.wait()
-            return self._items.popleft()
+        while True:
+            try:
+                item = self._items.popleft()
+            except IndexError:
+                self._wakeup.acquire()
+            else:
+                if self._items:
+                    self._wake_reader()  # several puts may have woken only this one
+                return item
 
     def take_all(self, timeout: float) -> list[Item]:
+        """For a mailbox with one reader."""
+        self._wakeup.acquire(blocking=False)  # discards the wakeup for items that are already taken
         if locks_block_greenlets():
             self._poll(timeout)
-            timeout = 0
-        with self._changed:
-            if not self._items:
-                self._changed.wait(timeout)
-            items = list(self._items)
-            self._items.clear()
-            return items
+        elif not self._items and timeout > 0:
+            self._wakeup.acquire(timeout=timeout)
+        return [self._items.popleft() for _ in range(len(self._items))]
+
+    def _wake_reader(self) -> None:
+        if self._wakeup.locked():
+            with contextlib.suppress(RuntimeError):  # another thread was faster
+                self._wakeup.release()
 
     def _poll(self, timeout: float) -> None:
         """Lets the other greenlets of this thread run."""
