@@ -181,14 +181,18 @@ def pooled_connections(checks):
             wait(lambda: database.log_tail().rstrip().endswith('ready to accept connections'), 'PostgreSQL')
 
 
-def every_pooled_connection_breaks(checks):
-    with Project() as site, Postgres(1) as database:
-        site.configure()
-        site.manage('burrow_worker', DATABASE_PORT=str(database.ports[0]), HAS_POOL='1', BREAKS_CONNECTIONS='1')
-        result = query.enqueue(1)
-        wait(lambda: result.refresh() or result.errors, 'the first attempt')
-        error = result.errors[0]
-        checks.equal('the task fails with the error of the database', error.exception_class_path, 'django.db.utils.OperationalError')
+def new_pooled_connections_break(checks):
+    def errors_after(broken):
+        with Project() as site:
+            site.configure()
+            site.manage('burrow_worker', DATABASE_PORT=str(database.ports[0]), HAS_POOL='1', BROKEN_CONNECTIONS=str(broken))
+            result = query.enqueue(1)
+            wait(lambda: result.refresh() or result.is_finished, 'the task')
+            return [error.exception_class_path for error in result.errors]
+
+    with Postgres(1) as database:
+        checks.equal('a task waits for a connection that works', errors_after(4), [])
+        checks.equal('if none does, it fails with the error of the database', errors_after(1000), ['django.db.utils.OperationalError'])
 
 
 def wrong_settings(checks):
@@ -288,4 +292,4 @@ def incidents(checks):
 
 
 CASES = (incidents, features, other_senders, failed_tasks, scheduled_id, moved_task, settings_as_text, pooled_connections,
-         every_pooled_connection_breaks, wrong_settings, settings_return, wrong_access, production)
+         new_pooled_connections_break, wrong_settings, settings_return, wrong_access, production)

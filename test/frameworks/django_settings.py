@@ -3,6 +3,7 @@ import json
 import os
 
 from django.db.backends.signals import connection_created
+from django.dispatch import receiver
 
 from support.manual_pages import blocks
 
@@ -15,5 +16,9 @@ if 'DATABASE_PORT' in os.environ:
                              'NAME': 'postgres', 'USER': 'postgres', 'CONN_MAX_AGE': None}}
     if 'HAS_POOL' in os.environ:
         DATABASES['default'].update(CONN_MAX_AGE=0, OPTIONS={'pool': True})
-    if 'BREAKS_CONNECTIONS' in os.environ:
-        connection_created.connect(lambda connection, **_: connection.connection.close(), weak=False)
+    to_break = iter(range(int(os.environ.get('BROKEN_CONNECTIONS', 0))))
+
+    @receiver(connection_created)
+    def break_connection(connection, **_):
+        if next(to_break, None) is not None:
+            connection.connection.close()

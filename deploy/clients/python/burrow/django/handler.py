@@ -176,12 +176,15 @@ def _close_broken_connections() -> None:
 def _replace_broken_pooled(connection: Any, **_: object) -> None:
     """Runs when a task takes a connection. The whole pool is checked only after one has failed, because that check
     waits for every idle connection, and adds one to the pool. Oracle's pool checks its own."""
-    if connection.vendor != 'postgresql' or not connection.pool or _is_reconnecting.get() or connection.is_usable():
+    if connection.vendor != 'postgresql' or not connection.pool or _is_reconnecting.get():
         return
-    connection.close()
-    connection.pool.check()
     token = _is_reconnecting.set(True)  # connect() sends this signal again
     try:
-        connection.connect()
+        for _attempt in range(connection.pool.max_size):  # running tasks can return broken ones after the check
+            if connection.is_usable():
+                return
+            connection.close()
+            connection.pool.check()
+            connection.connect()
     finally:
         _is_reconnecting.reset(token)
