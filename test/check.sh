@@ -60,7 +60,7 @@ run_part() {
   local slots=$((cores * 3 / 2))
   case $part in
     # clang-tidy takes its flags and generated headers from the clang tree.
-    lint) echo "clang-tidy adds about 15 min on two cores with an empty cache" &&
+    lint) echo "clang-tidy adds up to 30 min on two cores with an empty cache" &&
       deploy/build dev burrow_generated && deploy/build asan burrow_generated && suites dev "$cores" ;;
     build) deploy/build dev ;;
     suites) deploy/build dev && suites dev "$slots" ;;
