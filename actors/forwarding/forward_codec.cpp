@@ -208,9 +208,10 @@ std::string finished_result(const result_head& head, proto::forward_frame& frame
 
 void write(proto::forward_result& out, const operation_result& in) {
   const auto& [outcome, bodies, waiters, claimed_before, step, zone, is_polled, shard, shards, claimed_elsewhere,
-               cursor_before, cursor, partitions, keyed_partitions] = in;
+               cursor_before, cursor, partitions, keyed_partitions, has_unknown_part] = in;
   codec::stays_local(zone); // the receiver takes it from the header
   codec::stays_local(shard, shards, claimed_elsewhere, cursor_before, cursor, partitions, keyed_partitions);
+  codec::stays_local(has_unknown_part);
   std::visit(
       [&]<class T>(const T& what) {
         if constexpr (std::is_same_v<T, error>)

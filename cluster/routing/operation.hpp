@@ -129,6 +129,8 @@ struct operation_result {
   std::optional<partition_cursor> cursor_before{}, cursor{};
   std::vector<partition_stats> partitions{}; ///< stats_answer: in the order of the layout
   std::uint32_t keyed_partitions = 0;        ///< stats_answer
+  /// take_reply: a partition failed, and may have taken messages that the reply lacks. The client must be told.
+  bool has_unknown_part = false;
 
   [[nodiscard]] const error* failed() const { return std::get_if<error>(&what); }
   /// The partition of a message or item, for its receipt. 0 = the queue has one partition.

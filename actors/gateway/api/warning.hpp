@@ -1,5 +1,5 @@
-// Warnings about a request that has succeeded although a part of it had no effect (deploy/manual/warnings.md). Refusing
-// such a request would break programs that work with earlier releases.
+// Warnings about a request that has succeeded although a part of it had no effect, or has an unknown outcome
+// (deploy/manual/warnings.md). Refusing it would break programs that work with earlier releases, or lose messages.
 #pragma once
 
 #include "actors/gateway/api/http.hpp"
@@ -32,6 +32,7 @@ enum class warning_code : std::uint8_t {
   progress_ignored,
   endings_fill_quota,
   diagnostics_ignored,
+  partition_outcome_unknown,
 };
 /// In the order of warning_code. Clients may depend on them.
 inline constexpr auto warning_code_names = std::to_array<std::string_view>({
@@ -51,6 +52,7 @@ inline constexpr auto warning_code_names = std::to_array<std::string_view>({
     "progress-ignored",
     "endings-fill-quota",
     "diagnostics-ignored",
+    "partition-outcome-unknown",
 });
 
 struct warning {

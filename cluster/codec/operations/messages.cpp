@@ -115,8 +115,8 @@ queue::body_ref read(const proto::body_reference& in) {
 void write(proto::message_view& out, const queue::message& in) {
   const auto& [id, position, name, body, attributes, created, expires, hidden_until, claim, claimed, claims,
                claims_total, revision, in_ttl_order, dead_letter, ttl_from, ttl_restarted, first_claimed, last_error,
-               rerun_at, rejected, due_date, expired_claims, lateness, outlives_ttl, overrun_from, redriven, progress,
-               release_reason] = in;
+               rerun_at, rejected, due_date, expired_claims, lateness, outlives_ttl, postponed, overrun_from, redriven,
+               progress, release_reason] = in;
   stays_local(rejected, due_date, lateness, outlives_ttl, overrun_from); // only the machine uses them
   out.set_id_high(id.high);
   out.set_id_low(id.low);
@@ -143,6 +143,7 @@ void write(proto::message_view& out, const queue::message& in) {
   if (last_error) write(*out.mutable_last_error(), *last_error);
   out.set_rerun_at_ms(rerun_at.ms);
   out.set_expired_claims(expired_claims);
+  out.set_postponed(postponed);
   if (!progress.empty()) out.set_progress(progress);
   if (!release_reason.empty()) out.set_release_reason(release_reason);
 }
@@ -171,6 +172,7 @@ queue::message read(reader& r, const proto::message_view& in) {
   if (in.has_last_error()) out.last_error = read(in.last_error());
   out.rerun_at = {in.rerun_at_ms()};
   out.expired_claims = r.narrow<std::uint8_t>(in.expired_claims());
+  out.postponed = in.postponed();
   if (!in.progress().empty()) out.progress = read_name(r, in.progress(), queue::job_progress_bytes_max);
   if (!in.release_reason().empty())
     out.release_reason = read_name(r, in.release_reason(), queue::release_reason_bytes_max);

@@ -266,6 +266,7 @@ void erase_message(work& txn, queue_state& queue, const held& loaded) {
 /// Writes the message and wakes waiters. A group wakes them itself, when it can deliver.
 void add_message(work& txn, queue_state& queue, message&& item, held& added, bool is_last) {
   added.item() = std::move(item);
+  added.item().postponed = false;
   const bool arrives_late = added.item().hidden_until == no_instant && added.item().created < txn.now();
   if (arrives_late && txn.version() >= version_visible_since) added.now.visible_since = txn.now();
   write_message(txn, queue, added.now, is_last);
@@ -398,7 +399,7 @@ void set_hide(work& txn, queue_state& queue, held& loaded, instant until, bool b
   item.due_date = no_instant;
   item.claimed = claimed;
   queue.record.retrying += retrying_count(item);
-  item.rejected = loaded.now.postponed = false;
+  item.rejected = item.postponed = false;
   if (item.lateness == late_retry::given_up) item.lateness = late_retry::none;
   index_state(txn, queue, loaded.now);
   if (item.outlives_ttl) set_expiry(txn, queue, loaded, item.ttl_end());

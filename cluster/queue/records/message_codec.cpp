@@ -168,7 +168,7 @@ std::uint64_t progress_flags_of(const stored_message& stored) {
   const message& item = stored.item;
   return (item.expired_claims == 0 ? 0 : expired_claims_flag) | (item.overrun_from == no_instant ? 0 : overrun_flag) |
          (stored.first_valid_claim.value == 0 ? 0 : valid_claim_flag) | (item.outlives_ttl ? outlives_ttl_flag : 0) |
-         (stored.postponed ? postponed_flag : 0) | (static_cast<std::uint64_t>(item.lateness) << lateness_shift);
+         (item.postponed ? postponed_flag : 0) | (static_cast<std::uint64_t>(item.lateness) << lateness_shift);
 }
 void write_progress_fields(byte_writer& out, const stored_message& stored) {
   if (stored.item.expired_claims != 0) out.u8(stored.item.expired_claims);
@@ -180,7 +180,7 @@ void read_progress_fields(byte_reader& in, stored_message& stored, std::uint64_t
   if (flags & overrun_flag) stored.item.overrun_from = read_instant(in);
   if (flags & valid_claim_flag) stored.first_valid_claim = {in.varint()};
   stored.item.outlives_ttl = (flags & outlives_ttl_flag) != 0;
-  stored.postponed = (flags & postponed_flag) != 0;
+  stored.item.postponed = (flags & postponed_flag) != 0;
   stored.item.lateness = static_cast<late_retry>((flags >> lateness_shift) & 3U);
 }
 

@@ -386,7 +386,6 @@ struct stored_message {
   std::uint32_t surcharge = 0;  ///< counted in its queue's record (stored_size.hpp)
   instant visible_since{};      ///< of a visible one that was hidden or moved before; otherwise no_instant
   // From version_job_progress.
-  bool postponed = false;       ///< it has had attempts, but its delay is no back-off
   claim_id first_valid_claim{}; ///< if it was replaced: lower claims were those of another body
   bool operator==(const stored_message&) const = default;
 };

@@ -143,6 +143,7 @@ struct message {
   std::uint8_t expired_claims = 0; ///< earlier claims that ran out, since a worker last reported a failure
   late_retry lateness = late_retry::unknown;
   bool outlives_ttl = false; ///< its last claim postpones `expires` while it lasts (retention.hpp)
+  bool postponed = false;    ///< it has had attempts, but its delay is no back-off
   instant overrun_from{};    ///< the end of its ttl if `expires` is postponed; otherwise no_instant
   redrive_stamp redriven{};  ///< kept through moves and replacements, like the id
   std::string progress{};    ///< the last that a worker reported (jobs/status.hpp); a move or a replacement clears it

@@ -62,6 +62,7 @@ struct drawing {
     out.redriven = {time(), digit()};
     out.progress = text();
     out.release_reason = text();
+    out.postponed = yes();
     if (yes()) out.dead_letter = dead_letter_origin{text(), shard(), text(), text(), small(), time(), digit()};
     return out;
   }

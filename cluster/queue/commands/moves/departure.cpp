@@ -59,12 +59,13 @@ move_key depart(work& txn, queue_state& source, moved_message moved, const messa
   item.place = {};
   item.hidden_until = no_instant;
   item.claim = {};
-  item.claimed = item.in_ttl_order = false;
+  item.claimed = item.in_ttl_order = item.postponed = false;
   leaving_message leaving{std::move(moved), source.ref, task.value};
   leaving.surcharge = surcharge;
   if (original != nullptr) {
     leaving.original = *original;
     leaving.original.attributes = {};
+    leaving.original.postponed = false;
   }
   return open_move(txn, std::move(leaving), route);
 }

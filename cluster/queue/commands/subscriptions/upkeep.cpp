@@ -44,7 +44,7 @@ drain_result remove_excess(work& txn, queue_state& delivery, std::size_t floor) 
 /// A delay that the producer asked for has no claims. Before version 6 the sender extended the claim instead.
 bool waits_for_retry(const queue_record& delivery, const held& loaded) {
   const message& item = loaded.item();
-  if (!delivery.fanout.is_delivery && (item.claimed || loaded.now.postponed)) return false;
+  if (!delivery.fanout.is_delivery && (item.claimed || item.postponed)) return false;
   return item.hidden_until != no_instant && item.claims > 0 && (!item.claimed || loaded.now.changed) &&
          !loaded.now.lined && !is_doomed(delivery, item);
 }

@@ -67,8 +67,8 @@ errc check(const condition& guard, const message* m) {
 }
 
 void mark_postponed(work& txn, held& loaded) {
-  const message& item = loaded.item();
-  loaded.now.postponed =
+  message& item = loaded.item();
+  item.postponed =
       item.claims > 0 && !item.claimed && item.hidden_until != no_instant && txn.version() >= version_job_progress;
 }
 
