@@ -61,6 +61,8 @@ class queue_context {
   /// Sends `what` to a partition. Sets its queue, shard and revision, and clears its retry id. Give a part that may be
   /// withdrawn its own `client`, because withdrawing sets `gone`.
   virtual part_number send(job& sender, shard_id shard, operation what, std::uint64_t tag) = 0;
+  /// Like send(), for a claim with send_part::is_undone_if_unknown.
+  virtual part_number send_undoable(job& sender, shard_id shard, operation claim, std::uint64_t tag) = 0;
   /// Ends a held part early. completed() is still called for it.
   virtual void withdraw(part_number number) = 0;
   /// Replaces the job's timer; no_instant cancels it.

@@ -138,15 +138,25 @@ void known_queue::delegate(request_number number, job_ptr to) {
 // ---- parts and timers -------------------------------------------------------------------------------------------
 
 part_number known_queue::send(job& sender, shard_id shard, operation what, std::uint64_t tag) {
-  BURROW_ASSERT(receipts_belong_to(shard, what));
-  const part_number number = ++router_.last_part;
-  part_entry entry{this, sender.shared_from_this(), {number, shard, tag}, nullptr};
+  return add_part({this, sender.shared_from_this(), {0, shard, tag}, nullptr}, std::move(what));
+}
+
+part_number known_queue::send_undoable(job& sender, shard_id shard, operation claim, std::uint64_t tag) {
+  part_entry entry{this, sender.shared_from_this(), {0, shard, tag}, nullptr};
+  entry.is_undone_if_unknown = true;
+  return add_part(std::move(entry), std::move(claim));
+}
+
+part_number known_queue::add_part(part_entry entry, operation what) {
+  BURROW_ASSERT(receipts_belong_to(entry.id.shard, what));
+  const part_number number = entry.id.number = ++router_.last_part;
   address(entry, std::move(what));
   const operation_ptr addressed = entry.what;
+  job* const sender = entry.sender.get();
   router_.parts.emplace(number, std::move(entry));
   ++uses_;
   if (layout_.is_partitioned() && limit_gate::applies_to(*this, *addressed))
-    limits_->submit(*this, number, addressed, &sender);
+    limits_->submit(*this, number, addressed, sender);
   else if (layout_.is_partitioned() && shared_reads::is_shareable(*addressed))
     shared_reads_->submit(*this, number, addressed);
   else
@@ -168,7 +178,8 @@ void known_queue::address(part_entry& entry, operation what) {
 
 void known_queue::dispatch(part_number number) {
   ++router_.counters.parts;
-  router_.effects.emplace_back(send_part{number, router_.parts.at(number).what});
+  const part_entry& entry = router_.parts.at(number);
+  router_.effects.emplace_back(send_part{number, entry.what, entry.is_undone_if_unknown});
 }
 
 void known_queue::respond(part_number number, result_ptr outcome) {

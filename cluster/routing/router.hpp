@@ -46,6 +46,8 @@ struct router_options {
 struct send_part {
   part_number part = 0;
   operation_ptr what;
+  /// A claim that no client will ask for again. If its outcome is unknown, the caller finds out later and undoes it.
+  bool is_undone_if_unknown = false;
 };
 /// Stop holding the part. Its result is still expected.
 struct withdraw_part {

@@ -152,6 +152,8 @@ class dispatcher {
     bool is_unsure = false;          ///< an earlier attempt may have taken effect, or may still do so
     bool needs_all_bodies = false;   ///< a fetch has failed
     bool undo_failed = false;
+    /// As in send_part.
+    bool is_undone_if_unknown = false;
     std::size_t open_unclaims = 0;
     result_ptr incomplete{}; ///< while its bodies are fetched
   };
@@ -202,6 +204,8 @@ class dispatcher {
   /// Destroys the request.
   void end(request& r, result_ptr outcome);
   void deliver(request& r, result_ptr outcome);
+  /// Reports an unknown outcome, and keeps the request to learn what it has claimed.
+  void keep_for_undo(request& r);
   void send_unclaim(const queue_ref& name, shard_id shard, queue::unclaim undo, request_number parent);
   void end_with_bodies(request& r, node_id source, result_ptr outcome);
   void unclaim_returned(request_number parent, const operation_result& outcome);
