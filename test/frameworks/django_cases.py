@@ -182,10 +182,10 @@ def pooled_connections(checks):
 
 
 def new_pooled_connections_break(checks):
-    def errors_after(broken):
+    def errors_after(broken, pool='HAS_POOL'):
         with Project() as site:
             site.configure()
-            site.manage('burrow_worker', DATABASE_PORT=str(database.ports[0]), HAS_POOL='1', BROKEN_CONNECTIONS=str(broken))
+            site.manage('burrow_worker', DATABASE_PORT=str(database.ports[0]), BROKEN_CONNECTIONS=str(broken), **{pool: '1'})
             result = query.enqueue(1)
             wait(lambda: result.refresh() or result.is_finished, 'the task')
             return [error.exception_class_path for error in result.errors]
@@ -193,6 +193,7 @@ def new_pooled_connections_break(checks):
     with Postgres(1) as database:
         checks.equal('a task waits for a connection that works', errors_after(4), [])
         checks.equal('if none does, it fails with the error of the database', errors_after(1000), ['django.db.utils.OperationalError'])
+        checks.equal("another backend's pool is left alone", errors_after(0, 'HAS_GEVENT_POOL'), [])
 
 
 def wrong_settings(checks):

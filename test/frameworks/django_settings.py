@@ -16,6 +16,8 @@ if 'DATABASE_PORT' in os.environ:
                              'NAME': 'postgres', 'USER': 'postgres', 'CONN_MAX_AGE': None}}
     if 'HAS_POOL' in os.environ:
         DATABASES['default'].update(CONN_MAX_AGE=0, OPTIONS={'pool': True})
+    if 'HAS_GEVENT_POOL' in os.environ:
+        DATABASES['default'].update(ENGINE='django_db_geventpool.backends.postgresql_psycopg3', CONN_MAX_AGE=0)
     to_break = iter(range(int(os.environ.get('BROKEN_CONNECTIONS', 0))))
 
     @receiver(connection_created)

@@ -7,7 +7,7 @@ from support.cases import run_cases
 from support.pypi_environment import continue_with_newest
 
 if __name__ == '__main__':
-    continue_with_newest('django', 'psycopg[binary,pool]', 'selenium')
+    continue_with_newest('django', 'psycopg[binary,pool]', 'django-db-geventpool', 'gevent', 'selenium')
     from django.conf import settings
     settings.configure(TASKS={'default': {'BACKEND': 'django.tasks.backends.dummy.DummyBackend', 'QUEUES': []}})
     from frameworks.django_cases import CASES

@@ -175,8 +175,10 @@ def _close_broken_connections() -> None:
 
 def _replace_broken_pooled(connection: Any, **_: object) -> None:
     """Runs when a task takes a connection. The whole pool is checked only after one has failed, because that check
-    waits for every idle connection, and adds one to the pool. Oracle's pool checks its own."""
-    if connection.vendor != 'postgresql' or not connection.pool or _is_reconnecting.get():
+    waits for every idle connection, and adds one to the pool. Oracle's pool checks its own, and other
+    backends, such as django-db-geventpool, have a `pool` that is not psycopg's."""
+    has_pool = connection.vendor == 'postgresql' and connection.settings_dict['OPTIONS'].get('pool')
+    if not has_pool or not connection.pool or _is_reconnecting.get():
         return
     token = _is_reconnecting.set(True)  # connect() sends this signal again
     try:
