@@ -6,7 +6,7 @@ _freeze_group_tasks                               the generated chords of celery
 filter_hidden_settings                            hidden_keys
 parse_url                                         wrong_settings of celery_settings.py
 call_soon, call_soon_ack                          prompt_acknowledgements, acknowledged_in_outage
-submit, _process_task, on_task_request            removed_tasks
+submit, _process_task, on_task_request            removed_tasks, many_removed_tasks
 add_task_queue                                    forbidden_consumer
 """
 import contextlib
@@ -148,6 +148,23 @@ def removed_tasks(checks):
             checks.equal('removed tasks do not start, unless they are delivered again', site.runs(), ['running', 'returned', 'later'])
             checks.equal('they get no state', [each.state for each in (running, *removed)], ['SUCCESS', 'PENDING', 'PENDING', 'SUCCESS'])
             checks.equal('and Celery forgets them', site.app.control.inspect(timeout=TIMEOUT, limit=1).reserved(), {'w0@test': []})
+
+
+def many_removed_tasks(checks):
+    """More than Python could drop by recursion, and than a worker could at one for each turn of its loop."""
+    count = 400
+    with CeleryDeployment() as site:
+        site.configure(options={'hide': 2 * HIDE}, task_acks_late=True, worker_prefetch_multiplier=count + 1)
+        run.delay('running', 'purged')
+        for _ in range(count):
+            run.apply_async(['removed'], ignore_result=True)
+        worker = site.worker('prefork', '-c', '1')
+        wait(lambda: worker.output().count('] received') == count + 1, 'the prefetch')
+        cli(site.node, 'queue', 'purge', 'shop/celery', '--yes').check_returncode()
+        wait(lambda: worker.output().count('will not start') == count, 'the loss of all claims')
+        site.open_gate('purged')
+        run.delay('later')
+        checks.check('a worker continues at once after a purge', eventually(lambda: site.runs() == ['running', 'later'], 20), site.runs())
 
 
 def forbidden_consumer(checks):

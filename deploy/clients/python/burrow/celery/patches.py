@@ -65,6 +65,7 @@ class WorkerPatches:
     def __init__(self, consumer: Any) -> None:
         self._consumer = consumer
         self._submitted: set[Future[Any]] = set()
+        self._unreleased = 0  # children of the pool prefork whose tasks were dropped
         _replace(consumer, 'call_soon', _call_soon, 'acknowledgements can be late, so that tasks run again')
         if hasattr(consumer, 'call_soon_ack'):  # since Celery 5.7
             _replace(consumer, 'call_soon_ack', _call_soon, 'acknowledgements can be late, so that tasks run again')
@@ -97,8 +98,20 @@ class WorkerPatches:
     def _start_in_child(self, start: Method, request: Any) -> None:
         if _begin(request):
             start(request)
-        else:  # releasing the semaphore here would recurse once for each dropped task
-            self._consumer.call_soon(self._consumer.controller.semaphore.release)
+        else:
+            self._release_child()
+
+    def _release_child(self) -> None:
+        """A release starts the next task, which may be dropped too. Only the outermost call releases, in a loop."""
+        self._unreleased += 1
+        if self._unreleased > 1:
+            return
+        try:
+            while self._unreleased:  # at most once for each prefetched task
+                self._consumer.controller.semaphore.release()
+                self._unreleased -= 1
+        finally:
+            self._unreleased = 0
 
     def _start_greenlet(self, start: Method, request: Any) -> None:
         """Celery's loop blocks while gevent's pool is full. By then, the task may have to return to its queue."""
