@@ -12,7 +12,8 @@ from celery import Celery
 
 from frameworks.celery_app import run, throttled
 from frameworks.celery_deployment import POOLS, TIMEOUT, CeleryDeployment, RecordingProxy
-from frameworks.deployment import error_of, logged_warnings
+from frameworks.deployment import NODE_ARGUMENTS, error_of, logged_warnings
+from support.burrow_cluster import Cluster
 from support.cli_run import cli
 from support.waiting import eventually, wait
 
@@ -188,6 +189,18 @@ def revoke_cost(checks):
             # Reading the command and the task's state are two more.
             checks.check(f'revoking the task {id!r} takes at most 3 requests for each worker', len(proxy.requests) <= 3 * workers, len(proxy.requests))
             checks.equal('and its state', backend.get_state(id), state)
+
+
+def expected_refusals(checks):
+    """A producer's key may neither set up nor count a queue. Both URLs lead to one node."""
+    with CeleryDeployment(Cluster(1, [*NODE_ARGUMENTS, '--auth=keys'])) as site, contextlib.closing(RecordingProxy(site.node.http)) as failed:
+        failed.rules['/'] = 503
+        key = site.worker_key('celery*', role='producer')
+        app = site.configure(f'burrow://:{key}@127.0.0.1:{failed.server.server_port}/v1.0/shop', {'nodes': [f'127.0.0.1:{site.node.http}']})
+        with app.connection() as connection:
+            connection.default_channel.queue_declare(queue='celery', durable=True, auto_delete=False)
+        app.send_task('add', [1, 1])
+        checks.equal('an expected 403 does not lead back to a node that has failed', len(failed.requests), 1)
 
 
 def fifo_queue(checks):

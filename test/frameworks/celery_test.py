@@ -22,9 +22,9 @@ FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_
         features.settings_return, features.production, features.readme, settings.wrong_access, settings.entry_point,
         settings.keys_in_frames, settings.proxy, contracts.busy_worker, contracts.rate_beside_backlog, contracts.revoke_cost,
         contracts.released_task_is_next, contracts.simultaneous_tasks, contracts.idle_pool,
-        settings.copied_package, settings.wrong_expiry,
+        settings.copied_package, settings.wrong_expiry, contracts.expected_refusals,
         contracts.fifo_queue, contracts.shared_sets, patches.sender_in_outage, patches.prompt_acknowledgements,
-        patches.acknowledged_in_outage, patches.removed_tasks, patches.forbidden_consumer, patches.missing_methods,
+        patches.acknowledged_in_outage, patches.removed_tasks, patches.many_removed_tasks, patches.forbidden_consumer, patches.missing_methods,
         incidents.kept_failures, incidents.kept_failures_elsewhere, incidents.rerun_with_worker_key,
         incidents.failures_on_previous_release, incidents.incidents)
 

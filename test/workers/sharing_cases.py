@@ -24,10 +24,11 @@ class InsertProxy(StandIn):
     def __init__(self, case, rule):
         super().__init__(case.service.nodes[0].http, '')
         self.server.socket.listen(2 * MAX_CONNECTIONS)
-        self.rule, self.inserts = rule, []
+        self.rule, self.inserts, self.lookups = rule, [], 0
 
     def answer(self, request):
         body, request.action = request.rfile.read(int(request.headers.get('Content-Length', 0))), None
+        self.lookups += '~settings' in request.path
         if '~messages' in request.path:
             insert = Insert(request.headers['Idempotency-Key'], body, len(json.loads(body)['messages']))
             self.inserts.append(insert)
@@ -61,9 +62,9 @@ def after_stalled_places(case, rule=lambda insert: None):
     return contextlib.closing(proxy)
 
 
-def start(case, scenario, *words, proxy=None, role='owner'):
+def start(case, scenario, *words, proxy=None, role='owner', more_urls=()):
     program = [NODE, HERE + '/sharing.cjs'] if case.front_end == 'javascript' else [PYTHON, HERE + '/sharing.py', case.front_end]
-    url = f'{proxy.url if proxy else case.service.urls[0]}/v1.0/{case.queue}'
+    url = ','.join(f'{each}/v1.0/{case.queue}' for each in (proxy.url if proxy else case.service.urls[0], *more_urls))
     return case.launch([*program, scenario, url, *words], case.service.tokens[role])
 
 
@@ -274,6 +275,30 @@ def shared_expiring_key(case):
     case.check('confirmed messages leave a batch in doubt before its key expires', not failures(results) and are_stored_once(case, messages, results))
 
 
+def shared_settings_lookup(case):
+    """The first URL loses a batch. The second finds room for all messages but one, so the sender reads the settings."""
+    def lose_batch(insert):
+        if insert.entries == 1:
+            return None
+        wait(lambda: case.stats()['visible'] == len(messages) - insert.entries, 'the other requests')
+        return 'drop'
+
+    messages = numbered(30)
+    for role, lookup_status in (('producer', None), ('owner', 503), ('owner', None)):
+        case.call('DELETE', '?on_empty=200')
+        case.configure(max_messages=len(messages) - 1, dedupe_window=600)
+        with after_stalled_places(case, lose_batch) as first, contextlib.closing(InsertProxy(case, lambda insert: None)) as second:
+            second.rules['~settings'] = lookup_status
+            plan = case.write('plan', json.dumps({'messages': messages, 'deadline': 60}))
+            program = start(case, 'together', plan, proxy=first, role=role, more_urls=[second.url])
+            wait(lambda: len(second.inserts) > 2, 'the retries')
+            case.configure(max_messages=None)
+            results = report_of(program)['results']
+        batches = sum(insert.entries > 1 for insert in first.inserts)
+        case.check(f'a lookup of the settings changes no node ({role}, {lookup_status})',
+                   second.lookups and batches == 1 and not failures(results) and are_stored_once(case, messages, results), (second.lookups, batches))
+
+
 def shared_unknown_outcomes(case):
     for status in (502, 504):
         case.check(f'an attempt that arrives after its {status} stores nothing twice', send_past_stuck_attempt(case, status, False))
@@ -365,6 +390,6 @@ def run_patched(case, program, tools, variables=None):
 
 FRONT_ENDS = ('python', 'asyncio', 'javascript')
 QUICK = (shared_errors, shared_retries, shared_after_fork, shared_cancellation, shared_refusals, shared_rate_limit, shared_fairness, shared_order,
-         shared_late_attempt, shared_expiring_key)
+         shared_late_attempt, shared_expiring_key, shared_settings_lookup)
 FULL = (*QUICK, shared_size, shared_full_queue, shared_outage, shared_deadline, shared_connections, shared_burst,
         shared_full_batches, shared_backlog, shared_iterators, shared_unknown_outcomes)

@@ -17,6 +17,7 @@ const { monotonic } = require('./time.js');
  * @property {string | Uint8Array} [body]
  * @property {Record<string, string>} [headers]
  * @property {string} [expectedWarning] A code that is not logged.
+ * @property {boolean} [keepsNode] After any error.
  * @property {() => void} [onDoubt] An attempt may take effect unnoticed, even if a resend gets a response.
  */
 

@@ -106,7 +106,8 @@ class SharedBatch {
   }
 
   async #isKeyExpiring() {
-    this.#dedupeWindow ??= await this.#transport.attempt({ method: 'GET', path: '/~settings' }, SETTINGS_TIMEOUT).then(
+    const request = { method: 'GET', path: '/~settings', keepsNode: true };
+    this.#dedupeWindow ??= await this.#transport.attempt(request, SETTINGS_TIMEOUT).then(
       (response) => response.document.dedupe_window ?? Infinity,
       (error) => (error.retryable ? null : Infinity),
     );

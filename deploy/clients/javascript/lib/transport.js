@@ -93,8 +93,11 @@ class Transport {
    */
   async attempt(request, timeout, interrupter = new Interrupter(), log = this.log) {
     const index = this.#current;
+    const leaveNode = () => {
+      if (!request.keepsNode && index === this.#current) this.#current = (index + 1) % this.endpoints.length;
+    };
     const timer = setTimeout(() => {
-      this.#leaveNode(index);
+      leaveNode();
       this.endpoints[index].discardConnections(); // after a failover, they are all silent
       interrupter.interrupt();
     }, timeout * 1000);
@@ -108,16 +111,11 @@ class Transport {
       throwUnlessSuccessful(response);
       return response;
     } catch (error) {
-      if (error instanceof BurrowError && mayDependOnNode(error) && !interrupter.isInterrupted) this.#leaveNode(index);
+      if (error instanceof BurrowError && mayDependOnNode(error) && !interrupter.isInterrupted) leaveNode();
       throw error;
     } finally {
       clearTimeout(timer);
     }
-  }
-
-  /** @param {number} index */
-  #leaveNode(index) {
-    if (index === this.#current) this.#current = (index + 1) % this.endpoints.length;
   }
 
   /**

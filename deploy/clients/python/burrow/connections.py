@@ -40,6 +40,8 @@ class Request:
     is_in_doubt: bool = False  # set when an attempt may take effect unnoticed, even if a resend gets a response
     checks_connection: bool = False  # before reusing it, so that a connection that was already closed causes no doubt
     expects_array: bool = False
+    may_be_forbidden: bool = False  # for some roles, so a 403 is no reason to change the node
+    keeps_node: bool = False  # after any error
 
 
 @dataclasses.dataclass

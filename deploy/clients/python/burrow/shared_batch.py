@@ -120,8 +120,9 @@ class SharedBatch:
 
     def _is_key_expiring(self) -> bool:
         if self._dedupe_window is None:
+            request = Request('GET', '/~settings', keeps_node=True)
             try:
-                response = self._transport.attempt(Request('GET', '/~settings'), SETTINGS_TIMEOUT, Interrupter())
+                response = self._transport.attempt(request, SETTINGS_TIMEOUT, Interrupter())
                 self._dedupe_window = float(response.document.get('dedupe_window', math.inf))
             except BurrowError as error:
                 if error.retryable:

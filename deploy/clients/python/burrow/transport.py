@@ -128,7 +128,7 @@ class Transport:
             _raise_unless_successful(request, response)
             return response
         except BurrowError as error:
-            if _may_depend_on_node(error) and index == self._current.index and not interrupter.is_interrupted:
+            if _leaves_node(request, error) and index == self._current.index and not interrupter.is_interrupted:
                 self._current.index = (index + 1) % len(self.endpoints)
             raise
 
@@ -197,6 +197,11 @@ def _raise_unless_successful(request: Request, response: Response) -> None:
         header = response.headers.get('Retry-After', '')
         retry_after = min(int(header), MAX_RETRY_AFTER) if header.isdecimal() else 0
         raise BurrowError(response.status, response.document, retry_after)
+
+
+def _leaves_node(request: Request, error: BurrowError) -> bool:
+    is_expected = request.may_be_forbidden and error.type == '/problems/forbidden'
+    return _may_depend_on_node(error) and not is_expected and not request.keeps_node
 
 
 def _may_depend_on_node(error: BurrowError) -> bool:

@@ -69,7 +69,7 @@ class Account:
     def check(self, deadline: float) -> None:
         """Raises a `BurrowError` unless a node responds and knows the key."""
         try:
-            self._template.sibling(None, deadline).call(Request('GET', '/~limits'))
+            self._template.sibling(None, deadline).call(Request('GET', '/~limits', may_be_forbidden=True))
         except BurrowError as error:
             if error.type != '/problems/forbidden':  # a producer's key cannot read
                 raise
@@ -180,7 +180,7 @@ class AccountQueue:
         return visible + len(unclaimed)
 
     def visible_count(self) -> int:
-        return int(self.call(Request('GET', '/~stats')).document['visible'])
+        return int(self.call(Request('GET', '/~stats', may_be_forbidden=True)).document['visible'])
 
     def is_at_rate(self, timeout: float, interrupter: Interrupter) -> bool:
         """Whether its `rate` or a `group_rate` is used up."""
@@ -195,7 +195,7 @@ class AccountQueue:
         """A producer's key cannot read the settings, so only its workers warn."""
         groups = self.advised['groups']
         with contextlib.suppress(BurrowError):
-            if self.call(Request('GET', '/~settings')).document.get('groups') != groups:
+            if self.call(Request('GET', '/~settings', may_be_forbidden=True)).document.get('groups') != groups:
                 warn_once(f'{self.name} lacks the setting `groups`, so the tasks of a group can run in any order. As '
                           f'its owner, run: {settings_command(self.name, {"priorities": 1, "groups": groups})}')
 
@@ -203,8 +203,9 @@ class AccountQueue:
         """Returns False if the queue has some, or the key cannot set them."""
         if self._is_forbidden_to_set_up:
             return False
+        body = values.settings_json(self._settings)
         try:
-            self.call(Request('PUT', '/~settings', values.settings_json(self._settings), {'If-None-Match': '*'}))
+            self.call(Request('PUT', '/~settings', body, {'If-None-Match': '*'}, may_be_forbidden=True))
             return True
         except BurrowError as error:
             if error.status not in (403, 412):
@@ -219,8 +220,8 @@ class AccountQueue:
         """False if the key cannot tell."""
         name = self.name.partition('/')[2]
         request = _list_request({'prefix': name, 'include_empty': 'true', 'detail': 'full', 'limit': 1})
-        try:
-            self._transport.sibling(name, 0).call(Request('GET', '/~stats'))  # the list omits a forbidden queue too
+        try:  # the list omits a forbidden queue too
+            self._transport.sibling(name, 0).call(Request('GET', '/~stats', may_be_forbidden=True))
             queues = self._transport.sibling(None, 0).call(request).items or []
         except BurrowError:
             return False
