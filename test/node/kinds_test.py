@@ -6,6 +6,7 @@ import base64
 import json
 import subprocess
 import sys
+import time
 import urllib.parse
 
 from find_jobs_test import Owner
@@ -254,6 +255,29 @@ def retries(checks, node):
     checks.check('a job that cannot be changed is reported', refused.returncode == 5 and 'require_receipt' in refused.stderr, refused)
 
 
+def postponed_jobs(checks, node):
+    shop = Shop(node, 'postponed')
+    shop.configure('jobs', partitions=3)
+    shop.send('jobs', jobs('invoice', 1, 'released'))
+    shop.settle('jobs', 1, 'retry', after=0)
+    shop.settle('jobs', 1, 'release', after=900)
+    shop.send('jobs', jobs('invoice', 6))
+    shop.settle('jobs', 6, 'retry', error='down')
+    next_week = time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime(time.time() + 7 * 86400))
+    for name, query in ('invoice-0', 'at=' + next_week), ('invoice-1', 'at=' + next_week), ('invoice-2', 'hide=900'):
+        shop.call('POST', f'jobs/{name}?{query}')
+    postponed = ['invoice-0', 'invoice-1', 'invoice-2', 'released-0']
+    checks.equal('a postponed job counts as delayed', (shop.table('jobs')['invoice'], shop.found('jobs --state deferred')), ([0, 4, 0, 3, 0], postponed))
+    checks.equal('a list marks it', sorted(one['id'] for one in shop.output('messages jobs') if one.get('postponed')), postponed)
+    checks.equal('why does not call it back-off', [shop.output(f'why jobs invoice-{n}')['reasons'][0]['reason'] for n in (0, 3)], ['delayed', 'backoff'])
+    checks.equal('its id does not retry it', shop.call('POST', '/admin/v1/messages/retry', {'queue': 'jobs', 'ids': postponed})['retried'], 0)
+    checks.equal('nor does its kind', (shop.output('retry jobs --kind invoice --yes')['retried'], shop.found('jobs --state delayed')), (3, postponed))
+    shop.settle('jobs', 3, 'retry')
+    shop.queue('retry jobs').check_returncode()
+    wait(lambda: shop.size('jobs') >= 3, 'the retries')
+    checks.equal('a plain retry leaves the same jobs', shop.found('jobs --state delayed'), postponed)
+
+
 def stacks_and_reasons(checks, node):
     shop = Shop(node, 'stacks')
     shop.configure('jobs', keep_finished=3600)
@@ -337,8 +361,8 @@ def manual(checks, node):
     checks.equal('and have their effect', shop.table('celery'), {'shop.sync': [1, 0, 0, 0, 0], 'shop.send_mail': [1, 0, 0, 0, 0]})
 
 
-PARTS = (table, long_queue, arguments, hidden_from_operators, no_wider_selection, retries, stacks_and_reasons, inserted_dead_letters,
-         dead_letters_without_rule, clients, manual)
+PARTS = (table, long_queue, arguments, hidden_from_operators, no_wider_selection, retries, postponed_jobs, stacks_and_reasons,
+         inserted_dead_letters, dead_letters_without_rule, clients, manual)
 
 
 def one_node(checks):

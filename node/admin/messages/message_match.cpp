@@ -61,7 +61,7 @@ std::string_view message_state(const queue::message& message, instant now) {
 
 bool waits_to_retry(const queue::message& message, instant now) {
   if (message.claims == 0) return false;
-  if (!message.is_visible(now)) return !message.claimed;
+  if (!message.is_visible(now)) return !message.claimed && !message.postponed;
   // A dead letter may keep the count of its source.
   return !message.dead_letter || message.dead_letter->claims != message.claims;
 }

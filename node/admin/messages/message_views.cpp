@@ -91,6 +91,7 @@ json inspected_message_json(const queue::message& m, instant now) {
            {"type", m.attributes.content_type.empty() ? "application/octet-stream" : m.attributes.content_type},
            {"size", m.body.size}};
   if (m.first_claimed != no_instant) out["first_claimed"] = at_text(m.first_claimed);
+  if (state == "delayed" && m.postponed) out["postponed"] = true;
   out["dead_letter"] = dead_letter_source_json(m);
   put_job_facts(out, m);
   return out;
@@ -338,8 +339,8 @@ result<json> message_views::explain_wait(const found_message& found, std::uint64
   const auto state = message_state(m, found.now);
   json reasons = json::array();
   if (state == "claimed") reasons.push_back(reason_json("claimed", time_or_null(m.hidden_until), m.claims));
-  if (state == "delayed" && m.claims == 0) reasons.push_back(reason_json("delayed", time_or_null(m.hidden_until)));
-  if (state == "delayed" && m.claims > 0)
+  if (is_in_state(m, found.now, "deferred")) reasons.push_back(reason_json("delayed", time_or_null(m.hidden_until)));
+  if (is_in_state(m, found.now, "backoff"))
     reasons.push_back(reason_json("backoff", time_or_null(m.hidden_until), m.claims));
   if (m.rerun_at > found.now) reasons.push_back(reason_json("delayed", at_text(m.rerun_at)));
   instant due = state == "visible" ? no_instant : std::max(m.hidden_until, m.rerun_at);

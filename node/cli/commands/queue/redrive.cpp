@@ -354,9 +354,9 @@ std::vector<cli_command> redrive_commands() {
       {"queue retry",
        "burrow queue retry ACCOUNT/QUEUE [--group NAME] [--text TEXT] [--error-group GROUP]\n"
        "       [--kind KIND] [--meta NAME=VALUE]... [--where PATH=VALUE]... [--dry-run] [--yes]",
-       "Make the jobs that wait in back-off visible now, and end the holds of groups. Running jobs and other delayed "
-       "messages stay as they are. With a selection other than --group alone, it shows the matches, asks for "
-       "confirmation, and ends no hold. A selection includes jobs that were postponed after an attempt.",
+       "Make the jobs that wait in back-off visible now, and end the holds of groups. Running, rescheduled and other "
+       "delayed jobs stay as they are. With a selection other than --group alone, it shows the matches, asks for "
+       "confirmation, and ends no hold.",
        "  burrow queue retry demo/jobs\n  burrow queue retry demo/jobs --group acme\n", queue_retry_flags,
        arg::list(arg::queue), retry_waiting_jobs},
       {"queue tasks", "burrow queue tasks ACCOUNT/QUEUE", "List the last 50 redrives of a queue, newest first.",

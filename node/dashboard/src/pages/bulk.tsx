@@ -249,9 +249,16 @@ export function redriveDialog(subject: string, selections: Selection[]): Promise
   }).finally(() => action.closed.abort());
 }
 
+/** A filter has one state, so `backoff` may replace only a state that includes it. Any other has no job to retry. */
+function onlyBackOff(selection: Selection): Selection {
+  const state = String(selection.filter?.state ?? "backoff");
+  if (!["delayed", "retrying", "backoff"].includes(state)) return { ...selection, ids: [] };
+  return { ...selection, filter: { ...selection.filter, state: "backoff" } };
+}
+
 export function retryDialog(subject: string, selections: Selection[]): Promise<boolean> {
   const action = new BulkAction(),
-    inBackOff = selections.map(one => ({ ...one, filter: { ...one.filter, state: "backoff" } }));
+    inBackOff = selections.map(onlyBackOff);
   return confirm({
     title: `Retry ${subject}`,
     button: "Retry messages",

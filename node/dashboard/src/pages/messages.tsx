@@ -40,7 +40,7 @@ const runningProgress = (m: Seen): string | undefined => (m.state === "claimed" 
 
 /** The end of a module's path tells tasks apart. */
 const shortKind = ({ kind = "" }: Seen): string => (kind.length > 24 ? `…${kind.slice(-22)}` : kind);
-const isInBackOff = (m: Seen): boolean => m.state === "delayed" && m.claims > 0;
+const isInBackOff = (m: Seen): boolean => m.state === "delayed" && m.claims > 0 && !m.postponed;
 
 const columns: Column<Seen>[] = [
   { name: "Kind", text: true, part: 3.8, show: shortKind, title: m => m.kind ?? "", optional: true },
