@@ -11,13 +11,15 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
+/// Passes each name decoded, and its value as it was sent.
 template <class Each>
 void each_pair(std::string_view query, Each each) {
   while (!query.empty()) {
     const auto one = query.substr(0, query.find('&'));
     query.remove_prefix(std::min(query.size(), one.size() + 1));
     const auto equals = std::min(one.find('='), one.size());
-    if (!one.empty()) each(one.substr(0, equals), one.substr(std::min(equals + 1, one.size())));
+    if (!one.empty())
+      each(percent_decoded_leniently(one.substr(0, equals)), one.substr(std::min(equals + 1, one.size())));
   }
 }
 
@@ -74,7 +76,7 @@ std::vector<std::string> query_names(std::string_view query) {
 std::string first_name(std::string_view query) {
   std::string out;
   each_pair(query,
-            [&](std::string_view key, std::string_view) { out = out.empty() ? percent_decoded_leniently(key) : out; });
+            [&](std::string_view key, std::string_view) { out = out.empty() ? std::string(key) : out; });
   return out;
 }
 

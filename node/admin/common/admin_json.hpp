@@ -24,7 +24,7 @@ namespace burrow {
 [[nodiscard]] std::string query_value(std::string_view query, std::string_view name);
 /// Every value of a repeated parameter, including the empty ones.
 [[nodiscard]] std::vector<std::string> query_values(std::string_view query, std::string_view name);
-/// As they were sent, which is how query_value() compares them.
+/// Percent-decoded, which is how query_value() compares them.
 [[nodiscard]] std::vector<std::string> query_names(std::string_view query);
 /// The name of the first parameter, percent-decoded; empty if there is none.
 [[nodiscard]] std::string first_name(std::string_view query);
