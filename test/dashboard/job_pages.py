@@ -1,4 +1,6 @@
 """A job's progress in the list of messages, its ending in the lookup, and the settings for both."""
+import json
+
 from selenium.webdriver.common.keys import Keys
 
 from owner_pages import FEW_SHARDS, check_appearance
@@ -65,6 +67,7 @@ def job_kinds(b, check, client):
     client.call('POST', f'{path}/~settle', {'messages': [{'id': job['id'], 'receipt': job['receipt'], 'outcome': 'retry'} for job in jobs]})
     b.open('#queue/reports/kinds')
     check('kinds are text', b.shows(MARKUP, '.kinds') and not b.js('return document.querySelector("main img")'))
+    check('the columns are named after their states', all(name in b.text('.kinds').lower() for name in ('deferred', 'claimed')))
     check('jobs without a kind have no link', 'no kind' in b.text('.kinds') and b.js('return document.querySelectorAll(".kinds a[href]").length') == 4)
     b.js('arguments[0].click()', b.find('.kinds a[href*="kind=mail&state=retrying"]'))
     b.shows('Found 1')
@@ -89,6 +92,35 @@ def job_kinds(b, check, client):
     check("a task that is looked up by Celery's id is in the list", b.shows('Found 1') and b.shows('bill', 'tbody'))
     b.open('#queues')
     client.call('DELETE', f'{path}/~settings?purge=true')
+    celery_through_sqs(b, check, client)
+
+
+def celery_through_sqs(b, check, client):
+    path = '/v1.0/reports/tasks'
+    client.call('PUT', f'{path}/~settings', {'dead_letter': {'queue': 'lost', 'max_claims': 5}})
+    call = json.dumps([[], {'price': {'__type__': 'decimal', '__value__': '1.50'}}, {}])
+    envelope = {'body': call, 'headers': {'task': 'shop.bill'}, 'properties': {'delivery_info': {}}}
+    client.call('POST', f'{path}/~messages', {'messages': [{'id': name, 'body': envelope} for name in 'ab']})
+    b.open('#queue/reports/tasks')
+    check('a queue without kinds says how to select tasks', b.shows('headers.task=NAME', '.kinds'))
+    b.open('#queue/reports/tasks/messages?where=headers.task%3Dshop.bill')
+    check('the list has their names and plain arguments', b.shows('Found 2') and b.shows('shop.bill', 'tbody') and b.shows('price="1.50"', 'tbody'))
+    b.open('#queue/reports/tasks/messages?where=price%3D1.50')
+    check('an empty search has a hint', b.shows('Did you mean kwargs.price=1.50?'))
+    client.call('POST', '/v1.0/reports/celery.results/~messages', {'messages': [{'id': 'ended', 'body': 'x', 'meta': {'state': 'SUCCESS'}}]})
+    b.type('[name=id]', 'ended' + Keys.ENTER)
+    check("Look up has the state of a task's result", b.shows('the state SUCCESS', '.detail'))
+    claimed = client.call('POST', f'{path}?limit=2&hide=600&detail=full').json()
+    client.call('POST', f'{path}/~settle', {'messages': [{'id': job['id'], 'receipt': job['receipt'], 'outcome': 'reject'} for job in claimed]})
+    b.until(lambda: client.call('GET', '/v1.0/reports/lost/b').status == 200, 'the dead letters')
+    b.open('#queue/reports/lost/messages?open=b')
+    check('a dead letter says why it died', b.shows('because a worker reported', '.detail .why') and 'ahead' not in b.text('.detail .why'))
+    b.click('Redrive', '.detail')
+    b.click('Move 1 message', 'dialog')
+    check('and can be redriven', b.shows('Moved 1', '#said') and client.call('GET', f'{path}/b').status == 200)
+    b.open('#queues')
+    for name in 'tasks', 'lost', 'celery.results':
+        client.call('DELETE', f'/v1.0/reports/{name}/~settings?purge=true')
 
 
 def previous_release(b, check):

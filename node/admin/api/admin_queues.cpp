@@ -31,7 +31,10 @@ void note_reading(const admin_context& admin, const admin_request& request) {
 /// For a response of `why`.
 bool has_worker_reports(const queue_api::answer& outcome) {
   const auto* const page = std::get_if<json>(&outcome);
-  if (page == nullptr) return std::get<problem>(outcome).members.starts_with(R"({"ending")");
+  if (page == nullptr) {
+    const auto& members = std::get<problem>(outcome).members;
+    return members.starts_with(R"({"ending")") || members.starts_with(R"({"task_result")");
+  }
   return page->contains("last_error") || page->contains("progress_json") || page->contains("ending") ||
          page->contains("release_reason") || page->contains("kind");
 }

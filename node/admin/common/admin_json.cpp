@@ -75,8 +75,7 @@ std::vector<std::string> query_names(std::string_view query) {
 
 std::string first_name(std::string_view query) {
   std::string out;
-  each_pair(query,
-            [&](std::string_view key, std::string_view) { out = out.empty() ? std::string(key) : out; });
+  each_pair(query, [&](std::string_view key, std::string_view) { out = out.empty() ? std::string(key) : out; });
   return out;
 }
 

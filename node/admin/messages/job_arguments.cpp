@@ -7,6 +7,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <deque>
+#include <utility>
+#include <vector>
+
 namespace burrow {
 namespace {
 
@@ -87,40 +92,130 @@ class summary_text {
   std::string text_;
 };
 
-} // namespace
-
-std::optional<std::string> job_document(std::string_view body) {
-  auto document = json_container_in(body);
-  if (!document || !is_celery_envelope(*document)) return document;
-  auto call = json_container_in(json_unquoted(json_child(*document, "body")));
-  if (!call || call->starts_with('{')) return call; // version 1 of Celery's protocol has these members already
-  const auto args = json_child(*call, "0"), kwargs = json_child(*call, "1");
-  if (!args.starts_with('[') || !kwargs.starts_with('{')) return std::nullopt;
+/// `{"args": ..., "kwargs": ...}`. Empty if it cannot be read.
+std::string celery_call_in(std::string_view envelope) {
+  auto call = json_container_in(json_unquoted(json_child(envelope, "body"))).value_or("");
+  if (!call.starts_with('[')) return call; // version 1 of Celery's protocol has these members already
+  const auto args = json_child(call, "0"), kwargs = json_child(call, "1");
+  if (!args.starts_with('[') || !kwargs.starts_with('{')) return {};
   return fmt::format(R"({{"args":{},"kwargs":{}}})", args, kwargs);
 }
 
-std::optional<std::string> value_at_path(std::string_view document, std::string_view path) {
-  for (bool is_last = false; !is_last && !document.empty();) {
-    const auto dot = path.find('.');
-    is_last = dot == std::string_view::npos;
-    document = json_child(document, path.substr(0, dot));
-    if (!is_last) path.remove_prefix(dot + 1);
-  }
-  return document.empty() ? std::nullopt : std::optional(plain_json_text(document));
+/// The JSON string that one of kombu's wrappers stands for. Nothing for any other value, or if it has no text.
+std::optional<std::string> wrapped_string(std::string_view value) {
+  std::string_view type, content;
+  bool has_others = false;
+  each_json_member(value, [&](std::string_view name, std::string_view member) {
+    has_others = name != "__type__" && name != "__value__";
+    (name == "__type__" ? type : content) = member;
+    return !has_others;
+  });
+  if (has_others || !type.starts_with('"') || type == R"("base64")") return std::nullopt;
+  if (content.starts_with('"')) return std::string(content);
+  const auto uuid = type == R"("uuid")" ? dashed_uuid(plain_json_text(json_child(content, "hex"))) : std::nullopt;
+  return uuid ? std::optional('"' + *uuid + '"') : std::nullopt;
 }
 
-std::optional<std::string> argument_summary(std::string_view body, std::string_view id, std::string_view kind) {
-  const auto document = job_document(body);
-  if (!document || !document->starts_with('{')) return std::nullopt;
+/// Replaces each wrapper in a value with its string. JSON's limit on depth bounds the recursion.
+std::string without_wrappers(std::string_view value) {
+  if (value.find("__type__") == std::string_view::npos) return std::string(value);
+  if (auto text = wrapped_string(value)) return std::move(*text);
+  std::vector<std::string_view> children;
+  const auto add = [&](std::string_view child) {
+    if (child.starts_with('{') || child.starts_with('[')) children.push_back(child);
+    return true;
+  };
+  each_json_element(value, add);
+  each_json_member(value, [&](std::string_view, std::string_view child) { return add(child); });
+  std::string out;
+  for (const auto child : children) {
+    const auto start = static_cast<std::size_t>(child.data() - value.data());
+    out.append(value.substr(0, start)).append(without_wrappers(child));
+    value.remove_prefix(start + child.size());
+  }
+  return out.append(value);
+}
+
+} // namespace
+
+std::optional<std::string> dashed_uuid(std::string_view hex) {
+  if (hex.size() != 32 || hex.find_first_not_of("0123456789abcdef") != std::string_view::npos) return std::nullopt;
+  return fmt::format("{}-{}-{}-{}-{}", hex.substr(0, 8), hex.substr(8, 4), hex.substr(12, 4), hex.substr(16, 4),
+                     hex.substr(20));
+}
+
+job_document::job_document(std::string_view body)
+    : content_(json_container_in(body).value_or("")) {
+  if (!is_celery_envelope(content_)) return;
+  const std::string envelope = std::exchange(content_, celery_call_in(content_));
+  auto headers = json_child(envelope, "headers");
+  // In version 1 of the protocol, the call has the task's name and id.
+  if (json_child(headers, "task").empty() && !json_child(content_, "task").empty()) headers = content_;
+  headers_ = fmt::format(R"({{"headers":{}}})", headers.empty() ? "{}" : headers);
+}
+
+std::string_view job_document::part_with(std::string_view path) const {
+  return is_celery() && path.substr(0, path.find('.')) == "headers" ? headers_ : content_;
+}
+
+std::string_view job_document::json_at(std::string_view path) const {
+  auto value = part_with(path);
+  for (bool is_last = false; !is_last && !value.empty();) {
+    const auto dot = path.find('.');
+    is_last = dot == std::string_view::npos;
+    value = json_child(value, path.substr(0, dot));
+    if (!is_last) path.remove_prefix(dot + 1);
+  }
+  return value;
+}
+
+bool job_document::has_value(std::string_view path, std::string_view text) const {
+  const auto value = json_at(path);
+  if (value.empty()) return false;
+  return plain_json_text(value) == text || (is_celery() && plain_json_text(without_wrappers(value)) == text);
+}
+
+void job_document::collect_paths(std::set<std::string>& paths, std::size_t paths_max) const {
+  constexpr std::size_t path_bytes_max = 128, elements_max = 4, depth_max = 4;
+  std::deque<std::pair<std::string, std::string_view>> parents{{"", content_}}; // each path ends with a dot
+  if (is_celery() && paths.size() < paths_max) paths.emplace(task_name_path);
+  for (; !parents.empty() && paths.size() < paths_max; parents.pop_front()) {
+    const auto& parent = parents.front();
+    const auto add = [&](std::string_view name, std::string_view value) {
+      if (parent.first.size() + name.size() > path_bytes_max) return true;
+      const auto path = parent.first + std::string(name);
+      paths.insert(path);
+      const bool is_deepest = static_cast<std::size_t>(std::ranges::count(path, '.')) + 1 >= depth_max;
+      if (!is_deepest && parents.size() < paths_max && !wrapped_string(value)) parents.emplace_back(path + '.', value);
+      return paths.size() < paths_max;
+    };
+    each_json_member(parent.second, add);
+    std::size_t index = 0;
+    each_json_element(parent.second, [&](std::string_view value) {
+      return add(std::to_string(index), value) && ++index < elements_max;
+    });
+  }
+}
+
+std::string job_document::task_name() const {
+  const auto name = is_celery() ? json_at(task_name_path) : std::string_view{};
+  return name.starts_with('"') ? json_unquoted(name) : std::string{};
+}
+
+std::optional<std::string> job_document::argument_summary(std::string_view id, std::string_view kind) const {
+  if (!content_.starts_with('{')) return std::nullopt;
   summary_text summary;
-  const auto args = json_child(*document, "args"), kwargs = json_child(*document, "kwargs");
+  const auto args = json_child(content_, "args"), kwargs = json_child(content_, "kwargs");
   if (args.starts_with('[') && kwargs.starts_with('{')) {
-    each_json_element(args, [&](std::string_view value) { return summary.add({}, value); });
-    each_json_member(kwargs, [&](std::string_view name, std::string_view value) { return summary.add(name, value); });
+    const auto add = [&](std::string_view name, std::string_view value) {
+      return is_celery() ? summary.add(name, without_wrappers(value)) : summary.add(name, value);
+    };
+    each_json_element(args, [&](std::string_view value) { return add({}, value); });
+    each_json_member(kwargs, add);
     return summary.finish();
   }
   if (kind.empty()) return std::nullopt;
-  each_json_member(*document, [&](std::string_view name, std::string_view value) {
+  each_json_member(content_, [&](std::string_view name, std::string_view value) {
     const auto text = plain_json_text(value);
     return text == id || text == kind || summary.add(name, value);
   });

@@ -47,10 +47,15 @@ match_result match_meta(const std::vector<named_value>& conditions, const queue:
 match_result match_arguments(const std::vector<named_value>& conditions, const queue::message& message,
                              std::string_view stored_body) {
   if (conditions.empty()) return match_result::yes;
-  const auto document = job_document(message.client_body(stored_body));
-  if (!document) return match_result::unreadable;
-  const auto holds = [&](const named_value& one) { return value_at_path(*document, one.name) == one.value; };
-  return std::ranges::all_of(conditions, holds) ? match_result::yes : match_result::no;
+  const job_document document(message.client_body(stored_body));
+  auto outcome = match_result::yes;
+  for (const auto& [path, expected] : conditions) {
+    if (!document.can_read(path))
+      outcome = match_result::unreadable;
+    else if (!document.has_value(path, expected))
+      return match_result::no;
+  }
+  return outcome;
 }
 
 } // namespace

@@ -8,6 +8,8 @@
 #include "node/admin/messages/job_arguments.hpp"
 #include "node/admin/messages/job_kind.hpp"
 #include "node/admin/messages/previewed_ids.hpp"
+#include "node/admin/messages/selection_hints.hpp"
+#include "node/base/text.hpp"
 
 #include <fmt/ranges.h>
 
@@ -33,6 +35,16 @@ json dead_letter_source_json(const queue::message& message) {
   const auto& from = message.dead_letter;
   if (!from) return nullptr;
   return {{"queue", from->queue}, {"id", from->id}, {"reason", from->reason}, {"at", at_text(from->at)}};
+}
+
+std::string dead_letter_cause_text(const queue::dead_letter_origin& origin) {
+  if (origin.reason == "max_claims")
+    return fmt::format("it was not finished after {}", human_count(origin.claims, "attempt"));
+  if (origin.reason == "rejected") return "a worker reported that it has failed, and that no retry should follow";
+  if (origin.reason == "expired") return "its ttl ran out before it was finished";
+  if (origin.reason == "max_backlog") return "its subscription's backlog was full";
+  if (origin.reason == "queue_missing") return "the target queue of its subscription did not exist";
+  return fmt::format("of the reason {}", one_line(origin.reason, 64));
 }
 
 json reason_json(std::string_view reason, json until = {}, json count = {}) {
@@ -133,8 +145,12 @@ void add_previews(const message_scanner& scanner, const std::vector<previewed_me
     const auto& message = *found->item;
     const auto body = message.client_body(a.bodies.front().view());
     put_preview(*into[i], body);
-    if (auto summary = argument_summary(body, message.shown_id(), kind_of(message)))
+    const job_document document(body);
+    const auto kind = kind_of(message);
+    if (auto summary = document.argument_summary(message.shown_id(), kind))
       (*into[i])["arguments"] = std::move(*summary);
+    if (const auto task = document.task_name(); !task.empty() && !has_kind(message, task))
+      (*into[i])["task"] = utf8_prefix(task, message_views::preview_bytes);
   });
 }
 
@@ -148,9 +164,11 @@ result<message_page> message_views::scan_matches(const message_choice& choice, c
                              .messages_max = scanner_.limit,
                              .bytes_max = choice.criteria.needs_body() ? choice.search_bytes_max : 0};
   std::size_t matched = 0, unreadable = 0, selection_bytes = 0;
+  selection_hints hints(choice.criteria);
   const auto scanned = scanner_.scan(*partitions, options, choice.access, [&](const message_reader::item& item) {
     const auto match = choice.criteria.examine(*item.message, item.now, item.stored_body);
     if (match == match_result::unreadable) ++unreadable;
+    if (match != match_result::yes && matched == 0) hints.examine(*item.message, item.stored_body);
     if (match != match_result::yes) return true;
     selection_bytes += selected_bytes(*item.message);
     if (matched == choice.limit || selection_bytes > choice.selection_bytes_max) return false;
@@ -164,6 +182,7 @@ result<message_page> message_views::scan_matches(const message_choice& choice, c
                 {"unreadable", unreadable},
                 {"kinds_hidden", !choice.access.shows_content},
                 {"next", scanned->more ? json(text_of_position(scanned->last)) : json()}};
+  if (matched == 0 && choice.criteria.needs_content()) progress["hints"] = hints.to_json();
   return message_page{std::move(progress), scanned->bytes_read};
 }
 
@@ -322,6 +341,8 @@ result<json> message_views::why(const lookup_request& request, lookup_result loo
   if (!explanation) return explanation;
   explanation->update(location_of(nearest_copy));
   (*explanation)["dead_letter"] = dead_letter_source_json(nearest_copy.message);
+  if (const auto& origin = nearest_copy.message.dead_letter)
+    (*explanation)["dead_because"] = dead_letter_cause_text(*origin);
   json copies = json::array();
   for (const auto& one : std::span(lookup.found).subspan(1)) copies.push_back(location_of(one));
   (*explanation)["copies"] = std::move(copies);

@@ -15,6 +15,7 @@
 #include "node/admin/messages/failure_views.hpp"
 #include "node/admin/messages/kind_view.hpp"
 #include "node/admin/messages/message_views.hpp"
+#include "node/admin/messages/task_result_lookup.hpp"
 #include "node/admin/queues/purge_requests.hpp"
 #include "node/admin/queues/queue_survey.hpp"
 #include "node/admin/survey/queue_details.hpp"
@@ -197,7 +198,8 @@ std::optional<std::string> newer_criterion_meant(std::string_view name) {
 /// served such requests, so this returns a warning. It refuses only those that use or misspell a newer criterion.
 std::string check_selection_query(std::string_view query, query_reader& read) {
   const std::vector<std::string> options{"account", "queue", "after", "limit", "samples", "order"};
-  const std::vector<std::string> criteria{"state", "id", "text", "from", "reason", "error_group", "group", "kind", "meta", "where"};
+  const std::vector<std::string> criteria{"state",       "id",    "text", "from", "reason",
+                                          "error_group", "group", "kind", "meta", "where"};
   std::string mistake;
   bool uses_newer = false;
   for (const auto& name : query_names(query)) {
@@ -244,15 +246,22 @@ queue_api::answer metered_page(result<message_page> page, const message_criteria
 }
 
 /// A job that has ended is still a 404, because released clients take any other response for a message in the queue.
-problem absence_with_ending(const error& absence, const ending_lookup& job,
+problem absence_with_ending(const error& absence, const ending_lookup& job, const task_result_lookup& task,
                             const std::vector<std::string>& partial_task_queues) {
   auto out = problem_from(absence);
-  if (!partial_task_queues.empty()) out.members = json{{"partial", partial_task_queues}}.dump();
+  json members;
+  if (!task.stored.is_null()) {
+    out.detail = task.summary + ' ' + out.detail;
+    members["task_result"] = task.stored;
+  }
+  if (!partial_task_queues.empty()) members["partial"] = partial_task_queues;
   if (!job.ending.is_null()) {
     out.detail = "The message is not in the queue.";
-    out.members = json{{"ending", job.ending}}.dump(-1, ' ', false, json::error_handler_t::replace);
+    members = json{{"ending", job.ending}};
   }
+  if (!members.is_null()) out.members = members.dump(-1, ' ', false, json::error_handler_t::replace);
   if (!job.summary.empty()) out.detail += ' ' + job.summary;
+  if (task.stored.is_null() && !task.summary.empty()) out.detail += ' ' + task.summary;
   return out;
 }
 
@@ -436,7 +445,10 @@ queue_api::answer queue_api::why(std::string_view query, const viewer& of) {
   if (found && found->at("queue") == request.queue.queue) return std::move(*found);
   const auto job = look_up_ending(o_.shards, request);
   if (!job) return problem_from(job.error());
-  if (!found) return absence_with_ending(found.error(), *job, lookup->partial_task_queues);
+  if (!found) {
+    const auto task = job->ending.is_null() ? look_up_task_result(o_.shards, request) : task_result_lookup{};
+    return absence_with_ending(found.error(), *job, task, lookup->partial_task_queues);
+  }
   if (!job->ending.is_null()) (*found)["ending"] = job->ending;
   return std::move(*found);
 }

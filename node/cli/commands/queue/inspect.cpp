@@ -1,5 +1,6 @@
 // What an operator asks about one queue and its messages, and changes nothing by it: `burrow queue messages`, `queue
 // why`, `queue takers`, `queue history`.
+#include "actors/gateway/api/references.hpp"
 #include "actors/text/json_document.hpp"
 #include "actors/text/timestamp.hpp"
 #include "cluster/base/time_format.hpp"
@@ -8,7 +9,6 @@
 #include "node/base/text.hpp"
 #include "node/cli/commands/queue/kinds.hpp"
 #include "node/cli/commands/queue/search.hpp"
-#include "node/cli/names/names.hpp"
 #include "node/cli/output/job_output.hpp"
 
 #include <fmt/format.h>
@@ -54,6 +54,7 @@ void print_message_table(const cli_context& context, const cli_json& list) {
                            [=](const cli_json& one) { return printable_prefix(one.value(member, ""), columns); });
   };
   append_text("KIND", "kind", 60);
+  append_text("TASK", "task", 60);
   append_optional_column(context, heads, rows, list, "DUE", [](const cli_json& one) {
     return text_of(one, "state") == "delayed" ? clock_text(one, "until") : "";
   });
@@ -87,8 +88,8 @@ int messages(const cli_context& context) {
   else if (list.empty() && !is_json)
     fmt::print(stderr, "no messages\n");
   if (!search.at_end()) fmt::print(stderr, "more messages follow; continue with --after {}\n", search.position());
-  optional_reads reads(client);
-  if (search.total() == 0) note_unknown_queue(context, reads);
+  if (list.empty()) search.explain_no_match(context);
+  if (list.empty() && search.total() > 0) note_task_ids(context, "messages");
   return exit_done;
 }
 
@@ -137,11 +138,16 @@ void print_location(const cli_context& context, const cli_json& page) {
     return fmt::format("{}, with the id {}", named_queue{context.target.account, text_of(copy, "queue")}.shown(),
                        one_line(text_of(copy, "id"), 255));
   };
-  if (const auto& origin = page.at("dead_letter"); origin.is_object())
-    fmt::print("it is a dead letter in {}\nit left {} at {} ({}); burrow queue redrive returns it\n", location_of(page),
-               one_line(text_of(origin, "queue"), 255), clock_text(origin, "at"), text_of(origin, "reason"));
-  else if (text_of(page, "queue") != context.target.name || text_of(page, "id") != context.words[1])
+  if (const auto& origin = page.at("dead_letter"); origin.is_object()) {
+    const named_queue holder{context.target.account, text_of(page, "queue")};
+    fmt::print("it is a dead letter in {}\nit left {} at {} ({}){}\n", location_of(page),
+               one_line(text_of(origin, "queue"), 255), clock_text(origin, "at"), text_of(origin, "reason"),
+               page.contains("dead_because") ? ", because " + text_of(page, "dead_because") : "");
+    fmt::print("to return it, run: burrow queue redrive {} --id={}\n", advice_argument(holder.shown()),
+               advice_argument(text_of(page, "id")));
+  } else if (text_of(page, "queue") != context.target.name || text_of(page, "id") != context.words[1]) {
     fmt::print("it is in {}\n", location_of(page));
+  }
   for (const auto& copy : page.at("copies"))
     fmt::print("another copy is {} in {}\n", text_of(copy, "state"), location_of(copy));
 }
@@ -209,11 +215,15 @@ int why(const cli_context& context) {
     if (text_of(page.at("ending"), "state") != "dead") fmt::print("another message had this id:\n");
   }
   print_location(context, page);
+  // A dead letter waits for a redrive, so its place in line matters only if its queue has workers.
+  const bool is_parked = page.value("dead_letter", cli_json()).is_object() && page.value("taken_per_second", 0.0) <= 0;
   for (const auto& reason : page.at("reasons")) {
+    const auto name = text_of(reason, "reason");
+    if (is_parked && (name == "nobody_takes" || name == "others_first" || name == "group_turns")) continue;
     const auto group = reason.contains("group") ? "; the group is " + one_line(text_of(reason, "group"), 255) : "";
     fmt::print("{}{}\n", reason_text(reason, page), group);
   }
-  if (page.at("reasons").empty()) fmt::print("nothing blocks it: the next worker will receive it\n");
+  if (!is_parked && page.at("reasons").empty()) fmt::print("nothing blocks it: the next worker will receive it\n");
   print_job_facts(page);
   print_notes(page);
   return exit_done;
@@ -277,8 +287,8 @@ int history(const cli_context& context) {
 
 constexpr cli_flag messages_flags[] = {
     {"state", "STATE",
-     "List only visible, claimed or delayed messages. The columns WAITING, DELAYED and RETRYING of queue kinds are the "
-     "states waiting, deferred and retrying; backoff is retrying and not yet due. Default: all."},
+     "List only visible, claimed or delayed messages. The columns of queue kinds are the states waiting, deferred, "
+     "claimed and retrying; backoff is retrying and not yet due. Default: all."},
     {"id", "PREFIX", "List only messages whose id starts with PREFIX, or whose MessageId it is. Default: all."},
     search_text_flag,
     error_group_flag,
@@ -302,7 +312,7 @@ std::vector<cli_command> inspect_commands() {
        "       [--kind KIND] [--group NAME] [--meta NAME=VALUE]... [--where PATH=VALUE]...\n"
        "       [--from QUEUE] [--newest] [--limit N] [--after POSITION]",
        "List or search messages, with their state, age, size, kind and arguments. This claims nothing. With "
-       "--no-headers, the columns KIND, DUE, ARGUMENTS and RELEASED BECAUSE are omitted.",
+       "--no-headers, the columns KIND, TASK, DUE, ARGUMENTS and RELEASED BECAUSE are omitted.",
        "  burrow queue messages demo/jobs --state claimed\n  burrow queue messages demo/jobs --newest --limit 5\n"
        "  burrow queue messages demo/jobs-dead --text ann@example.org\n",
        messages_flags, arg::list(arg::queue), messages},
@@ -310,7 +320,7 @@ std::vector<cli_command> inspect_commands() {
        "Find a message, and explain why it is not being delivered. ID may be an SQS or SNS MessageId, or the whole id "
        "of a Celery task. The command "
        "follows dead-letter rules and subscriptions. If the message is gone, it exits with 3, and shows the job's "
-       "ending if that was kept.",
+       "ending if that was kept, or the state of a task's result.",
        "  burrow queue why demo/jobs first\n", no_flags, arg::list(arg::queue, arg::text("ID")), why},
       {"queue takers", "burrow queue takers ACCOUNT/QUEUE",
        "Show a queue's consumers, their addresses, and their claims with expiry times.",

@@ -67,7 +67,7 @@ int show_kinds(const cli_context& context) {
   table_rows rows;
   for (const auto& counts : page.at("kinds")) rows.push_back(kind_row(counts, page));
   if (!print_json_list(context, page.at("kinds")))
-    print_table(context, {"KIND", "WAITING", "DELAYED", "RUNNING", "RETRYING", "DEAD", "OLDEST"}, rows,
+    print_table(context, {"KIND", "WAITING", "DEFERRED", "CLAIMED", "RETRYING", "DEAD", "OLDEST"}, rows,
                 is_complete ? "no jobs" : "no jobs among the messages that were examined");
   if (!is_complete)
     fmt::print(stderr, "warning: counts and waits are of {} examined, among {}; --all examines every one\n",
@@ -75,6 +75,10 @@ int show_kinds(const cli_context& context) {
                human_count(sum_with_dead_letters(page, "total")));
   if (page.at("restricted") == true && !context.quiet)
     fmt::print(stderr, "note: the dead-letter queue is outside the key's patterns, and was not examined\n");
+  const auto& kinds = page.at("kinds");
+  if (!context.quiet && !kinds.empty() && kinds.front().at("kind").is_null())
+    fmt::print(stderr, "note: jobs with no kind lack the metadata task, kind, type and schedule. If Celery sends them "
+                       "through SQS, queue messages shows their names, and --where headers.task=NAME selects them\n");
   optional_reads reads(client);
   if (count_in(page, "total") == 0) note_unknown_queue(context, reads);
   return is_complete ? exit_done : exit_warnings;
@@ -112,6 +116,7 @@ std::vector<cli_command> kind_commands() {
   return {
       {"queue kinds", "burrow queue kinds ACCOUNT/QUEUE [--all]",
        "Count a queue's jobs and dead letters by kind. A job's kind is its metadata task, kind, type or schedule. "
+       "CLAIMED includes the jobs that workers have prefetched. "
        "OLDEST is the longest wait of a waiting job. The command exits with 8 if it has not examined every message.",
        "  burrow queue kinds demo/jobs\n  burrow queue kinds demo/jobs --all --output json\n", kinds_flags,
        arg::list(arg::queue), show_kinds},

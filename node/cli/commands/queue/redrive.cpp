@@ -1,6 +1,7 @@
 // `burrow queue redrive, tasks, cancel`: messages of one queue on to another, or back to where they came from. The node
 // does it by itself; the command only starts it, looks and, if asked to, waits.
 #include "actors/gateway/api/references.hpp"
+#include "actors/text/uuid.hpp"
 #include "node/base/output.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/commands/queue/endings.hpp"
@@ -13,6 +14,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <thread>
 
 namespace burrow {
@@ -101,6 +103,7 @@ int report_forecast(const cli_context& context, const cli_json& forecast) {
                human_count(count_of(forecast, "messages")), human_count(count_of(forecast, "skipped")),
                failures > 0 ? fmt::format(", {} would fail", human_count(failures)) : "");
   explain_blocked_groups(context, forecast);
+  if (failures > 0) note_task_ids(context, "redrive");
   if (!context.quiet && !has_search(context) && !context.has("id"))
     fmt::print(stderr, "note: the redrive will include new arrivals up to its start\n");
   if (forecast.contains("error")) throw cli_failure(exit_failed, one_line(forecast.value("error", ""), 500));
@@ -198,6 +201,15 @@ int redrive_selected(const cli_context& context) {
   return outcome == exit_done ? selected.exit_code() : outcome;
 }
 
+/// Counts only if an id may be Celery's. Call it before the task starts, because the ids that it moves are missing too.
+std::uint64_t count_missing_ids(const cli_context& context, cli_client& client, cli_json request) {
+  const auto is_uuid = [](const auto& option) { return option.first == "id" && parse_message_uuid(option.second); };
+  if (context.quiet || context.has("dry-run") || std::ranges::none_of(context.options, is_uuid)) return 0;
+  request["dry_run"] = true;
+  const auto reply = client.send("POST", context.target.path() + "/~redrive", {.json = request});
+  return count_of(json_of(reply, "skipped"), "failed");
+}
+
 int redrive(const cli_context& context) {
   if (has_search(context)) return redrive_selected(context);
   const auto path = context.target.path();
@@ -206,7 +218,15 @@ int redrive(const cli_context& context) {
   warn_of_subscriptions(context, client);
   http_client::fields fields;
   if (const auto key = context.option("idempotency-key"); !key.empty()) fields.emplace_back("Idempotency-Key", key);
-  const auto begun = client.send("POST", path + "/~redrive", {.json = body, .headers = fields});
+  // The retry of a request with a key would miss the ids that the first one has moved.
+  const auto missing = fields.empty() ? count_missing_ids(context, client, body) : 0;
+  const auto begun = client.send("POST", path + "/~redrive", {.json = body, .headers = fields, .expected = {400}});
+  if (begun.status == 400) {
+    if (missing == 0) throw failure_of(begun);
+    note_task_ids(context, "redrive");
+    if (missing < body.at("ids").size()) throw failure_of(begun);
+    throw cli_failure(exit_usage, "{} has no message with these ids", context.target.shown());
+  }
   auto task = json_of(begun, context.has("dry-run") ? "messages" : "state");
   if (context.has("dry-run")) return report_forecast(context, task);
   const auto id = task.value("task", "");
@@ -224,7 +244,9 @@ int redrive(const cli_context& context) {
   // Without --wait, this is the only chance to say that a chosen message will stay.
   if (count_of(task, "skipped") > 0 || (state == "running" && context.has("id")))
     explain_skipped(context, client, body);
-  return report_outcome(task);
+  const int outcome = report_outcome(task);
+  if (missing > 0 || count_of(task, "failed") > 0) note_task_ids(context, "redrive");
+  return outcome;
 }
 
 int tasks(const cli_context& context) {

@@ -9,6 +9,7 @@
 #include "node/base/text.hpp"
 #include "node/cli/commands/queue/endings.hpp"
 #include "node/cli/commands/queue/kinds.hpp"
+#include "node/cli/names/names.hpp"
 
 #include <fmt/format.h>
 
@@ -57,10 +58,12 @@ class selection_digest {
     if (!kinds.empty())
       fmt::print(stderr, "Kinds: {}{}\n", common_kinds_text(kinds),
                  selected > 0 ? fmt::format(", and {} of another or no kind", human_count(selected)) : "");
-    for (const auto& sample : samples_)
+    for (const auto& sample : samples_) {
+      const auto name = sample.value("kind", sample.value("task", ""));
       fmt::print(stderr, "  {}  {}{}\n", one_line(text_of(sample, "id"), 36),
-                 sample.contains("kind") ? printable_prefix(text_of(sample, "kind"), 60) + "  " : "",
+                 name.empty() ? "" : printable_prefix(name, 60) + "  ",
                  printable_prefix(text_of(sample, sample.contains("arguments") ? "arguments" : "preview"), 80));
+    }
   }
 
  private:
@@ -108,8 +111,9 @@ selected_messages select_by_ids(const cli_context& context, cli_client& client) 
   }
   if (!context.quiet)
     fmt::print(stderr, "{} has {} with these ids.\n", context.target.shown(), human_count(selected.count, "message"));
-  const auto advice = task_id_advice("purge", context.target, context.option("id"));
-  if (!context.quiet && selected.count == 0 && advice) fmt::print(stderr, "note: {}\n", *advice);
+  optional_reads reads(client);
+  const bool is_unknown = selected.count == 0 && client.has_spare_requests() && note_unknown_queue(context, reads);
+  if (!is_unknown && count_in(preview, "skipped") > 0) note_task_ids(context, "purge");
   return selected;
 }
 
@@ -133,6 +137,17 @@ std::optional<std::string> task_id_advice(std::string_view verb, const named_que
   if (!parse_message_uuid(id)) return std::nullopt;
   return fmt::format("if this is the id of a Celery task, run: burrow queue {} {} --meta {}={}", verb,
                      advice_argument(target.shown()), task_id_meta, advice_argument(one_line(id, 255)));
+}
+
+void note_task_ids(const cli_context& context, std::string_view verb) {
+  constexpr std::size_t notes_max = 3;
+  if (context.quiet) return;
+  const auto destination = context.has("to") ? " --to " + advice_argument(context.option("to")) : "";
+  std::size_t notes = 0;
+  for (const auto& [name, value] : context.options) {
+    const auto advice = name == "id" ? task_id_advice(verb, context.target, value) : std::nullopt;
+    if (advice && ++notes <= notes_max) fmt::print(stderr, "note: {}{}\n", *advice, destination);
+  }
 }
 
 http_reply send_to_new_route(cli_client& client, std::string_view method, const std::string& target,
@@ -177,6 +192,21 @@ void message_search::finish() {
                human_count(unreadable_, "message"));
 }
 
+void message_search::explain_no_match(const cli_context& context) const {
+  if (total_ == 0) {
+    optional_reads reads(client_);
+    note_unknown_queue(context, reads);
+    return;
+  }
+  bool is_explained = !is_search_ || unreadable_ > 0;
+  for (const auto& [criterion, hint] : hints_) {
+    if (text_of(hint, "text").empty()) continue;
+    fmt::print(stderr, "note: {}\n", one_line(text_of(hint, "text"), 1000));
+    is_explained = true;
+  }
+  if (!is_explained) fmt::print(stderr, "note: no examined message meets all conditions\n");
+}
+
 cli_json message_search::next_page(const http_client::fields& parameters) {
   const auto target = with_query(with_query(target_, parameters), {{"after", position_}});
   auto page = json_of(send_to_new_route(client_, "GET", target), "looked_at");
@@ -185,6 +215,10 @@ cli_json message_search::next_page(const http_client::fields& parameters) {
     throw cli_failure(exit_failed, "the node cannot search messages, because it runs 0.4.0 or earlier; upgrade it");
   check_criteria(page);
   unreadable_ += count_in(page, "unreadable");
+  for (const auto& hint : page.value("hints", cli_json::array())) {
+    auto& best = hints_.try_emplace(text_of(hint, "criterion"), hint).first->second;
+    if (count_in(hint, "rank") > count_in(best, "rank")) best = hint;
+  }
   at_end_ = !page.at("next").is_string();
   position_ = at_end_ ? "" : text_of(page, "next");
   examined_ += count_in(page, "looked_at");
@@ -228,6 +262,7 @@ selected_messages select_messages(const cli_context& context, cli_client& client
              human_count(search.total(), "message"), context.target.shown(),
              claimed > 0 ? "; workers hold " + human_count(claimed) + " of the matches" : "");
   digest.print(selected.count);
+  if (selected.count == 0) search.explain_no_match(context);
   return selected;
 }
 

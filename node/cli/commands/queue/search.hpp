@@ -6,6 +6,7 @@
 #include "node/cli/commands/command.hpp"
 #include "node/cli/output/progress.hpp"
 
+#include <map>
 #include <optional>
 
 namespace burrow {
@@ -24,7 +25,7 @@ inline constexpr cli_flag search_meta_flag{
 inline constexpr cli_flag search_where_flag{
     "where", "PATH=VALUE",
     "Only jobs with this value in their JSON body, such as customer.id=42. The arguments of Celery and Django are "
-    "kwargs.NAME and args.0. Repeat to require several. Default: all."};
+    "kwargs.NAME and args.0, and a Celery task's name is headers.task. Repeat to require several. Default: all."};
 
 /// Whether one of these flags is set, other than `except`. Without any, a purge or redrive takes all messages.
 [[nodiscard]] bool has_search(const cli_context& context, std::string_view except = {});
@@ -50,6 +51,8 @@ class message_search {
   [[nodiscard]] std::uint64_t unreadable() const { return unreadable_; }
   /// Removes the progress bar, and warns of messages that could not be read. Call it before printing.
   void finish();
+  /// For a search that has found nothing: says why on stderr.
+  void explain_no_match(const cli_context& context) const;
 
  private:
   void check_criteria(const cli_json& page) const;
@@ -59,6 +62,7 @@ class message_search {
   http_client::fields exact_criteria_;
   std::string target_, position_;
   std::optional<progress_bar> progress_;
+  std::map<std::string, cli_json> hints_; ///< the best of each criterion
   std::uint64_t examined_ = 0, total_ = 0, unreadable_ = 0;
   bool at_end_ = false;
 };
@@ -88,5 +92,7 @@ int retry_selected(const cli_context& context);
 /// unless it is a UUID, as Celery's ids are by default.
 [[nodiscard]] std::optional<std::string> task_id_advice(std::string_view verb, const named_queue& target,
                                                         const std::string& id);
+/// Prints that advice for the values of --id, after some of them were not found.
+void note_task_ids(const cli_context& context, std::string_view verb);
 
 } // namespace burrow

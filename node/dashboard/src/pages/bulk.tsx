@@ -135,7 +135,7 @@ class BulkAction {
       others = this.total - shown.reduce((sum, one) => sum + one.count, 0),
       rest = others > 0 ? `, and ${count(others)} of another or no kind` : "";
     if (shown.length) this.digest.append(<p>{`Kinds: ${kindsText(shown)}${rest}`}</p>);
-    const lines = this.samples.map(m => <li>{`${m.kind ?? m.id}: ${m.arguments ?? m.preview ?? m.id}`}</li>);
+    const lines = this.samples.map(m => <li>{`${m.kind ?? m.task ?? m.id}: ${m.arguments ?? m.preview ?? m.id}`}</li>);
     this.digest.append(<ul class="samples mono">{lines}</ul>);
   }
 

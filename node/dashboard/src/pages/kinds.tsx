@@ -38,8 +38,8 @@ export function kindTable(at: Place, account: string, queue: string): HTMLElemen
     [
       { name: "Kind", text: true, part: 3.5, show: nameOf, link: kindLink },
       countColumn("Waiting", "waiting", inState("waiting")),
-      { ...countColumn("Delayed", "delayed", inState("deferred")), wide: true },
-      { ...countColumn("Running", "running", inState("claimed")), wide: true },
+      { ...countColumn("Deferred", "delayed", inState("deferred")), wide: true },
+      { ...countColumn("Claimed", "running", inState("claimed")), wide: true },
       countColumn("Retrying", "retrying", inState("retrying")),
       countColumn("Dead", "dead", deadLink),
       {
@@ -54,9 +54,15 @@ export function kindTable(at: Place, account: string, queue: string): HTMLElemen
   );
   const title = <h2 />;
   const advice = <p class="soft">To count all: {command(burrow("queue", "kinds", `${account}/${queue}`, "--all"))}</p>;
+  const noKind = (
+    <p class="soft">
+      Jobs with no kind lack the metadata task, kind, type and schedule. If Celery sends them through SQS, the list of
+      messages shows their names, and the argument headers.task=NAME selects them.
+    </p>
+  );
   const root = (
     <div class="kinds" hidden={true}>
-      {[title, table.root, advice]}
+      {[title, table.root, noKind, advice]}
     </div>
   );
   at.keep(10, new Part(<i />), async () => {
@@ -66,15 +72,16 @@ export function kindTable(at: Place, account: string, queue: string): HTMLElemen
       root.hidden = (error as Refusal).status === 404; // a node before 0.8.0
       if (root.hidden) return;
       say(title, `The kinds of jobs could not be read. ${(error as Refusal).message}`);
-      table.root.hidden = advice.hidden = true;
+      table.root.hidden = noKind.hidden = advice.hidden = true;
       throw error;
     }
     const sum = (name: "looked_at" | "total"): string => count(view[name] + (view.dead_letters?.[name] ?? 0));
     say(title, `Jobs by kind${view.complete ? "" : `, of ${sum("looked_at")} examined, among ${sum("total")}`}`);
     table.set(view.kinds);
-    table.root.hidden = false;
+    table.root.hidden = !view.kinds.some(row => row.kind);
     advice.hidden = view.complete;
-    root.hidden = !view.kinds.some(row => row.kind);
+    noKind.hidden = view.kinds[0]?.kind !== null;
+    root.hidden = !view.kinds.length;
   });
   return root;
 }

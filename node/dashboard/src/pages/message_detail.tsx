@@ -5,7 +5,9 @@ import { confirm, tell } from "../dialog";
 import { h } from "../dom";
 import { may, me } from "../me";
 import { command, link } from "../place";
+import { stampedIds } from "../queue_order";
 import { age, count, full, many, size, when, word } from "../text";
+import { redriveDialog } from "./bulk";
 import { retryGroup } from "./held_groups";
 import { button } from "./list_controls";
 import { body } from "./message_body";
@@ -33,7 +35,7 @@ export const factList = (facts: Fact[]): HTMLElement => (
 );
 
 /** In words, what keeps a message back; the first is what hides it. */
-function reasons({ reasons: all, exact, taken_per_second: pace }: api.Why): string[] {
+function reasons({ reasons: all, exact, taken_per_second: pace, dead_letter, dead_because }: api.Why): string[] {
   const until = (at: string | null) =>
     at ? `${when(at)}, in ${age((Date.parse(at) - Date.now()) / 1000, true)}` : "–";
   const words: Record<api.Why["reasons"][0]["reason"], (r: api.Why["reasons"][0]) => string> = {
@@ -62,9 +64,17 @@ function reasons({ reasons: all, exact, taken_per_second: pace }: api.Why): stri
         ? `: ${r.count! < pace ? "less than a second" : `about ${age(r.count! / pace, true)}`} at the current rate.`
         : "."),
   };
-  return all.length
-    ? all.map(r => words[r.reason](r))
-    : ["Nothing is blocking this message. The next worker will receive it."];
+  if (!dead_letter)
+    return all.length
+      ? all.map(r => words[r.reason](r))
+      : ["Nothing is blocking this message. The next worker will receive it."];
+  // A dead letter waits for a redrive, so its place in line matters only if its queue has workers.
+  const relevant = all.filter(r => pace || !["nobody_takes", "others_first", "group_turns"].includes(r.reason));
+  return [
+    `This message is a dead letter. It left ${dead_letter.queue} (${when(dead_letter.at)}), ` +
+      `because ${dead_because ?? `of the reason ${dead_letter.reason}`}. A redrive returns it.`,
+    ...relevant.map(r => words[r.reason](r)),
+  ];
 }
 
 const curl = (path: string, flags = ""): string =>
@@ -117,6 +127,7 @@ export async function detail(
     ["Claims", count(claims.claims) + (claims.claims_total > claims.claims ? `, ${claims.claims_total} in total` : "")],
     ["First claimed", seen?.first_claimed && full(seen.first_claimed)],
     ["Hidden for", !!m.hide && age(m.hide, true)],
+    ["Task", seen?.task],
     ["Arguments", seen?.arguments],
     ["Released because", why.release_reason],
     ["Progress", why.progress_json],
@@ -141,6 +152,11 @@ export async function detail(
       },
     });
   const release = () => makeVisible(account, why, one, etag).catch((error: Error) => tell(error.message));
+  const redrive = async (): Promise<void> => {
+    if (!(await redriveDialog(name, [{ account, queue, ...stampedIds([{ id, stamp: seen?.stamp }]) }]))) return;
+    deleted();
+    close();
+  };
   const heldGroup = why.reasons.find(r => r.reason === "group_held")?.group;
   const retry = () => retryGroup(account, queue, heldGroup!).then(isDone => isDone && close());
   return (
@@ -179,6 +195,7 @@ export async function detail(
             Make visible
           </button>
         )}
+        {may("manage") && from && button("Redrive…", redrive)}
         {may("manage") && heldGroup && button("Retry group…", retry)}
         {may("take") && [
           (me.bodies || m.hide > 0) && <i class="apart" />,

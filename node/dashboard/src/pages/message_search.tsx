@@ -18,6 +18,19 @@ export function checkCriteria(filter: Filter, { criteria }: { criteria?: api.Cri
         throw new Refusal(0, `The node has not applied the criterion ${name}`, "It may be empty, or the node too old.");
 }
 
+/** Why a search has found nothing, from the hints of all its pages. */
+export class Hints {
+  private best = new Map<string, api.Hints[0]>();
+
+  add(page: { hints?: api.Hints }): void {
+    for (const hint of page.hints ?? [])
+      if (hint.rank > (this.best.get(hint.criterion)?.rank ?? -1)) this.best.set(hint.criterion, hint);
+  }
+  text(): string {
+    return [...this.best.values()].map(hint => hint.text && ` ${hint.text}`).join("");
+  }
+}
+
 /** A search pauses after this many further matches, or further examined messages. */
 const matchesMax = 100,
   examinedMax = 200_000;
@@ -34,6 +47,7 @@ export class MessageSearch {
   private examined = 0;
   private total = 0;
   private unreadable = 0;
+  private hints = new Hints();
   private next: string | null = ""; // null at the end of the queue
   private running?: symbol; // identifies the current run, so that a late response of another is dropped
 
@@ -42,6 +56,7 @@ export class MessageSearch {
   start(query: Filter): void {
     this.query = query;
     this.examined = this.total = this.unreadable = 0;
+    this.hints = new Hints();
     this.next = "";
     this.show((this.matches = []));
     this.resume();
@@ -66,6 +81,7 @@ export class MessageSearch {
         checkCriteria(this.query, page);
         this.examined += page.looked_at;
         this.unreadable += page.unreadable ?? 0;
+        this.hints.add(page);
         this.total = Math.max(page.total, this.examined);
         this.next = page.next;
         this.matches.push(...page.messages);
@@ -83,8 +99,8 @@ export class MessageSearch {
     const extent = isFinished
       ? `all ${many(this.examined, "message")}`
       : `${count(this.examined)} of ${many(this.total, "message")} so far`;
-    const result =
-      this.next === "" ? "" : `Found ${count(this.matches.length)} in ${extent}.${unreadableText(this.unreadable)} `;
+    const notes = unreadableText(this.unreadable) + (this.matches.length || this.running ? "" : this.hints.text());
+    const result = this.next === "" ? "" : `Found ${count(this.matches.length)} in ${extent}.${notes} `;
     say(this.status, result + (this.running ? "Searching…" : failure));
     say(this.button, this.running ? "Stop" : "Continue search");
     this.progress.value = this.examined / Math.max(1, this.total);

@@ -39,11 +39,12 @@ const pageSize = 100,
 const runningProgress = (m: Seen): string | undefined => (m.state === "claimed" ? m.progress_json : undefined);
 
 /** The end of a module's path tells tasks apart. */
-const shortKind = ({ kind = "" }: Seen): string => (kind.length > 24 ? `…${kind.slice(-22)}` : kind);
+const shortName = (name = ""): string => (name.length > 24 ? `…${name.slice(-22)}` : name);
 const isInBackOff = (m: Seen): boolean => m.state === "delayed" && m.claims > 0 && !m.postponed;
 
 const columns: Column<Seen>[] = [
-  { name: "Kind", text: true, part: 3.8, show: shortKind, title: m => m.kind ?? "", optional: true },
+  { name: "Kind", text: true, part: 3.8, show: m => shortName(m.kind), title: m => m.kind ?? "", optional: true },
+  { name: "Task", text: true, part: 3.8, show: m => shortName(m.task), title: m => m.task ?? "", optional: true },
   {
     name: "State",
     text: true,
