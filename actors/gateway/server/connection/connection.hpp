@@ -36,7 +36,7 @@ class connection final : public std::enable_shared_from_this<connection> {
   [[nodiscard]] http_pipeline& pipeline() { return pipeline_; }
 
   // For the exchange.
-  enum class phase : std::uint8_t { idle, head, body, busy, writing, leaving };
+  enum class phase : std::uint8_t { handshake, idle, head, body, busy, writing, leaving };
   /// Enters a phase that has no deadline of its own.
   void enter(phase next);
   void set_deadline(phase now, duration from_now);

@@ -145,7 +145,9 @@ void connection::cut() {
 
 void connection::close_if_idle() {
   pipeline_.current().end_keep_alive();
-  if ((phase_ == phase::idle || phase_ == phase::leaving) && !has_input()) close();
+  const bool is_idle = (phase_ == phase::idle || phase_ == phase::leaving) && !has_input();
+  // Without keep-alive, a connection whose handshake completes now would not read a request either.
+  if (is_idle || phase_ == phase::handshake) close();
 }
 
 void connection::close_for_room() {

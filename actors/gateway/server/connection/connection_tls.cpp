@@ -21,7 +21,7 @@ io_task<void> connection::wait_for(waits what, error_code& ec) {
 
 /// Within the time for the head of a request, which nobody can send before.
 io_task<bool> connection::shake_hands() {
-  set_deadline(phase::head, limits::http_head_time_max);
+  set_deadline(phase::handshake, limits::http_head_time_max);
   for (;;) {
     const auto now = tls_->shake_hands();
     if (now.for_what == waits::nothing) co_return true;
