@@ -8,6 +8,7 @@
 #include "actors/webhooks/metrics.hpp"
 #include "actors/scheduler/scheduler_actor.hpp"
 #include "actors/gateway/server/gateway_metrics.hpp"
+#include "actors/transport/control/missing_links.hpp"
 #include "actors/transport/metrics.hpp"
 #include "node/base/node_metrics.hpp"
 #include "node/base/metric_page.hpp"
@@ -36,6 +37,7 @@ std::vector<metric_line> metric_lines() {
   const auto registry = std::make_shared<prometheus::Registry>();
   const actor_metrics actors(registry);
   const cluster_metrics cluster(registry);
+  const missing_links control_links(registry, {});
   const cluster_version version(registry, 0);
   const gateway_metrics http(registry);
   const keystone::metrics tokens(registry);

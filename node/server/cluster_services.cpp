@@ -8,9 +8,11 @@
 #include "actors/identity/rates_actor.hpp"
 #include "actors/membership/membership_actor.hpp"
 #include "actors/transport/control/control_transport.hpp"
+#include "actors/transport/control/missing_links.hpp"
 #include "actors/transport/start.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/storage/keys.hpp"
+#include "node/admin/doctor/cluster_doctor.hpp"
 #include "node/base/files/durable_file.hpp"
 #include "node/base/logging.hpp"
 #include "node/base/node_process.hpp"
@@ -33,6 +35,8 @@ namespace burrow {
 namespace {
 
 constexpr std::uint32_t order_kind = 1; ///< of control orders: admin.proto
+
+void warn_about_cluster(const std::string& line) { spdlog::warn("cluster: {}", line); }
 
 void introduce(const caf::actor& to, const std::vector<placement::node_entry>& nodes) {
   auto who = std::make_shared<std::vector<membership::member>>();
@@ -293,6 +297,7 @@ result<void> cluster_services::start(caf::actor_system& system, const caf::actor
   targets_->actors(net_, membership_, control_);
   start_looks(system, std::move(rates));
   caf::anon_send(control_, control_sinks{membership_, looks_});
+  caf::anon_send(membership_, get_members{control_, true});
   caf::anon_send(membership_, get_members{placement_, true});
   caf::anon_send(supervisor, get_replicas{membership_}); // it wakes them when a node may be gone
   watch(system);
@@ -320,7 +325,7 @@ void cluster_services::start_looks(caf::actor_system& system, std::shared_ptr<ra
   o.send = [control = control_](node_id to, std::string bytes) {
     caf::anon_send(control, control_order_send{to, look_order_kind, std::move(bytes)});
   };
-  o.source = source_;
+  o.source = sources_.status;
   o.orders = placement_;
   o.by_kind = {{identity_order_kind, identities_}};
   if (rates) {
@@ -353,7 +358,6 @@ void cluster_services::watch(caf::actor_system& system) {
 result<void> cluster_services::start_membership(caf::actor_system& system) {
   const auto at = parse_endpoints(with_.cluster.empty() ? cluster_default : with_.cluster);
   if (!at) return at.error();
-  const auto warn = [](const std::string& line) { spdlog::warn("cluster: {}", line); };
   control_transport_options c;
   c.self = {identity_.cluster, identity_.node, with_.node, life_};
   c.host = listening_.address;
@@ -361,7 +365,9 @@ result<void> cluster_services::start_membership(caf::actor_system& system) {
   c.tls = listening_.tls;
   c.clock = read_clocks;
   c.metrics = metrics_;
-  c.warn = warn;
+  c.warn = warn_about_cluster;
+  sources_.missing = std::make_shared<missing_links>(registry_, warn_about_cluster);
+  c.missing = sources_.missing;
   c.may_relay = [version = version_] { return version->in_force() >= queue::version_0_4; };
   auto control = start_control_transport(system, std::move(c));
   if (!control) return error{errc::config_invalid, "cluster: " + control.error().context};
@@ -379,7 +385,7 @@ result<void> cluster_services::start_membership(caf::actor_system& system) {
     spdlog::default_logger()->flush();
     std::_Exit(1);
   };
-  m.warn = warn;
+  m.warn = warn_about_cluster;
   membership_ = spawn_membership(system, std::move(m));
   return {};
 }
@@ -398,13 +404,18 @@ forwarding cluster_services::forward() const {
 }
 
 cluster_handles cluster_services::handles() const {
+  auto findings = [watch = watched_join(), missing = sources_.missing] {
+    auto all = watch->findings();
+    std::ranges::move(diagnose_control_links(missing->reported()), std::back_inserter(all));
+    return all;
+  };
   return {.placement = placement_,
           .router = router_,
           .identity_spreader = identities_,
           .status_server = looks_,
-          .source = source_,
+          .source = sources_.status,
           .linked = [targets = targets_] { return targets->linked(); },
-          .join_findings = [watch = watched_join()] { return watch->findings(); }};
+          .findings = std::move(findings)};
 }
 
 std::vector<std::string> cluster_services::missing_voters() const {

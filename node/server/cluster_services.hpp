@@ -22,6 +22,7 @@ namespace burrow {
 
 class listener_table;
 class loop_unit;
+class missing_links;
 class transport_targets;
 
 class cluster_services {
@@ -104,7 +105,11 @@ class cluster_services {
   std::vector<hosted_replica> hosted_;
   caf::actor supervisor_, control_, membership_, placement_, forward_server_, router_, looks_, identities_, rates_,
       watcher_;
-  std::shared_ptr<status_source> source_ = std::make_shared<status_source>();
+  /// What the actors and the admin API share.
+  struct admin_sources {
+    std::shared_ptr<status_source> status = std::make_shared<status_source>();
+    std::shared_ptr<missing_links> missing;
+  } sources_;
 };
 
 } // namespace burrow

@@ -30,7 +30,7 @@ class dialer {
       , o_(std::move(options))
       , broker_(self->system().middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"))) {
     self_->monitor(o_.published);
-    o_.sockets->start([this](std::optional<transport::ready_socket> socket) {
+    o_.sockets->start([this](result<transport::ready_socket> socket) {
       if (socket) publish_on(std::move(*socket));
     });
   }
@@ -46,6 +46,7 @@ class dialer {
     return {
         [this](const control_dial& request) { dial(request); },
         [this](const control_dial& request, caf::io::scribe_ptr& connection) { greet(request, std::move(connection)); },
+        [this](const control_dial& request, const std::string& reason) { fail(request, reason); },
     };
   }
 
@@ -58,37 +59,41 @@ class dialer {
   }
 
   void dial(const control_dial& request) {
-    auto addresses = hosts_.lookup(request.host).addresses;
-    if (addresses.empty()) return reply(request, {});
-    if (const auto known = connected_.find({addresses.front(), request.port}); known != connected_.end())
+    auto found = hosts_.lookup(request.host);
+    if (found.addresses.empty()) return fail(request, found.pending() ? "its name is not resolved yet" : found.failure);
+    if (const auto known = connected_.find({found.addresses.front(), request.port}); known != connected_.end())
       return reply(request, known->second);
-    auto done = [request, me = caf::actor_cast<caf::actor>(self_)](std::optional<transport::ready_socket> socket) {
-      caf::anon_send(me, request,
-                     socket ? transport::make_control_scribe(me.home_system(), std::move(*socket)) : nullptr);
+    auto done = [request, me = caf::actor_cast<caf::actor>(self_)](result<transport::ready_socket> socket) {
+      if (!socket) return caf::anon_send(me, request, std::string(socket.error().context));
+      caf::anon_send(me, request, transport::make_control_scribe(me.home_system(), std::move(*socket)));
     };
-    o_.sockets->dial(std::move(addresses), request.port, std::move(done));
+    o_.sockets->dial(std::move(found.addresses), request.port, std::move(done));
   }
 
   /// The broker responds within its connection timeout.
   void greet(const control_dial& request, caf::io::scribe_ptr connection) {
-    if (!connection) return reply(request, {});
     const std::pair address{connection->addr(), request.port};
     self_->request(broker_, caf::infinite, caf::connect_atom::value, std::move(connection), request.port)
         .then(
             [this, request, address](const caf::node_id&, const caf::strong_actor_ptr& found,
                                      const std::set<std::string>&) {
               const auto peer = caf::actor_cast<caf::actor>(found);
-              if (peer) {
-                self_->monitor(peer);
-                connected_.insert_or_assign(address, peer);
-              }
+              if (!peer) return fail(request, "another program responds at its address");
+              self_->monitor(peer);
+              connected_.insert_or_assign(address, peer);
               reply(request, peer);
             },
-            [this, request](const caf::error&) { reply(request, {}); });
+            [this, request](const caf::error& why) {
+              fail(request, why == caf::sec::connection_timeout ? "it accepted the connection, but did not respond"
+                                                                : o_.sockets->explain_early_close());
+            });
   }
 
   void reply(const control_dial& request, caf::actor peer) {
-    self_->send(request.from, control_dialled{request.peer, request.attempt, std::move(peer)});
+    self_->send(request.from, control_dialled{request.peer, request.attempt, std::move(peer)}, std::string{});
+  }
+  void fail(const control_dial& request, std::string reason) {
+    self_->send(request.from, control_dialled{request.peer, request.attempt, {}}, std::move(reason));
   }
 
   shell<dialer>* self_;

@@ -11,8 +11,8 @@
 
 namespace burrow {
 
-/// `sockets` must be listening. Understands control_dial, which always gets one control_dialled. Stops the sockets and
-/// ends when `published` does.
+/// `sockets` must be listening. Understands control_dial, which always gets one message of a control_dialled and a
+/// string: why it has no handle. Stops the sockets and ends when `published` does.
 [[nodiscard]] caf::actor spawn_control_dialer(caf::actor_system& system,
                                               std::shared_ptr<transport::control_sockets> sockets,
                                               caf::actor published);

@@ -1,4 +1,4 @@
-// Limits of the control transport (actors/README.md, "Bounds").
+// Limits of the control transport (actors/transport/README.md).
 #pragma once
 
 #include "cluster/base/time.hpp"

@@ -7,7 +7,9 @@
 
 #include <caf/actor.hpp>
 #include <caf/actor_addr.hpp>
+#include <caf/actor_cast.hpp>
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <string>
@@ -32,6 +34,7 @@ struct control_out {
   node_id relay; ///< through which its last relayed order came
   duration relay_valid_until{0};
   std::size_t relays_tried = 0;
+  std::string failure = "no attempt has ended yet"; ///< why the last attempt failed, or the link ended
 
   [[nodiscard]] bool is_linked() const { return welcome && reachable; }
 
@@ -82,10 +85,26 @@ struct control_peers {
   std::map<node_id, control_out> out;         ///< at most limits::members_max
   std::map<caf::actor_addr, control_in> in;   ///< at most limits::members_max
 
-  [[nodiscard]] std::pair<const node_id, control_out>* by_handle(const caf::actor_addr& address) {
+  /// Several links have the same handle if a dial has reached another member, until that member says who it is.
+  [[nodiscard]] std::vector<std::pair<const node_id, control_out>*> by_handle(const caf::actor_addr& address) {
+    std::vector<std::pair<const node_id, control_out>*> links;
     for (auto& item : out)
-      if (item.second.handle && item.second.handle.address() == address) return &item;
-    return nullptr;
+      if (item.second.handle && item.second.handle.address() == address) links.push_back(&item);
+    return links;
+  }
+
+  /// The member that has introduced itself with this handle, in either direction; 0 if none has.
+  [[nodiscard]] node_id owner_of(const caf::actor_addr& address) const {
+    if (const auto caller = in.find(address); caller != in.end()) return caller->second.peer;
+    for (const auto& [id, link] : out)
+      if (link.welcome && link.handle.address() == address) return id;
+    return {};
+  }
+
+  /// The handle with which this member has introduced itself; null if it has not.
+  [[nodiscard]] caf::actor caller(node_id peer) const {
+    const auto found = std::ranges::find_if(in, [&](const auto& one) { return one.second.peer == peer; });
+    return found == in.end() ? caf::actor{} : caf::actor_cast<caf::actor>(found->first);
   }
 
   /// A peer through which to send to one that is not linked: the one that worked in the other direction, or else each

@@ -9,13 +9,13 @@
 #include "actors/transport/listener.hpp"
 #include "actors/transport/tls/openssl_ptr.hpp"
 #include "actors/transport/tls/shared_tls_context.hpp"
+#include "cluster/base/result.hpp"
 
 #include <openssl/ssl.h>
 
 #include <functional>
 #include <list>
 #include <memory>
-#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -36,8 +36,8 @@ struct ready_socket {
 
 class control_sockets {
  public:
-  /// Called on the thread of the sockets; with no value if the connection failed.
-  using receiver = std::function<void(std::optional<ready_socket>)>;
+  /// Called on the thread of the sockets; the context of an error is the reason, for an operator.
+  using receiver = std::function<void(result<ready_socket>)>;
 
   /// `tls`: null for plain connections.
   control_sockets(std::shared_ptr<const shared_tls_context> tls, std::shared_ptr<cluster_metrics> metrics);
@@ -52,6 +52,9 @@ class control_sockets {
   void start(receiver accepted);
   /// Uses the first of these numeric addresses that accepts a connection. Any thread.
   void dial(std::vector<std::string> addresses, std::uint16_t port, receiver done);
+  /// Why a peer may have closed a connection that was ready here. In TLS 1.3 the side that dials completes its
+  /// handshake before the peer has checked its certificate. Any thread.
+  [[nodiscard]] std::string explain_early_close() const;
   /// No receiver is called after it has returned.
   void stop();
 

@@ -5,6 +5,7 @@
 #include "actors/transport/control/control_dialer.hpp"
 #include "actors/transport/control/control_peers.hpp"
 #include "actors/transport/control/dial_queue.hpp"
+#include "actors/transport/control/missing_links.hpp"
 #include "cluster/codec/control_codec.hpp"
 
 #include <caf/all.hpp>
@@ -36,12 +37,15 @@ public:
 
   caf::behavior behavior() {
     self_->set_down_handler([this](const caf::down_msg& m) { lost(m.source); });
+    if (o_.missing) self_->send(self_, tick_atom_v);
     return {
         [this](const control_envelope& m) { received(m); },
         [this](const control_gossip_send& m) { post(m.to, codec::control_gossip{m.bytes}); },
         [this](const control_order_send& m) { post_order(m); },
         [this](const peer_link& m) { reachable(m); },
-        [this](const control_dialled& m) { dialled(m); },
+        [this](const members_changed& m) { members_ = m.members; },
+        [this](tick_atom) { sample_links(); },
+        [this](const control_dialled& m, const std::string& failure) { dialled(m, failure); },
         [this](const control_retry& m) { retry(m); },
         [this](const control_know& m) { know(m); },
         [this](const control_forget& m) {
@@ -106,10 +110,7 @@ private:
     if (dials_first(peer.first)) return dial(peer);
     auto& p = peer.second;
     if (!p.reachable || p.handle || p.dialling) return;
-    for (const auto& [address, in] : peers_.in) {
-      if (in.peer != peer.first) continue;
-      if (const auto from = caf::actor_cast<caf::actor>(address)) return adopt(peer, from);
-    }
+    if (const auto from = peers_.caller(peer.first)) return adopt(peer, from);
     if (p.waiting) return;
     p.waiting = true;
     self_->delayed_send(self_, visit_patience, control_retry{peer.first, p.attempt});
@@ -125,6 +126,8 @@ private:
   void dial(item& peer) {
     auto& p = peer.second;
     if (!p.reachable || p.handle || p.dialling || o_.self.cluster == hash128{}) return;
+    // The peer's connection serves both directions, and its own port may be closed.
+    if (const auto from = peers_.caller(peer.first)) return adopt(peer, from);
     p.dialling = true;
     dials_.add(peer.first, ++p.attempt, p.timed_out);
     start_dials();
@@ -137,7 +140,7 @@ private:
     }
   }
 
-  void dialled(const control_dialled& m) {
+  void dialled(const control_dialled& m, const std::string& failure) {
     const auto took = dials_.finish(m.peer, m.attempt, now());
     start_dials();
     const auto at = peers_.out.find(m.peer);
@@ -145,8 +148,24 @@ private:
     auto& p = at->second;
     p.dialling = false;
     p.timed_out = !m.handle && took >= limits::control_connect_time_max;
-    if (!m.handle) return again(*at);
+    if (!m.handle) return fail(*at, failure);
+    // No hello: that member's own link may be in use.
+    if (const auto owner = peers_.owner_of(m.handle.address()); owner != node_id{} && owner != m.peer)
+      return fail(*at, wrong_node_text(owner));
     linked(*at, m.handle);
+  }
+
+  [[nodiscard]] std::string wrong_node_text(node_id responder) const {
+    const auto known = peers_.out.find(responder);
+    return fmt::format("node {} responds at its address",
+                       known != peers_.out.end() ? known->second.name : std::to_string(responder.value));
+  }
+
+  /// Leaves exactly one monitor on the handle, until it ends. Links share handles with each other and with
+  /// control_peers::in, and CAF's demonitor removes all monitors at once, so none of them may call it.
+  void watch(const caf::actor& handle) {
+    self_->demonitor(handle);
+    self_->monitor(handle);
   }
 
   void linked(item& peer, const caf::actor& handle) {
@@ -154,14 +173,17 @@ private:
     // Never compared with an earlier one: after a partition the new proxy equals the dead one.
     p.handle = handle;
     p.waiting = false; // an attempt that was put off before is not needed, and its retry would not clear this
-    self_->monitor(p.handle);
+    watch(p.handle);
     send(p.handle, own());
     // Who does not answer in time is dialled again: a request to a dead proxy is told nothing.
     self_->delayed_send(self_, welcome_patience, control_retry{peer.first, p.attempt});
   }
 
-  void again(item& peer) {
+  /// Ends the link or the attempt, and schedules the next one.
+  void fail(item& peer, std::string reason) {
     auto& p = peer.second;
+    p.failure = std::move(reason);
+    if (p.handle) drop(peer);
     if (p.waiting || !p.reachable) return;
     p.waiting = true;
     const auto first = dials_first(peer.first) ? duration{0} : visit_patience;
@@ -174,7 +196,10 @@ private:
     if (at == peers_.out.end()) return;
     auto& p = at->second;
     if (p.waiting && !p.handle) p.waiting = false;
-    if (p.attempt == m.attempt && p.handle && !p.welcome) drop(*at);
+    if (p.attempt == m.attempt && p.handle && !p.welcome) {
+      p.failure = "it did not respond to the handshake";
+      drop(*at);
+    }
     dial(*at);
   }
 
@@ -182,7 +207,6 @@ private:
   void drop(item& peer) {
     auto& p = peer.second;
     const bool was_up = p.welcome;
-    if (p.handle) self_->demonitor(p.handle);
     dials_.cancel(peer.first);
     p.drop();
     if (was_up) tell(peer.first, false);
@@ -196,10 +220,23 @@ private:
 
   void lost(const caf::actor_addr& address) {
     peers_.in.erase(address);
-    if (auto* const peer = peers_.by_handle(address)) {
-      drop(*peer);
-      again(*peer);
+    for (auto* const peer : peers_.by_handle(address)) fail(*peer, "the connection was lost");
+  }
+
+  void sample_links() {
+    self_->delayed_send(self_, missing_links::sample_interval, tick_atom_v);
+    if (!members_) return;
+    std::map<node_id, missing_link> missing;
+    for (const auto& member : *members_) {
+      const auto at = peers_.out.find(member.id);
+      if (at == peers_.out.end() || !at->second.reachable) continue;
+      const auto& link = at->second;
+      if (link.welcome && peers_.caller(member.id)) continue;
+      missing[member.id] = {link.name, member.facts.cluster,
+                            link.welcome ? "it has no link in the other direction; see its log" : link.failure,
+                            member.state == membership::member_state::alive};
     }
+    o_.missing->sample(missing);
   }
 
   void become(const control_become& m) {
@@ -260,46 +297,50 @@ private:
     for (const auto& [id, known] : peers_.out)
       if (known.welcome && id != m.node && known.name == m.name)
         return refuse(from, control_refusal::identity, "name in use");
+    const auto earlier = peers_.in.extract(from.address());
     std::erase_if(peers_.in, [&](const auto& i) { return i.second.peer == m.node; });
     if (peers_.in.size() >= limits::members_max) return refuse(from, control_refusal::flood, "too many peers");
-    self_->monitor(from);
-    peers_.in[from.address()] = {m.node};
+    watch(from);
+    // A repeated hello keeps the credit that is owed: it may have been meant for another member.
+    peers_.in[from.address()] = {m.node, earlier.empty() ? 0 : earlier.mapped().taken};
     send(from, codec::control_welcome{own()});
     const auto peer = peers_.out.find(m.node);
-    if (peer != peers_.out.end() && !peer->second.handle && !dials_first(m.node)) adopt(*peer, from);
+    if (peer != peers_.out.end() && !peer->second.handle) adopt(*peer, from);
   }
 
   void on(const caf::actor& from, const codec::control_welcome& m) {
-    auto* const peer = peers_.by_handle(from.address());
-    if (peer == nullptr || peer->second.welcome) return;
-    if (m.who.node != peer->first || m.who.cluster != o_.self.cluster || m.who.version != codec::control_version) {
+    for (auto* const peer : peers_.by_handle(from.address()))
+      if (!peer->second.welcome) welcomed(*peer, m);
+  }
+
+  void welcomed(item& peer, const codec::control_welcome& m) {
+    if (m.who.node != peer.first || m.who.cluster != o_.self.cluster || m.who.version != codec::control_version) {
       // Its address is another's by now.
       refused(control_refusal::identity,
               "node " + std::to_string(m.who.node.value) + " responded in place of another node");
-      drop(*peer);
-      return again(*peer);
+      return fail(peer, wrong_node_text(m.who.node));
     }
-    auto& p = peer->second;
+    auto& p = peer.second;
     p.welcome = true;
     p.credit = limits::control_credit;
     p.pause = pause_min;
-    tell(peer->first, true);
+    tell(peer.first, true);
   }
 
   void on(const caf::actor& from, const codec::control_refused& m) {
-    auto* const peer = peers_.by_handle(from.address());
-    if (peer == nullptr) return;
-    warn("control transport: node " + std::to_string(peer->first.value) + " refused this node: " + m.why);
-    drop(*peer);
-    again(*peer);
+    for (auto* const peer : peers_.by_handle(from.address())) {
+      warn("control transport: node " + std::to_string(peer->first.value) + " refused this node: " + m.why);
+      fail(*peer, "it refused this node: " + m.why);
+    }
   }
 
   void on(const caf::actor& from, const codec::control_credit& m) {
-    auto* const peer = peers_.by_handle(from.address());
-    if (peer == nullptr || !peer->second.welcome) return;
-    auto& p = peer->second;
-    p.credit = std::min(limits::control_credit, p.credit + m.messages);
-    pump(p);
+    for (auto* const peer : peers_.by_handle(from.address())) {
+      auto& p = peer->second;
+      if (!p.welcome) continue;
+      p.credit = std::min(limits::control_credit, p.credit + m.messages);
+      pump(p);
+    }
   }
 
   void on(const caf::actor& from, const codec::control_gossip& m) {
@@ -357,6 +398,7 @@ private:
   caf::actor dialer_;
   control_sinks sinks_;
   control_peers peers_;
+  member_list members_;
   dial_queue dials_;                  ///< has no waiting dial for a peer that was dropped
   std::map<node_id, bool> reachable_; ///< as the peer transport said last
   rate_limit rate_, replies_{duration{10}};

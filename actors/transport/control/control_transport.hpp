@@ -18,6 +18,7 @@
 namespace burrow {
 
 class cluster_metrics;
+class missing_links;
 
 struct control_transport_options {
   node_identity self;
@@ -28,6 +29,7 @@ struct control_transport_options {
   std::shared_ptr<cluster_metrics> metrics; ///< may be null
   std::function<void(const std::string&)> warn; ///< one line for operators, rate-limited; may be null
   std::function<bool()> may_relay{};            ///< whether all nodes understand relayed orders; null = they do not
+  std::shared_ptr<missing_links> missing{};     ///< is kept current; may be null
 };
 
 struct control_transport {
@@ -36,7 +38,7 @@ struct control_transport {
 };
 
 /// The system must have been made with caf_network::cluster. The actor understands control_sinks, control_know,
-/// control_forget, control_become, peer_link, control_gossip_send, control_order_send and stop_atom.
+/// control_forget, control_become, peer_link, members_changed, control_gossip_send, control_order_send and stop_atom.
 /// Errors: io_failed (the port).
 [[nodiscard]] result<control_transport> start_control_transport(caf::actor_system& system,
                                                                 control_transport_options options);

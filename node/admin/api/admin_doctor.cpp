@@ -132,7 +132,7 @@ std::optional<std::vector<finding>> own_findings(const admin_context& admin) {
   const auto uptime = std::chrono::steady_clock::now() - admin.facts.started;
   out.push_back(diagnose_upgrade(admin.facts.version->in_force(), uptime / std::chrono::seconds(1)));
   std::ranges::move(secrets_locked(*admin.facts.identities), std::back_inserter(out));
-  if (const auto& cluster = admin.facts.cluster) std::ranges::move(cluster->join_findings(), std::back_inserter(out));
+  if (const auto& cluster = admin.facts.cluster) std::ranges::move(cluster->findings(), std::back_inserter(out));
   std::ranges::move(diagnose_unrepaired(admin.layouts->unrepaired()), std::back_inserter(out));
   const auto sent = bytes_to_other_zones(metrics, admin.facts.with.values.zone);
   std::ranges::move(diagnose_zones(ask_queue_zones(admin.system, admin.facts.cluster), sent), std::back_inserter(out));

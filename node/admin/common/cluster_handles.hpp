@@ -19,8 +19,8 @@ struct cluster_handles {
   caf::actor status_server;              ///< sends queries to other nodes
   std::shared_ptr<status_source> source; ///< receives their queries
   // Any thread may call these.
-  std::function<std::set<node_id>()> linked; ///< the nodes to which the peer transport is connected
-  std::function<std::vector<finding>()> join_findings;
+  std::function<std::set<node_id>()> linked;      ///< the nodes to which the peer transport is connected
+  std::function<std::vector<finding>()> findings; ///< about this node's `join` setting and its control links
 };
 
 } // namespace burrow

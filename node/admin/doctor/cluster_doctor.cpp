@@ -62,6 +62,10 @@ private:
     return e == nullptr ? zone_id{} : e->zone;
   }
 
+  [[nodiscard]] static bool lacks_control_link(const node_report& report) {
+    return std::ranges::any_of(report.findings, [](const finding& one) { return one.check == "links"; });
+  }
+
   void metadata() {
     if (f.whole)
       return say(severity::ok, "metadata", "shard 0",
@@ -71,7 +75,9 @@ private:
       for (const auto& v : f.view.map.shards.front().voters) holders.push_back(name(v.node));
     say(severity::bad, "metadata", "shard 0",
         "no leader, or the leader does not respond; replicas cannot move and nodes cannot join",
-        fmt::format("start or reconnect a majority of its nodes: {}", listed(holders)));
+        std::ranges::any_of(f.reports, lacks_control_link)
+            ? "restore the control connections first (see links): the leader is reached through them"
+            : fmt::format("start or reconnect a majority of its nodes: {}", listed(holders)));
   }
 
   [[nodiscard]] std::string leader_of(std::uint16_t shard) const {
@@ -140,7 +146,8 @@ private:
           fmt::format("{} {} up", nodes_.size(), nodes_.size() == 1 ? "node is" : "nodes are"));
   }
 
-  /// As the asked node sees it; a pair of others shows when one of them is asked.
+  /// Data links as the asked node sees them; a pair of others shows when one of them is asked. Each node reports its
+  /// missing control links itself.
   void links() {
     std::vector<std::string> without;
     std::size_t others = 0;
@@ -153,7 +160,8 @@ private:
       return say(severity::bad, "links", listed(without), fmt::format("no data connection to {}", name(f.asked)),
                  "open the data port (the cluster port plus one) in at least one direction; the log and "
                  "burrow_plane_refusals_total show what was refused");
-    say(severity::ok, "links", "peer transport",
+    if (std::ranges::any_of(f.reports, lacks_control_link)) return;
+    say(severity::ok, "links", "both transports",
         fmt::format("{} is connected to {}", name(f.asked),
                     others == 0   ? "no other node: it is the only one up"
                     : others == 1 ? "the other node"
@@ -342,6 +350,16 @@ private:
 } // namespace
 
 std::vector<finding> diagnose_cluster(const cluster_facts& facts) { return cluster_examiner(facts).run(); }
+
+std::vector<finding> diagnose_control_links(const std::vector<missing_link>& missing) {
+  std::vector<finding> findings;
+  findings.reserve(missing.size());
+  for (const auto& link : missing)
+    findings.push_back({severity::bad, "links", fmt::format("{} ({})", link.name, link.address),
+                        "no control connection: " + link.reason,
+                        "open the cluster port in at least one direction, and check the certificates of both nodes"});
+  return findings;
+}
 
 std::vector<finding> diagnose_join(const join_facts& facts) {
   const auto foreign = fmt::format("{}", fmt::join(facts.foreign, ", "));

@@ -2,6 +2,7 @@
 // node. Asks nobody; admin_doctor.cpp gathers the facts.
 #pragma once
 
+#include "actors/transport/control/missing_links.hpp"
 #include "cluster/placement/view.hpp"
 #include "node/admin/doctor/doctor.hpp"
 
@@ -29,6 +30,9 @@ struct cluster_facts {
 
 /// Those of the cluster as a whole first, in a fixed order, at least one for each check; then each node's own.
 [[nodiscard]] std::vector<finding> diagnose_cluster(const cluster_facts& facts);
+
+/// One finding for each control link that a node lacks. diagnose_cluster() finds them in the node's report.
+[[nodiscard]] std::vector<finding> diagnose_control_links(const std::vector<missing_link>& missing);
 
 /// What a node has found at the addresses in its `join` setting.
 struct join_facts {

@@ -91,6 +91,9 @@ TEST_CASE("each thing that is wrong with a cluster is found, and says what to do
   wrong("members", severity::warn, "n3", [](auto& f) { f.reports[2].answered = false; });
   wrong("members", severity::warn, "n3", [](auto& f) { f.view.nodes[2].state = node_state::draining; });
   wrong("links", severity::bad, "n3 (127.0.0.1:7730)", [](auto& f) { f.linked.erase({3}); });
+  wrong("links", severity::bad, "n3 (127.0.0.1:7730)", [](auto& f) {
+    f.reports[1].findings = diagnose_control_links({{"n3", "127.0.0.1:7730", "cannot connect: timed out", true}});
+  });
   wrong("replicas", severity::bad, "shards 4", [](auto& f) { f.view.shards.erase(f.view.shards.begin() + 4); });
   wrong("replicas", severity::bad, "shards 5", [](auto& f) { f.view.shards[5].members[1].damaged = true; });
   wrong("replicas", severity::warn, "shards 6", [](auto& f) { f.view.shards[6].members[1].heard = false; });
