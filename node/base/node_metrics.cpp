@@ -25,6 +25,11 @@ prometheus::Gauge& foreign_nodes_gauge(prometheus::Registry& registry) {
                 "none, the nodes of other clusters that call this one.");
 }
 
+prometheus::Gauge& auth_stale_gauge(prometheus::Registry& registry) {
+  return *gauge(registry, "burrow_auth_stale",
+                "1 while the node refuses all keys and is not ready, because it may have missed a change to them.");
+}
+
 prometheus::Gauge& backup_failing_gauge(prometheus::Registry& registry) {
   return *gauge(registry, "burrow_backup_failing",
                 "1 if the cluster's latest backup to backup.to failed, found damage that it could not repair, or could "
@@ -36,6 +41,7 @@ node_metrics::node_metrics(const std::shared_ptr<prometheus::Registry>& registry
   auto& r = *registry_;
   mark_starting(r, false);
   foreign_nodes_gauge(r);
+  auth_stale_gauge(r);
   backup_failing_gauge(r);
   layout_repairs_ = &prometheus::BuildCounter()
                          .Name("burrow_layout_repairs_total")

@@ -18,6 +18,7 @@ namespace burrow {
 void mark_starting(prometheus::Registry& registry, bool starting);
 /// burrow_join_foreign_nodes, which is set before node_metrics exists.
 prometheus::Gauge& foreign_nodes_gauge(prometheus::Registry& registry);
+prometheus::Gauge& auth_stale_gauge(prometheus::Registry& registry);
 prometheus::Gauge& backup_failing_gauge(prometheus::Registry& registry);
 
 class node_metrics {

@@ -28,6 +28,7 @@
 #include "node/server/node_health.hpp"
 #include "node/server/identities.hpp"
 #include "node/server/join_watch.hpp"
+#include "node/server/key_readiness.hpp"
 #include "node/server/listeners.hpp"
 #include "node/server/log_notices.hpp"
 #include "node/server/queue_addresses.hpp"
@@ -166,6 +167,7 @@ class running_node final : public node {
   std::unique_ptr<admin_api> admin_;
   std::unique_ptr<startup_server> startup_; ///< has the ports until the gateway starts
   node_health health_{with_.values, data_.identity.node};
+  key_readiness key_readiness_{with_.values, identities_, *registry_};
   std::unique_ptr<gateway> gateway_;
   facts facts_;
   bool stopped_ = false;
@@ -394,6 +396,7 @@ void running_node::serve_health(bool defers_clients) {
     health_.watch_disk(nullptr);
     return health_.serve(*gateway_, nullptr);
   }
+  key_readiness_.start();
   // A member has waited only for shard 0, and its next regular status can be a second away.
   if (const auto now = ask_status(*system_, supervisor_)) tell_ready(*now);
   health_.serve(*gateway_, [this] { return admin_->cluster(); });
@@ -427,6 +430,7 @@ void running_node::tell_ready(const node_status& now) {
   }
   if (now.disk_stop) reasons.push_back("the disk is full");
   if (now.leaderless > 0) reasons.push_back(fmt::format("{} shards on this node have no known leader", now.leaderless));
+  if (auto reason = key_readiness_.review(read_clocks().steady)) reasons.push_back(std::move(*reason));
   health_.set_not_ready(std::move(reasons));
 }
 
