@@ -81,6 +81,14 @@ groups:
           summary: 'A replica of a shard that {{ $labels.instance }} leads is {{ $value }} entries behind.'
           runbook_url: alerts.md#burrowreplicalagrising
 
+      - alert: BurrowControlLinkMissing
+        expr: max by (cluster) (burrow_control_links_missing) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Some running nodes have a data connection but no control connection, so backups can fail.'
+          runbook_url: alerts.md#burrowcontrollinkmissing
+
       - alert: BurrowVersionsMixed
         expr: count by (cluster) (count by (cluster, version) (last_over_time(burrow_build_info[15m]))) > 1
         for: 1d
@@ -139,6 +147,15 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is still waiting for its store or its cluster.'
           runbook_url: alerts.md#burrownodestuckstarting
+
+      # In a cluster of two, the other node refuses keys while the voter restarts.
+      - alert: BurrowNodeRefusesKeys
+        expr: burrow_auth_stale == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} refuses all keys, because it may have missed a change to them.'
+          runbook_url: alerts.md#burrownoderefuseskeys
 
       - alert: BurrowNodeRestarting
         expr: changes(process_start_time_seconds{job="burrow"}[30m]) > 3

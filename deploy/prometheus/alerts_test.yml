@@ -27,6 +27,23 @@ tests:
     promql_expr_test:
       - {expr: *firing, eval_time: 10m, exp_samples: []}
 
+  - name: the control port of a node is closed, and it refuses keys
+    interval: 1m
+    input_series:
+      - {series: 'burrow_control_links_missing{instance="n1"}', values: '0 2x7 0'}
+      - {series: 'burrow_control_links_missing{instance="n2"}', values: '0 1x7 0'}
+      - {series: 'burrow_auth_stale{instance="n1"}', values: '0 0 1x6 0'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 2m, exp_samples: []}
+      - {expr: *firing, eval_time: 3m, exp_samples: [{labels: '{alertname="BurrowControlLinkMissing"}', value: 1}]}
+      - expr: *firing
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="BurrowControlLinkMissing"}', value: 1}
+          - {labels: '{alertname="BurrowNodeRefusesKeys"}', value: 1}
+      - {expr: *firing, eval_time: 9m, exp_samples: []}
+
   - name: no node can be scraped
     interval: 1m
     input_series:
