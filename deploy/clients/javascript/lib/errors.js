@@ -2,6 +2,7 @@
 'use strict';
 
 const { Buffer } = require('#builtins');
+const { stackText } = require('./frames.js');
 const { MAX_HIDE, seconds } = require('./values.js');
 
 /** @typedef {import('../burrow.js').OutcomeFields} OutcomeFields */
@@ -94,16 +95,14 @@ function cutText(text, length) {
 }
 
 /**
- * The innermost frames of an error, as a field of its outcome. V8 puts the message before them.
+ * The frames of an error, as a field of its outcome.
  * @param {unknown} error
  * @returns {{stack?: string}}
  */
 function stackField(error) {
   if (!(error instanceof Error) || typeof error.stack !== 'string') return {};
-  const frames = error.stack.split('\n').filter((line) => /^ +at /.test(line)).map((line) => line.trim());
-  const stack = frames.join('\n');
-  const end = stack.length > MAX_ERROR_LENGTH ? stack.lastIndexOf('\n', MAX_ERROR_LENGTH) : -1;
-  return stack ? { stack: cutText(stack, end > 0 ? end : MAX_ERROR_LENGTH) } : {};
+  const stack = stackText(error.stack, MAX_ERROR_LENGTH);
+  return stack ? { stack: cutText(stack, MAX_ERROR_LENGTH) } : {};
 }
 
 class Retry extends Outcome {

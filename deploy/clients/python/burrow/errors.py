@@ -3,12 +3,11 @@ from __future__ import annotations
 
 import copy
 import math
-import os
-import traceback
 from collections.abc import Mapping
 from types import TracebackType
 from typing import Any, TypeVar
 
+from .frames import stack_text
 from .status import JobStatus
 from .values import MAX_HIDE, Duration, seconds
 
@@ -91,7 +90,7 @@ class Outcome(Exception):
 
     def _with_frames(self: AnyOutcome, frames: TracebackType | None) -> AnyOutcome:
         """Adds the frames of its error."""
-        if 'error' in self.fields and (stack := _innermost_frames(frames)):
+        if 'error' in self.fields and (stack := _cut(stack_text(frames, MAX_STACK_LENGTH), MAX_STACK_LENGTH)):
             self.fields['stack'] = stack
         return self
 
@@ -110,19 +109,6 @@ class Outcome(Exception):
 
 def _cut(text: str, length: int) -> str:
     return text[:length].encode(errors='replace').decode()  # a node refuses lone surrogates
-
-
-def _innermost_frames(frames: TracebackType | None) -> str:
-    """One line for each, without this package's own. Source lines and variables are left out; they may be secret."""
-    package = os.path.dirname(__file__) + os.sep
-    stack = ''
-    for frame, line_number in reversed(list(traceback.walk_tb(frames))):
-        line = f'{frame.f_code.co_filename}:{line_number} in {frame.f_code.co_name}\n'
-        if stack and len(stack) + len(line) > MAX_STACK_LENGTH:
-            break
-        if not line.startswith(package):
-            stack += line
-    return _cut(stack.rstrip(), MAX_STACK_LENGTH)
 
 
 def _restore_outcome(kind: type[Outcome], text: str) -> Outcome:

@@ -3,6 +3,7 @@
 
 const { util } = require('#builtins');
 const { Outcome, Retry, stackField } = require('../errors.js');
+const { recordMoreFrames } = require('../frames.js');
 const { DONE } = require('./claims.js');
 
 /** @typedef {import('../../burrow.js').Handler} Handler */
@@ -22,6 +23,7 @@ function checkHandler(handler) {
  * @param {import('../../burrow.js').Log} log
  */
 async function runHandler(handler, { job, reports }, log) {
+  recordMoreFrames();
   try {
     const result = await handler(job);
     if (util.types.isGeneratorObject(result)) throw new TypeError(IS_GENERATOR);
