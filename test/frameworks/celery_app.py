@@ -1,4 +1,5 @@
 """The application of the Celery tests. Its workers take their settings from the variable SETTINGS."""
+import asyncio
 import importlib.metadata
 import json
 import os
@@ -99,6 +100,59 @@ def ends(self, way):
         os.kill(os.getpid(), signal.SIGKILL)
     if way != 'succeed':
         raise {'raise': ValueError('é' * 5000), 'ignore': Ignore(), 'reject': Reject('no', requeue=False)}[way]
+
+
+def use_database(*_):
+    raise ConnectionError('the database is down')
+
+
+@shared_task(name='alarm')
+def alarm(request, error, traceback):
+    use_database()
+
+
+def fail(self, way):
+    record_run(way)
+    if way == 'lost':
+        os.kill(os.getpid(), signal.SIGKILL)
+    if way == 'later':
+        raise self.retry(countdown=3600)
+    if way == 'succeed':
+        return
+    try:
+        {}['cause']
+    except KeyError:
+        raise {'memory': MemoryError, 'autoretry': TimeoutError, 'exit': SystemExit, 'cancelled': asyncio.CancelledError}.get(way, ValueError)(way)
+
+
+def fragile_with(name, **hooks):
+    return shared_task(name=f'fragile.{name}', bind=True, **hooks)(fail)
+
+
+def raising(error):
+    def hook(*_):
+        raise error()
+    return hook
+
+
+fragile = fragile_with('plain', autoretry_for=(TimeoutError,), max_retries=1, default_retry_delay=0)
+FRAGILE_HOOKS = {
+    'on_failure': fragile_with('on_failure', on_failure=use_database),
+    'first_on_failure': fragile_with('first_on_failure', on_failure=lambda self, error, *_: isinstance(error, ValueError) and use_database()),
+    'memory_in_hook': fragile_with('memory_in_hook', on_failure=raising(MemoryError)),
+    'after_return': fragile_with('after_return', after_return=use_database),
+    'on_retry': fragile_with('on_retry', on_retry=use_database)}
+lost_retried = fragile_with('lost_retried', retry_on_worker_lost=True, default_retry_delay=3600)
+
+
+@shared_task(name='uncounted', bind=True)
+def uncounted(self, value, kills_worker=False):
+    """Dies where Celery would count it as a part of its chord."""
+    record_run('uncounted')
+    self.backend.store_result(self.request.id, value, 'SUCCESS', request=self.request)
+    if not self.request.delivery_info['redelivered']:
+        os.kill(0 if kills_worker else os.getpid(), signal.SIGKILL)  # each worker leads its own process group
+    return value
 
 
 if 'SETTINGS' in os.environ:

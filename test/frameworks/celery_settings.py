@@ -13,6 +13,7 @@ from kombu import Exchange, Queue
 from kombu.common import Broadcast
 
 import burrow
+from burrow.frameworks.advice import warn_once
 from frameworks.celery_app import add, create, run
 from frameworks.celery_deployment import TIMEOUT, CeleryDeployment
 from frameworks.deployment import IS_INSTALLED, ForwardProxy, cluster_with_tls_and_keys, error_of, logged_warnings, variables_of
@@ -216,6 +217,11 @@ def warnings(checks):
     with logged_warnings() as logged:
         create_worker(create({'broker_url': url, 'task_acks_on_failure_or_timeout': False}))
     checks.check('a worker that rejects failed tasks names the dead-letter rule', 'dead-letter rule' in str(logged), logged)
+    for version, count in (((5, 7, 9), 0), ((5, 8, 0), 1)):
+        with mock.patch('celery.VERSION', version), logged_warnings() as logged:
+            warn_once.cache_clear()
+            create_worker(create({'broker_url': url}))
+        checks.equal(f'Celery {version} gets {count} lines about its version', sum('is newer than 5.7' in text for text in logged), count)
     with CeleryDeployment() as site, logged_warnings() as logged:
         with site.configure().connection() as connection:
             for queue in (Broadcast('all'), Broadcast('kept', queue='kept', auto_delete=False), site.app.control.mailbox.get_queue('w'),

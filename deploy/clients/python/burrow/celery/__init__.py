@@ -6,6 +6,7 @@
         Follower      a thread that reads commands, replies or events
     Claims            one for each process and queue: a thread that extends claims and reports outcomes
     Copier            one for each process: a thread that stores failed tasks as dead letters, with `keep_failed`
+    Reporter          one for each worker: tells it what happened in a task's process, with `keep_failed`
     Backend           results, which one `Poller` in each process waits for, and a `Roster` for each chord
 
 The installed package registers the schemes through entry points. A checkout and plain kombu need to import this
@@ -23,7 +24,7 @@ from . import patches
 from .backend import Backend
 from .options import hiding_variables
 from .transport import Transport
-from .worker_step import add_worker_step
+from .worker_step import add_worker_step, count_skipped_part
 
 
 class HttpScheme(Transport):
@@ -46,3 +47,4 @@ with contextlib.suppress(ModuleNotFoundError):  # a copy of only the directory `
 patches.patch_libraries()
 signals.worker_init.connect(add_worker_step)
 signals.task_received.connect(patches.watch_failures)
+signals.task_received.connect(count_skipped_part)

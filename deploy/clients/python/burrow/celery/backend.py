@@ -237,6 +237,27 @@ class Backend(BaseBackend):  # type: ignore[misc]
 Backend.__name__ = 'Burrow'  # for Celery's warnings. A pickle has `__qualname__`
 
 
+def is_chord_part(request: Any) -> bool:
+    """Only in this backend, where counting a part again does no harm."""
+    return bool(request.chord) and isinstance(request.task.backend, Backend)
+
+
+def count_stored_part(request: Any) -> bool:
+    """For a task that Celery does not run again if it has a result. Its process may have died before it was counted.
+
+    Returns False if that has failed.
+    """
+    try:
+        if is_chord_part(request):
+            meta = request.task.backend.get_task_meta(request.id, cache=False)
+            if meta['status'] == states.SUCCESS:
+                request.task.backend.on_chord_part_return(request, states.SUCCESS, meta['result'])
+        return True
+    except Exception:
+        log.exception('cannot count task %s as a part of its chord', request.id)
+        return False
+
+
 @contextlib.contextmanager
 def skipped_in_outage() -> Iterator[None]:
     """Ends the block as soon as an attempt to read a result has failed."""

@@ -46,6 +46,8 @@ class Claim:
         self.is_needed: Callable[[], bool] = lambda: True
         self.on_expired: Callable[[], None] | None = on_expired  # until it has been called
         self.keep_copy: Callable[[Outcome], None] | None = None  # with `keep_failed`; likewise
+        self.failure: Outcome | None = None  # with `keep_failed`, the first error that is known to be final
+        self.is_retried = False  # its next attempt was sent as another message
 
     def start(self) -> bool:
         """Returns False if the task must not start, because it was lost or has been released."""

@@ -14,23 +14,27 @@ import hashlib
 import json
 import logging
 import threading
-import traceback
+import weakref
 from collections.abc import Iterator, Mapping
 from datetime import datetime, timezone
 from types import TracebackType
 from typing import Any
 
+from celery import signals
 from celery.worker import state
 
 from ..claim_protocol import DONE
 from ..connections import Request
 from ..encoding import raw_request
-from ..errors import MAX_ERROR_LENGTH, BurrowError, Outcome, Reject, Retry
+from ..errors import MAX_ERROR_LENGTH, BurrowError, Outcome, Retry
 from ..forks import PerProcess
 from ..frameworks.account import AccountQueue
 from ..messages import Message, ReceivedMessage
 from ..sending import KEY_REUSED
 from ..values import timestamp
+from .attempts import Report, Reporter, rejection, sent_task_id
+from .backend import count_stored_part
+from .claims import Claim
 
 MAX_UNSENT_BYTES = 64 << 20
 FLUSH_TIME = 15
@@ -42,47 +46,103 @@ log = logging.getLogger('burrow')
 class Handling:
     """What Celery does while it handles an error. It acknowledges the task before it says that the error is final."""
 
-    delivery_tag: str
+    request: Any
     is_final: bool
+    has_succeeded: bool = False  # its child was lost only after it had stored the result
     outcome: Outcome | None = None
 
 
 _handling: contextvars.ContextVar[Handling | None] = contextvars.ContextVar('handling', default=None)
+_requests: weakref.WeakValueDictionary[str, Any] = weakref.WeakValueDictionary()  # by delivery tag
+_reporter: Reporter | None = None
+
+
+def listen_to_tasks() -> None:
+    """Call it before the pool forks."""
+    global _reporter
+    _reporter = _reporter or Reporter(_on_report)
+    signals.after_task_publish.connect(_on_sent)
+
+
+def expect_reports(request: Any) -> None:
+    _requests[request.message.delivery_tag] = request
+    _read_reports()
 
 
 @contextlib.contextmanager
 def handling(request: Any, error: BaseException, frames: TracebackType | None, is_final: bool) -> Iterator[None]:
-    """Surrounds one of Celery's handlers, and settles the task after it."""
+    """Surrounds one of Celery's handlers, and settles the task after it. If the handler raises, the error is final."""
     delivery = request.message
     claim = getattr(delivery, 'claim', None)
-    if not claim or not claim.keep_copy or _handling.get():
+    if not claim or _handling.get():
         yield
         return
-    current = Handling(delivery.delivery_tag, is_final)
+    current = Handling(request, is_final)
     previous = _handling.set(current)
     try:
         yield
+    except Exception:
+        current.is_final = True
+        raise
     finally:
         _handling.reset(previous)
-        outcome = current.outcome
-        if current.is_final and not isinstance(outcome, Retry) and request.id not in state.revoked:
-            outcome = Reject(''.join(traceback.format_exception_only(type(error), error)).strip())._with_frames(frames)
-            if claim.outcome is DONE:
-                claim.copy_once(outcome)
-        if outcome:
-            delivery.channel.settle(delivery.delivery_tag, outcome)
+        _read_reports()
+        if current.has_succeeded:
+            if not count_stored_part(request):
+                current.outcome = Retry(error='its chord could not count it')
+        elif claim.keep_copy and (current.is_final or claim.failure):
+            claim.failure = claim.failure or rejection(error, frames)
+            current.outcome = _final_outcome(request, current.outcome)
+        if current.outcome:
+            delivery.channel.settle(delivery.delivery_tag, current.outcome)
 
 
 def note_event(name: str) -> None:
     """Celery announces a final failure, but no retry, revocation or `Ignore`, even if events are turned off."""
-    if name == 'task-failed' and (current := _handling.get()):
-        current.is_final = True
+    if current := _handling.get():
+        current.is_final |= name == 'task-failed'
+        current.has_succeeded |= name == 'task-succeeded'
+
+
+def _final_outcome(request: Any, chosen: Outcome | None) -> Outcome:
+    """`chosen` is Celery's. A task that was acknowledged early cannot be requeued or rejected, so it is copied."""
+    claim: Claim = request.message.claim
+    if isinstance(chosen, Retry) and claim.outcome is not DONE:
+        return chosen
+    if claim.is_retried or request.id in state.revoked or not claim.failure:
+        return DONE
+    if claim.outcome is DONE:
+        claim.copy_once(claim.failure)
+    return claim.failure
+
+
+def _read_reports() -> None:
+    if _reporter:
+        _reporter.read_from_children()
+
+
+def _on_report(report: Report, has_run_here: bool) -> None:
+    request = _requests.get(report.delivery_tag)
+    if not request:
+        return
+    delivery = request.message
+    delivery.claim.is_retried |= report.is_retried
+    delivery.claim.failure = delivery.claim.failure or report.failure
+    if has_run_here and report.failure:  # such a pool may never call Celery's handlers
+        requeue = Retry(error='requeued by Celery') if report.wants_requeue else None
+        delivery.channel.settle(delivery.delivery_tag, _final_outcome(request, requeue))
+
+
+def _on_sent(body: Any = None, headers: Mapping[str, Any] | None = None, **_: object) -> None:
+    """Since Celery 5.7, the handler of a lost child can send its retry."""
+    if (current := _handling.get()) and current.request.id == sent_task_id(body, headers):
+        current.request.message.claim.is_retried = True
 
 
 def defer_settlement(delivery_tag: str, outcome: Outcome) -> bool:
     """Returns False unless Celery is handling an error of this task."""
     current = _handling.get()
-    if not current or current.delivery_tag != delivery_tag:
+    if not current or current.request.message.delivery_tag != delivery_tag:
         return False
     current.outcome = current.outcome or outcome
     return True

@@ -16,7 +16,7 @@ from typing import Any
 import celery
 import kombu.connection
 from celery.app import utils as app_utils
-from celery.exceptions import Reject, TimeLimitExceeded
+from celery.exceptions import Reject, TaskPredicate, TimeLimitExceeded
 from celery.result import AsyncResult
 from celery.utils import functional
 from celery.worker import state
@@ -26,7 +26,7 @@ from kombu.exceptions import OperationalError
 from ..frameworks.advice import warn_once
 from ..frameworks.urls import http_scheme_of, without_passwords
 from . import context, failures
-from .backend import Backend, skipped_in_outage
+from .backend import Backend, is_chord_part, skipped_in_outage
 from .channel import Delivery
 from .options import hiding_variables, parse_broker_url
 from .service import ConnectionLost
@@ -51,9 +51,11 @@ def patch_libraries() -> None:
 def watch_failures(request: Any, **kwargs: Any) -> None:
     """Celery derives a class from each task's own `Request`. Its signal `task_failure` is sent in another process."""
     claim, request_class = getattr(getattr(request, 'message', None), 'claim', None), type(request)
-    if claim and claim.keep_copy and request_class not in _watched_classes:
+    if claim and claim.keep_copy:
+        failures.expect_reports(request)
+    if claim and request_class not in _watched_classes and (claim.keep_copy or is_chord_part(request)):
         _watched_classes.add(request_class)
-        effect = '`keep_failed` can miss failed tasks'
+        effect = '`keep_failed` can miss failed tasks, and a chord the part of a lost child'
         _replace(request_class, 'on_failure', _on_failure, effect)
         _replace(request_class, 'on_timeout', _on_timeout, effect)
         _replace(request_class, 'send_event', _send_event, effect)
@@ -207,7 +209,8 @@ def _on_failure(handle: Method, request: Any, /, exc_info: Any, *args: Any, **kw
     if type(error).__name__ == 'ExceptionWithTraceback':  # of billiard 4, which has carried it from a child
         error = error.exc
     is_rejected = isinstance(error, Reject) and not error.requeue  # which has no event before 5.7
-    with failures.handling(request, error, exc_info.tb, is_final=is_rejected):
+    has_raised = kwargs.get('return_ok', False) and not isinstance(error, TaskPredicate)  # nor has this in a cold stop
+    with failures.handling(request, error, exc_info.tb, is_final=is_rejected or has_raised):
         return handle(request, exc_info, *args, **kwargs)
 
 
@@ -223,8 +226,15 @@ def _send_event(send: Method, request: Any, /, type: str, **fields: Any) -> Any:
 
 
 def _start(start: Method, request: Any) -> None:
-    if _begin(request):
-        start(request)
+    """The pool solo runs the task here. It would end the worker with an exception that Celery has not handled."""
+    try:
+        if _begin(request):
+            start(request)
+    except Exception as error:
+        claim = getattr(request.message, 'claim', None)
+        if not claim or not claim.failure or isinstance(error, MemoryError):
+            raise
+        log.exception('Celery could not handle the failure of task %s', request.id)
 
 
 def _run_in_thread(request: Any, run: Method, /, *args: Any, **kwargs: Any) -> Any:

@@ -14,6 +14,7 @@ from . import context
 from .options import DEAD_QUEUE, TERMS, Options
 
 RESULTS_QUEUE = 'celery.results'
+MAX_CLAIMS = 1000  # the most that a rule allows, so that it hardly limits requeued tasks
 BRIEF_DEADLINE = 3  # enough to try three nodes
 # Only advised, because applications rely on priorities and countdowns in such queues, and `groups` changes both.
 FIFO_SETTINGS = {'priorities': 1, 'groups': 'fifo'}
@@ -52,9 +53,16 @@ class Service:
         self.account = Account(options.urls, options.key, options.key_file, options.ca_file, options.proxy, TERMS)
 
     def tasks(self, name: str, patient: bool = False) -> AccountQueue:
-        rule: dict[str, object] = {'dead_letter': {'queue': self.options.prefix + DEAD_QUEUE, 'max_claims': 10}}
+        """The views find failed tasks through the rule of their queue, so `keep_failed` sets one."""
+        dead = self.options.keep_failed
+        target = self.options.prefix + (dead or DEAD_QUEUE)
+        rule: dict[str, object] = {'dead_letter': {'queue': target, 'max_claims': MAX_CLAIMS if dead else 10}}
         advised = {**rule, **FIFO_SETTINGS} if name.endswith('.fifo') else rule
-        return self._queue(name, TASK_SETTINGS, patient, advised)
+        if not dead:
+            return self._queue(name, TASK_SETTINGS, patient, advised)
+        if name == dead:
+            return self._queue(name, DEAD_SETTINGS, patient)
+        return self._queue(name, TASK_SETTINGS | rule, patient, advised, dead_letters=self.tasks(dead, patient))
 
     def failed_tasks(self) -> AccountQueue:
         return self._queue(self.options.keep_failed or DEAD_QUEUE, DEAD_SETTINGS, patient=True)
@@ -82,10 +90,10 @@ class Service:
         return self._queue('celery.chords', CHORD_SETTINGS, patient)
 
     def _queue(self, name: str, settings: Mapping[str, object], patient: bool,
-               advised: Mapping[str, object] | None = None) -> AccountQueue:
+               advised: Mapping[str, object] | None = None, dead_letters: AccountQueue | None = None) -> AccountQueue:
         options = self.options
         deadline = max(options.deadline, options.hide, WORKER_DEADLINE) if patient else options.deadline
-        return self.account.queue(options.prefix + name, settings, deadline, advised)
+        return self.account.queue(options.prefix + name, settings, deadline, advised, dead_letters)
 
 
 @functools.cache

@@ -4,15 +4,19 @@ from __future__ import annotations
 import functools
 from typing import Any
 
+import celery
 from celery import bootsteps
 from celery.worker import state
 
 from ..frameworks.advice import warn_once
-from . import revocations
+from . import failures, revocations
+from .backend import count_stored_part
 from .options import refuse_published_keys
 from .patches import WorkerPatches
 from .service import ConnectionLost, celery_errors
 from .transport import Transport
+
+NEWEST_TESTED = (5, 7)
 
 
 class WorkerStep(bootsteps.StartStopStep):  # type: ignore[misc]
@@ -27,6 +31,11 @@ class WorkerStep(bootsteps.StartStopStep):  # type: ignore[misc]
             warn_once('with `task_acks_on_failure_or_timeout=False`, Burrow does not deliver a failed task again. It '
                       "becomes a dead letter, or is deleted if its queue has no dead-letter rule. Use Celery's "
                       '`autoretry_for`, or set the rule and redrive')
+        if tuple(celery.VERSION[:2]) > NEWEST_TESTED:
+            warn_once(f'Celery {celery.__version__} is newer than {NEWEST_TESTED[0]}.{NEWEST_TESTED[1]}, the last that '
+                      "was tested with this burrow-queue, which replaces some of Celery's methods; look for an upgrade")
+        if consumer.app.connection_for_read().transport_options.get('keep_failed'):
+            failures.listen_to_tasks()
         self._patches = WorkerPatches(consumer)
 
     @celery_errors(ConnectionLost)
@@ -48,6 +57,13 @@ def _count_idle(pool: Any) -> int:
 def _rejects_failures(task: Any) -> bool:
     """Celery 5.7 has divided the setting in two."""
     return not getattr(task, 'acks_on_failure', getattr(task, 'acks_on_failure_or_timeout', True))
+
+
+def count_skipped_part(request: Any, **kwargs: Any) -> None:
+    """With this setting, Celery acknowledges a task that is delivered again if it has a result."""
+    is_repeated = getattr(request.message, 'claim', None) and request.delivery_info.get('redelivered')
+    if is_repeated and request.app.conf.worker_deduplicate_successful_tasks and not count_stored_part(request):
+        request.reject(requeue=True)
 
 
 def add_worker_step(sender: Any, **kwargs: Any) -> None:

@@ -28,6 +28,7 @@ MAX_DELAY = 365 * 24 * 3600  # a day less than a node accepts, in case the clock
 MAX_PAGE = 1000
 SET_UP_INTERVAL = 10  # while a queue has its own settings, with too few priorities
 PRIORITY_LOWERED = 'priority-lowered'
+QUOTA_EXCEEDED = '/problems/quota-exceeded'
 WORKER_DEADLINE = 300  # at least, so that an outage does not fail a task that has succeeded
 
 TASK_SETTINGS = {'priorities': 10, 'max_body': MAX_BODY}
@@ -60,10 +61,14 @@ class Account:
         self._queues: dict[tuple[str, float], AccountQueue] = {}
 
     def queue(self, name: str, settings: Mapping[str, object], deadline: float,
-              advised: Mapping[str, object] | None = None) -> AccountQueue:
-        """The queue gets `settings` before its first message, unless it has any. Warnings also suggest `advised`."""
+              advised: Mapping[str, object] | None = None, dead_letters: AccountQueue | None = None) -> AccountQueue:
+        """The queue gets `settings` before its first message, unless it has any. Warnings also suggest `advised`.
+
+        `dead_letters` is the queue that the rule in `settings` names. It is set up first, and the rule is optional.
+        """
         if (name, deadline) not in self._queues:
-            self._queues[name, deadline] = AccountQueue(self._template.sibling(name, deadline), settings, advised or {})
+            transport = self._template.sibling(name, deadline)
+            self._queues[name, deadline] = AccountQueue(transport, settings, advised or {}, dead_letters)
         return self._queues[name, deadline]
 
     def check(self, deadline: float) -> None:
@@ -78,19 +83,23 @@ class Account:
 class AccountQueue:
     """A method with a `timeout` makes one attempt. The others retry until the deadline."""
 
-    def __init__(self, transport: Transport, settings: Mapping[str, object], advised: Mapping[str, object]) -> None:
+    def __init__(self, transport: Transport, settings: Mapping[str, object], advised: Mapping[str, object],
+                 dead_letters: AccountQueue | None) -> None:
         self.name = transport.queue_name
         self.deadline = transport.deadline
         self.advised = advised
         self._transport = transport
         self._settings = settings
+        self._dead_letters = dead_letters
         self._is_forbidden_to_set_up = False
 
     def set_up(self) -> None:
         if self not in _set_up:
             self._create_settings()
             if 'groups' in self.advised:
-                self._warn_of_missing_groups()
+                with contextlib.suppress(BurrowError):  # only an owner may read them; a worker learns it from a claim
+                    response = self.call(Request('GET', '/~settings', may_be_forbidden=True))
+                    self._warn_of_missing_groups(response.document.get('groups'))
             _set_up[self] = 0
 
     def store(self, request: Request) -> None:
@@ -153,7 +162,14 @@ class AccountQueue:
     def claim(self, hide: int, limit: int, wait: int, idempotency_key: str | None, timeout: float,
               interrupter: Interrupter) -> list[Any]:
         request = claim_request(settle_request([]), hide, limit, wait, idempotency_key)
-        return claimed_messages(self._transport.attempt(request, timeout, interrupter))
+        response = self._transport.attempt(request, timeout, interrupter)
+        if 'groups' in self.advised and 'Burrow-Groups' in response.headers:
+            self._warn_of_missing_groups(response.headers['Burrow-Groups'])
+        if self._dead_letters and response.headers['Burrow-Max-Claims'] == '0':
+            command = settings_command(self.name, {'dead_letter': self._settings['dead_letter']})
+            warn_once(f'{self.name} has no dead-letter rule, so `queue show`, `kinds` and `why` do not find its failed '
+                      f'tasks in {self._dead_letters.name}. As its owner, run: {command}')
+        return claimed_messages(response)
 
     def extend(self, entries: Sequence[object], hide: int, timeout: float) -> list[BurrowError | None]:
         return _entry_errors(self._transport.attempt(extend_request(entries, hide), timeout, Interrupter()))
@@ -191,21 +207,18 @@ class AccountQueue:
         warn_once(f'{self.name}: a priority was lowered to the highest that the queue has; unless it has `groups`, '
                   f'raise its setting `priorities` ({PRIORITY_LOWERED})')
 
-    def _warn_of_missing_groups(self) -> None:
-        """A producer's key cannot read the settings, so only its workers warn."""
+    def _warn_of_missing_groups(self, actual: object) -> None:
         groups = self.advised['groups']
-        with contextlib.suppress(BurrowError):
-            if self.call(Request('GET', '/~settings', may_be_forbidden=True)).document.get('groups') != groups:
-                warn_once(f'{self.name} lacks the setting `groups`, so the tasks of a group can run in any order. As '
-                          f'its owner, run: {settings_command(self.name, {"priorities": 1, "groups": groups})}')
+        if actual != groups:
+            warn_once(f'{self.name} lacks the setting `groups`, so the tasks of a group can run in any order. As '
+                      f'its owner, run: {settings_command(self.name, {"priorities": 1, "groups": groups})}')
 
-    def _create_settings(self) -> bool:
+    def _create_settings(self, never_retry: Sequence[str] = ()) -> bool:
         """Returns False if the queue has some, or the key cannot set them."""
         if self._is_forbidden_to_set_up:
             return False
-        body = values.settings_json(self._settings)
         try:
-            self.call(Request('PUT', '/~settings', body, {'If-None-Match': '*'}, may_be_forbidden=True))
+            self._put_settings(never_retry)
             return True
         except BurrowError as error:
             if error.status not in (403, 412):
@@ -215,6 +228,25 @@ class AccountQueue:
             log.warning('%s has no settings, and this key cannot set them. As its owner, run: %s',
                         self.name, settings_command(self.name, {**self._settings, **self.advised}))
         return False
+
+    def _put_settings(self, never_retry: Sequence[str]) -> None:
+        """A rule can close a loop, or name a queue beyond the key's patterns or the quota. The rest is still set."""
+        def put() -> None:
+            body = values.settings_json(settings)
+            request = Request('PUT', '/~settings', body, {'If-None-Match': '*'}, may_be_forbidden=True)
+            self._transport.call(request, never_retry=never_retry)
+
+        settings = dict(self._settings)
+        if self._dead_letters:
+            try:
+                self._dead_letters._create_settings(never_retry=[QUOTA_EXCEEDED])
+                put()
+                return
+            except BurrowError as error:
+                if error.status == 412 or (error.retryable and error.type != QUOTA_EXCEEDED):
+                    raise
+            del settings['dead_letter']
+        put()
 
     def _lacks_settings(self) -> bool:
         """False if the key cannot tell."""
