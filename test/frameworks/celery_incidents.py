@@ -34,6 +34,8 @@ def check_final_failures(checks, pool, acks_late, has_rule=True):
         app = site.configure(options=KEEP, task_acks_late=acks_late)
         if has_rule:
             apply_definitions(site)
+        else:
+            site.call('PUT', 'celery/~settings', {'priorities': 10})
         worker = site.worker(pool)
         limits = {'soft': {'soft_time_limit': 0.3}, 'hard': {'time_limit': 1}}
         for way in ('ignore', 'succeed', *expected):
