@@ -18,7 +18,7 @@ from support.pypi_environment import continue_with_newest
 QUICK = (features.features, features.foreign_messages, settings.schemes, settings.wrong_settings, settings.settings_as_text,
          settings.warnings, contracts.results_cross_processes, contracts.limited_lookups, patches.declarations, patches.hidden_keys,
          contracts.lowered_priorities, patches.sender_in_outage, patches.prompt_acknowledgements, patches.acknowledged_in_outage,
-         patches.removed_tasks, patches.forbidden_consumer, patches.missing_methods, incidents.kept_failures)
+         patches.removed_tasks, incidents.kept_failures)
 FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_account, features.large_chord,
         failures.longer_than_hide, failures.sigterm, failures.node_killed, failures.chord_faults, failures.outage,
         failures.worker_cut_off, failures.children_replaced, failures.quota_exceeded, failures.task_kills_workers,
@@ -26,7 +26,7 @@ FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_
         settings.keys_in_frames, settings.proxy, contracts.busy_worker, contracts.rate_beside_backlog, contracts.revoke_cost,
         contracts.released_task_is_next, contracts.simultaneous_tasks, contracts.idle_pool,
         settings.copied_package, settings.wrong_expiry, contracts.expected_refusals,
-        contracts.fifo_queue, contracts.shared_sets, patches.many_removed_tasks,
+        contracts.fifo_queue, contracts.shared_sets, patches.many_removed_tasks, patches.forbidden_consumer, patches.missing_methods,
         incidents.kept_failures_elsewhere, incidents.rerun_with_worker_key,
         kept.failing_hooks, kept.failing_hooks_elsewhere, kept.memory_errors, kept.result_backend_down, kept.uncounted_parts,
         kept.automatic_rule, kept.rule_beyond_limits, kept.fifo_with_worker_key,
