@@ -132,6 +132,18 @@ def use_version_10(c: Cluster, name: str) -> None:
         checks.equal('its job runs again', client.call('DELETE', f'{queue}?detail=id&wait=15').json(), ['a'])
 
 
+def use_version_11(c: Cluster, name: str) -> None:
+    for member in c.members:
+        client, queue = member.client(), f'{name}-{member.name}/diagnosed'
+        client.call('POST', f'/v1.0/{queue}/~messages', {'messages': [{'id': 'a', 'meta': {'kind': 'invoice'}}]})
+        job, = client.call('POST', f'/v1.0/{queue}?hide=600&detail=full&wait=15').json()
+        failure = {'id': 'a', 'receipt': job['receipt'], 'outcome': 'retry', 'after': DAY, 'error': 'no', 'stack': 'bill.py:7'}
+        client.call('POST', f'/v1.0/{queue}/~settle', {'messages': [failure]})
+        checks.check('every node shows a stack', all('bill.py:7' in cli(m, 'queue', 'why', queue, 'a').stdout for m in c.members))
+        succeeds('a kind is retried', cli(member, 'queue', 'retry', queue, '--kind', 'invoice', '--yes'))
+        checks.equal('its job runs again', client.call('DELETE', f'/v1.0/{queue}?detail=id&wait=15').json(), ['a'])
+
+
 def exports_pauses(c: Cluster) -> bool:
     """Those of use_version_6. Releases before 0.6.0 cannot read such a file."""
     done = cli(c[0], 'export')
@@ -174,6 +186,8 @@ def use_version(c: Cluster, version: int, name: str) -> None:
         use_version_9(c, name)
     if version >= 10:
         use_version_10(c, name)
+    if version >= 11:
+        use_version_11(c, name)
 
 
 def backs_up(c, name, verifier):

@@ -121,11 +121,11 @@ struct message {
   std::string name;    ///< the client's own id; empty = none
   body_ref body;
   message_attributes attributes;
-  instant created;     ///< insert or last replacement
-  instant expires;     ///< no_instant = never
-  instant hidden_until;///< visible at or after this; no_instant = visible
-  claim_id claim;      ///< last claim that hid it; 0 = none since insert, replace, release. The receipt names it.
-  bool claimed = false;///< hidden by a claim (counts as claimed), else by a delay (counts as delayed)
+  instant created;      ///< insert or last replacement
+  instant expires;      ///< no_instant = never
+  instant hidden_until; ///< visible at or after this; no_instant = visible
+  claim_id claim;       ///< last claim that hid it; 0 = none since insert, replace, release. The receipt names it.
+  bool claimed = false; ///< hidden by a claim (counts as claimed), else by a delay (counts as delayed)
   std::uint32_t claims = 0;
   std::uint32_t claims_total = 0;
   std::uint64_t revision = 1; ///< raised by PUT, POST and claims
