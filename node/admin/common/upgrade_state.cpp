@@ -58,6 +58,7 @@ constexpr versioned_feature versioned_features[] = {
     {10, "burrow queue retry --group, and the queue setting group_rate_burst"},
     {11, "fixes to overlapping retries, and to the long polls of a node that stops"},
     {11, "the stacks of failed jobs, and the reasons of released ones"},
+    {12, "fixes to resent deletes, and to claims with an idempotency key after a queue gets more partitions"},
 };
 
 template <class T>

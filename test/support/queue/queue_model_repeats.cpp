@@ -29,7 +29,10 @@ reply queue_model::run(const command& c, const apply_meta& meta, const reply& re
   const std::pair name{c.request.number, what == nullptr ? 0 : what->step};
   if (const auto kept = g.replies.find(name); kept != g.replies.end()) return tell_again(c, meta, kept->second);
   auto out = run_anew(c, meta, real);
-  if (found_nothing(out) || (version >= 5 && !c.request.again && lacked_room(out))) return out;
+  const auto* const taken = std::get_if<take_reply>(&real);
+  const bool ends_delete = version >= version_0_9 && c.request.again && what != nullptr &&
+                           what->action == take_action::remove && taken != nullptr && !taken->more;
+  if ((found_nothing(out) && !ends_delete) || (version >= 5 && !c.request.again && lacked_room(out))) return out;
   g.replies.emplace(name, real);
   g.last = std::max(g.last, c.request.number);
   return out;

@@ -83,7 +83,11 @@ layout_plan plan_layout(work& w, queue_state& q, const configure& what, const se
 
 void note_former_keys(work& txn, queue_state& queue, const layout& next) {
   queue_partition& own = queue.record.partition;
-  if (next.spreads == own.layout.spreads || txn.memory(queue).keys == 0) return;
+  if (next.spreads == own.layout.spreads) return;
+  // The first two partitions report the end of each other's claims without a note (routing/reads/claim_notes.hpp).
+  const bool starts_notes = txn.version() >= version_0_9 && own.layout.partitions() <= 2 && next.partitions() > 2 &&
+                            next.index_of(txn.shard()) < std::size_t{2};
+  if (!starts_notes && txn.memory(queue).keys == 0) return;
   const std::chrono::seconds window(queue.record.rules.dedupe_window_s.value_or(limits::dedupe_window_default_s));
   own.former_keys_expire = std::max(own.former_keys_expire, txn.now() + window);
 }

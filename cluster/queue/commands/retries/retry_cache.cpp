@@ -147,6 +147,15 @@ std::optional<std::string> kept_of(work& w, const gateway_state& g, const kept_n
   return std::move(page->at(which));
 }
 
+/// The client is told that nothing was deleted, so an earlier copy that is still on its way must delete nothing either.
+/// Other empty replies are not kept, because their take may be held. A delete with a request id never is.
+bool ends_resent_delete(work& txn, const command& sent, const reply& result) {
+  const auto* const what = std::get_if<take>(&sent.what);
+  const auto* const taken = std::get_if<take_reply>(&result);
+  if (!sent.request.again || what == nullptr || taken == nullptr || txn.version() < version_0_9) return false;
+  return what->action == take_action::remove && taken->count == 0 && taken->problem == errc::ok && !taken->more;
+}
+
 // The gateway's command, which is none that is finished with.
 reply run_or_repeat(work& w, const command& c, gateway_state& g, const std::function<reply()>& run, bool& repeated) {
   // A new command may have created the record again after it was lost. Then a retry finds no reply, though it was run.
@@ -165,7 +174,7 @@ reply run_or_repeat(work& w, const command& c, gateway_state& g, const std::func
   reply made = run();
   if (!w.ok()) return made;
   if (!c.request.again && w.version() >= version_reruns_quota_refusals && lacked_room(made)) return made;
-  const auto what = to_keep(c, made);
+  const auto what = ends_resent_delete(w, c, made) ? std::optional(kept_reply{take_reply{}, {}, {}}) : to_keep(c, made);
   if (!what) return made;
   auto bytes = encode(*what);
   g.fresh_bytes += bytes.size();

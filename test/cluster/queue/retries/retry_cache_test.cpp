@@ -77,6 +77,19 @@ TEST_CASE_FIXTURE(repeats_fixture, "a take that found nothing is none that happe
   CHECK(check() == "");
 }
 
+TEST_CASE_FIXTURE(repeats_fixture, "a delayed delete takes nothing after its resend has found nothing") {
+  take what;
+  what.action = take_action::remove;
+  for (const std::uint16_t version : {version_0_8, version_0_9}) {
+    run_one<done_reply>(set_version{version});
+    CHECK(std::get<take_reply>(send(version, what, true)).count == 0);
+    put(items(1));
+    CHECK(std::get<take_reply>(send(version, what)).count == (version == version_0_8 ? 1 : 0));
+  }
+  CHECK(stats().visible == 1);
+  CHECK(check() == "");
+}
+
 TEST_CASE_FIXTURE(repeats_fixture, "each step of a take is told by itself") {
   put(items(5));
   auto one = claiming(2), two = claiming(2);
