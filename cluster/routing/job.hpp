@@ -4,6 +4,7 @@
 #include "cluster/routing/router.hpp"
 
 #include <memory>
+#include <utility>
 
 namespace burrow::partitioning {
 
@@ -60,9 +61,13 @@ class queue_context {
 
   /// Sends `what` to a partition. Sets its queue, shard and revision, and clears its retry id. Give a part that may be
   /// withdrawn its own `client`, because withdrawing sets `gone`.
-  virtual part_number send(job& sender, shard_id shard, operation what, std::uint64_t tag) = 0;
+  part_number send(job& sender, shard_id shard, operation what, std::uint64_t tag) {
+    return add_part(sender, {0, shard, tag}, std::move(what), false);
+  }
   /// Like send(), for a claim with send_part::is_undone_if_unknown.
-  virtual part_number send_undoable(job& sender, shard_id shard, operation claim, std::uint64_t tag) = 0;
+  part_number send_undoable(job& sender, shard_id shard, operation claim, std::uint64_t tag) {
+    return add_part(sender, {0, shard, tag}, std::move(claim), true);
+  }
   /// Ends a held part early. completed() is still called for it.
   virtual void withdraw(part_number number) = 0;
   /// Replaces the job's timer; no_instant cancels it.
@@ -76,6 +81,10 @@ class queue_context {
   virtual void restart(request_number number) = 0;
   /// Passes an unfinished request on to another job, and starts that.
   virtual void delegate(request_number number, job_ptr to) = 0;
+
+ private:
+  /// Gives the part its number, and sends it.
+  virtual part_number add_part(job& sender, part id, operation what, bool is_undone_if_unknown) = 0;
 };
 
 [[nodiscard]] bool is_moved(const operation_result& outcome);

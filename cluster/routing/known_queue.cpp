@@ -104,7 +104,8 @@ job_ptr known_queue::job_for(const operation& what) {
   if (is_one_of<queue::list_endings>(what)) return make_list_endings_job();
   if (is_one_of<queue::erase_job>(what)) return make_erase_ending_job();
   if (is_one_of<queue::queue_stats>(what)) return make_stats_job();
-  if (is_one_of<queue::retry_jobs>(what)) return make_retry_job();
+  if (const auto* const retry = std::get_if<queue::retry_jobs>(&what.what))
+    return retry->group.empty() ? make_retry_job() : make_group_retry_job();
   if (is_one_of<queue::purge>(what)) return is_trim(what) ? make_trim_job() : make_purge_job();
   if (const auto* const redrive = std::get_if<queue::redrive>(&what.what); redrive != nullptr && !redrive->plan) {
     // The node reads the partitions, and sends it again with a plan (node/admin/queues/redrive_requests.hpp).
@@ -137,26 +138,17 @@ void known_queue::delegate(request_number number, job_ptr to) {
 
 // ---- parts and timers -------------------------------------------------------------------------------------------
 
-part_number known_queue::send(job& sender, shard_id shard, operation what, std::uint64_t tag) {
-  return add_part({this, sender.shared_from_this(), {0, shard, tag}, nullptr}, std::move(what));
-}
-
-part_number known_queue::send_undoable(job& sender, shard_id shard, operation claim, std::uint64_t tag) {
-  part_entry entry{this, sender.shared_from_this(), {0, shard, tag}, nullptr};
-  entry.is_undone_if_unknown = true;
-  return add_part(std::move(entry), std::move(claim));
-}
-
-part_number known_queue::add_part(part_entry entry, operation what) {
-  BURROW_ASSERT(receipts_belong_to(entry.id.shard, what));
-  const part_number number = entry.id.number = ++router_.last_part;
+part_number known_queue::add_part(job& sender, part id, operation what, bool is_undone_if_unknown) {
+  BURROW_ASSERT(receipts_belong_to(id.shard, what));
+  const part_number number = id.number = ++router_.last_part;
+  part_entry entry{this, sender.shared_from_this(), id, nullptr};
+  entry.is_undone_if_unknown = is_undone_if_unknown;
   address(entry, std::move(what));
   const operation_ptr addressed = entry.what;
-  job* const sender = entry.sender.get();
   router_.parts.emplace(number, std::move(entry));
   ++uses_;
   if (layout_.is_partitioned() && limit_gate::applies_to(*this, *addressed))
-    limits_->submit(*this, number, addressed, sender);
+    limits_->submit(*this, number, addressed, &sender);
   else if (layout_.is_partitioned() && shared_reads::is_shareable(*addressed))
     shared_reads_->submit(*this, number, addressed);
   else

@@ -52,8 +52,6 @@ class known_queue final : public queue_context, private part_control {
   [[nodiscard]] std::uint16_t machine_version() const override;
   [[nodiscard]] leader_location leader_of(shard_id shard) const override;
   [[nodiscard]] bool is_local(shard_id shard) const override;
-  part_number send(job& sender, shard_id shard, operation what, std::uint64_t tag) override;
-  part_number send_undoable(job& sender, shard_id shard, operation claim, std::uint64_t tag) override;
   void withdraw(part_number number) override;
   void wake_at(job& sleeper, instant at) override;
   void hold(request_number number) override;
@@ -72,7 +70,7 @@ class known_queue final : public queue_context, private part_control {
   void route(request_number number);
   void run(request_number number, const job_ptr& owner);
   [[nodiscard]] job_ptr job_for(const operation& what);
-  part_number add_part(part_entry entry, operation what);
+  part_number add_part(job& sender, part id, operation what, bool is_undone_if_unknown) override;
   void address(part_entry& entry, operation what);
   void dispatch(part_number number) override;
   void respond(part_number number, result_ptr outcome) override;

@@ -27,9 +27,16 @@ struct search_end {
   std::uint8_t last_priority = 0;
   bool more = false;
   std::optional<partition_cursor> cursor_before{}, cursor{};
+  /// How many messages were found, if a take keeps them from being found again; otherwise 0.
+  std::size_t to_consume = 0;
 
   step operator()(operation_result& taken) const {
-    if (auto* const reply = std::get_if<queue::take_reply>(&taken.what); reply != nullptr && !reply->replayed) {
+    auto* const reply = std::get_if<queue::take_reply>(&taken.what);
+    if (reply == nullptr || reply->replayed) return std::move(taken);
+    if (cursor_before && reply->more && reply->count > 0 && reply->count < to_consume) {
+      // The take has not reached every partition, so the next page searches the same messages again.
+      taken.cursor = taken.cursor_before = cursor_before;
+    } else {
       reply->last = last;
       reply->last_priority = last_priority;
       reply->more = more;
@@ -54,7 +61,10 @@ step take_listed(const operation& original, const queue::messages_answer& found,
   op->wait = duration{0};
   op->in_steps = false;
   if (found.remembered) return {std::move(op), search_end{}};
-  return {std::move(op), search_end{found.last, found.last_priority, found.more, listed.cursor_before, listed.cursor}};
+  const bool consumes =
+      take.action == queue::take_action::remove || (take.action == queue::take_action::claim && !take.match_hidden);
+  return {std::move(op), search_end{found.last, found.last_priority, found.more, listed.cursor_before, listed.cursor,
+                                    consumes ? found.items.size() : 0}};
 }
 
 } // namespace

@@ -13,6 +13,11 @@ void add_warning(http_response& response, warning_code code, std::string_view te
 }
 
 void add_queue_warnings(http_response& response, const operation_result& outcome) {
+  if (outcome.has_unknown_part)
+    add_warning(response, warning_code::partition_outcome_unknown,
+                std::holds_alternative<queue::take_reply>(outcome.what)
+                    ? "A partition failed, and may have claimed or deleted messages that are not in this response."
+                    : "A partition failed or stayed busy, so any jobs of the group in that partition may still wait.");
   unsigned caveats = 0;
   if (const auto* const inserted = std::get_if<queue::insert_reply>(&outcome.what))
     for (const auto& item : inserted->items) caveats |= item.caveats;

@@ -111,7 +111,7 @@ void dispatcher::give_retry_id(request& r) {
   operation& op = *r.op;
   retry_ids_.release(std::exchange(r.retry_id, {}));
   if (has_peers() && !r.resends_without_id) {
-    if (r.is_poll)
+    if (r.is_poll || r.is_undone_if_unknown) // both can stay open for long
       r.retry_id = retry_ids_.for_poll(op.queue);
     else if (op.wait == duration{0} && !op.in_steps && !is_read(op) && !std::holds_alternative<queue::unclaim>(op.what))
       r.retry_id = retry_ids_.for_command();
@@ -187,6 +187,11 @@ void dispatcher::end(request& r, result_ptr outcome) {
   // A lost attempt still has its whole wait, and may claim long after a stop has ended that of the last one.
   if (r.is_unsure && r.has_ended_wait && is_empty_take(*outcome)) outcome = failure(errc::unknown_outcome);
   if (r.from.hops == 0 && concerns_router(*outcome)) on_layout_news(r, outcome);
+  const bool is_unknown = outcome->failed() != nullptr && outcome->failed()->code == errc::unknown_outcome;
+  if (is_unknown && r.is_undone_if_unknown && may_resend(r)) {
+    keep_for_undo(r);
+    return pause(r, errc::unknown_outcome);
+  }
   if (r.is_poll && r.retry_id.gateway != 0)
     retry_ids_.note_poll(r.op->queue, now_ - r.started < quick_poll_max && !messages_in(*outcome).empty());
   deliver(r, std::move(outcome));
@@ -330,6 +335,19 @@ bool dispatcher::has_open_undos() const {
       requests_, [](const auto& entry) { return std::holds_alternative<queue::unclaim>(entry.second.op->what); });
 }
 
+/// Under its retry id, a take that matches no message gets the reply that the shard has kept, and claims nothing new.
+void dispatcher::keep_for_undo(request& r) {
+  r.is_undone_if_unknown = false;
+  deliver(r, failure(errc::unknown_outcome));
+  r.op = std::make_shared<operation>(*r.op);
+  std::get<queue::take>(r.op->what).only = {place{}};
+  r.op->client = std::make_shared<client_presence>();
+  r.op->want_bodies = false;
+  r.op->by_ref_above = 0;
+  r.deadline = r.leader.gives_up_at = now_ + options_.patience;
+  mark_unsure(r);
+}
+
 /// It names its shard even if that is the home, because the queue may have got partitions since the claim.
 void dispatcher::send_unclaim(const queue_ref& name, shard_id shard, queue::unclaim undo, request_number parent) {
   auto op = std::make_shared<operation>();
@@ -420,6 +438,10 @@ void dispatcher::sweep() {
   for (const request_number number : numbers_where(requests_, is_late)) {
     request& r = requests_.at(number);
     const bool was_sent = r.at == stage::remote || (r.at == stage::here && r.queue->is_open);
+    if (was_sent && r.is_undone_if_unknown) {
+      keep_for_undo(r); // the reply may still arrive
+      continue;
+    }
     if (r.at == stage::remote) effects_.emplace_back(forget_remote{number});
     end(r, failure(was_sent && !is_read(*r.op) ? errc::unknown_outcome : errc::timed_out));
   }

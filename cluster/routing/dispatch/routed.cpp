@@ -63,6 +63,7 @@ void dispatcher::carry_out(const partitioning::send_part& part) {
   if (is_draining_) op.wait = duration{0};
   request& r = add(++last_number_, part.what, recipient::router);
   r.parent = part.part;
+  r.is_undone_if_unknown = part.is_undone_if_unknown;
   const bool is_new = parts_.emplace(part.part, r.number).second;
   BURROW_ASSERT(is_new);
   launch(r);

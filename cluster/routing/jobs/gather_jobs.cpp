@@ -111,8 +111,7 @@ class purge_job final : public gather_job {
   }
 };
 
-/// It can be repeated, so any failure is that of the whole request. The exception is a group that one partition held:
-/// the others have none of its jobs, and a repetition would retry those jobs twice.
+/// For the whole queue. It can be repeated, so any failure is that of the whole request.
 class retry_job final : public gather_job {
   [[nodiscard]] result_ptr join(const queue::layout& layout) const override {
     result_ptr chosen = result_of(layout.shards.front());
@@ -121,8 +120,6 @@ class retry_job final : public gather_job {
       const auto* const reply = std::get_if<queue::done_reply>(&outcome->what);
       if (reply == nullptr)
         chosen = failure(error_of(*outcome));
-      else if (reply->changed)
-        return outcome;
       else if (reply->problem != errc::ok)
         chosen = outcome;
     }

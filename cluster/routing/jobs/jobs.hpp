@@ -28,6 +28,7 @@ inline constexpr unsigned reroutes_max = 16;
 [[nodiscard]] job_ptr make_stats_job();
 [[nodiscard]] job_ptr make_purge_job();
 [[nodiscard]] job_ptr make_retry_job();
+[[nodiscard]] job_ptr make_group_retry_job();
 
 using result_handler = std::function<void(queue_context&, const operation_result&)>;
 /// Sends get_settings. If the shard is the home, the context has its layout by the time `then` is called.

@@ -25,6 +25,10 @@ bool keeps_claim_notes(const queue_context& queue) {
   return queue.layout().partitions() > 2 && queue.machine_version() >= queue::version_claim_notes;
 }
 
+bool had_no_notes(const queue::layout& layout, shard_id keeper, shard_id target) {
+  return layout.index_of(keeper) < std::size_t{2} && layout.index_of(target) < std::size_t{2};
+}
+
 operation claim_note(const operation& whole, shard_id target) {
   const auto& claim = std::get<queue::take>(whole.what);
   queue::take note;

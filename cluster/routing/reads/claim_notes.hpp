@@ -17,6 +17,10 @@ namespace burrow::partitioning {
 /// With two partitions, the survivor of a failure would have no place for its notes.
 [[nodiscard]] bool keeps_claim_notes(const queue_context& queue);
 
+/// Whether these two are the partitions that a queue had before it kept notes. While `keeper` reports
+/// `has_former_keys`, a claim from that time may be remembered in `target` without a note.
+[[nodiscard]] bool had_no_notes(const queue::layout& layout, shard_id keeper, shard_id target);
+
 /// The part that notes that the take `whole` is about to claim in `target`.
 [[nodiscard]] operation claim_note(const operation& whole, shard_id target);
 /// The look whose `remembered` says whether a partition has that note.

@@ -1,6 +1,8 @@
 // A list, or a take that one partition cannot satisfy. It probes all partitions at once, and then reads those that have
 // something one after the other until the page is full. If there is nothing, it may wait with a held probe on each.
 #include "cluster/queue/types/layout.hpp"
+#include "cluster/routing/jobs/jobs.hpp"
+#include "cluster/routing/operation_rules.hpp"
 #include "cluster/routing/reads/page.hpp"
 #include "cluster/routing/reads/read_jobs.hpp"
 
@@ -169,7 +171,12 @@ class scan final : public job {
     const bool is_complete = page_.is_full() || (take() != nullptr && take()->named && !page_.is_empty());
     if (is_complete || is_abandoned()) return finish(queue, true);
     lane& one = lanes_[next_];
-    one.part = queue.send(*this, one.shard, take() != nullptr ? take_from(one) : list_from(one), next_);
+    operation read = take() != nullptr ? take_from(one) : list_from(one);
+    // A claim with a key must stay, because a retry of the request returns it.
+    if (succeeds_despite_failure() && is_claim(read) && take()->idempotency_key.empty())
+      one.part = queue.send_undoable(*this, one.shard, std::move(read), next_);
+    else
+      one.part = queue.send(*this, one.shard, std::move(read), next_);
   }
 
   [[nodiscard]] operation list_from(const lane& one) const {
@@ -280,12 +287,18 @@ class scan final : public job {
     queue.finish(asked_.number, std::move(out));
   }
 
+  [[nodiscard]] bool has_taken() const { return take() != nullptr && !page_.is_empty(); }
   /// Messages that were taken must be shown, so that page ends early and the next one meets the failure. A call in
   /// steps promises to handle all messages, so it cannot do that.
+  [[nodiscard]] bool succeeds_despite_failure() const { return has_taken() && !whole().in_steps; }
+
   void fail(queue_context& queue, error why) {
-    const bool has_taken = take() != nullptr && !page_.is_empty();
-    if (has_taken && !whole().in_steps) return finish(queue, true);
-    auto out = failure(has_taken ? error{errc::unknown_outcome} : std::move(why));
+    if (succeeds_despite_failure()) {
+      auto short_page = close(queue, true);
+      short_page->has_unknown_part = is_unsure(why.code);
+      return queue.finish(asked_.number, std::move(short_page));
+    }
+    auto out = failure(has_taken() ? error{errc::unknown_outcome} : std::move(why));
     out->claimed_elsewhere = std::move(close(queue, false)->claimed_elsewhere);
     queue.finish(asked_.number, std::move(out));
   }

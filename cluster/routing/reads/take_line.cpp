@@ -67,7 +67,7 @@ class take_line final : public job {
       else if (one.taking == sent.number)
         on_take(queue, one, sent.shard, std::move(outcome));
       else if (one.note_looks.erase(sent.number) == 1)
-        on_note_look(queue, one, *outcome);
+        on_note_look(queue, one, sent.shard, *outcome);
       else if (one.seen.awaits(sent))
         on_look(queue, one, sent.shard, *outcome);
     }
@@ -121,7 +121,8 @@ class take_line final : public job {
     std::optional<shard_id> noting{};    ///< the partition that its take will go to; `taking` is then the note
     std::set<shard_id> failed_keepers{}; ///< of that note
     std::set<part_number> note_looks{};  ///< in flight
-    bool has_sought_notes = false, may_have_note = false;
+    std::optional<shard_id> sought{};    ///< the missing partition, once notes for it have been sought
+    bool may_have_note = false;
   };
 
   static const queue::take& take_of(const taker& one) { return std::get<queue::take>(one.asked.what->what); }
@@ -235,7 +236,7 @@ class take_line final : public job {
     const bool is_one_down = missing.size() == 1 && (unavailable_.contains(missing.front()) ||
                                                      queue.leader_of(missing.front()).node.value == 0);
     if (is_one_down && keeps_claim_notes(queue) && !one.may_have_note) {
-      if (!std::exchange(one.has_sought_notes, true)) seek_notes(queue, one, missing.front());
+      if (!one.sought) seek_notes(queue, one, missing.front());
       return one.note_looks.empty();
     }
     const auto& why = one.seen.first_failure();
@@ -244,16 +245,18 @@ class take_line final : public job {
   }
 
   void seek_notes(queue_context& queue, taker& one, shard_id target) {
+    one.sought = target;
     const operation look = look_for_claim_note(*one.asked.what, target);
     for (const shard_id shard : queue.layout().shards)
       if (shard != target) one.note_looks.insert(queue.send(*this, shard, look, one.asked.number));
   }
 
-  void on_note_look(queue_context& queue, taker& one, const operation_result& outcome) {
+  void on_note_look(queue_context& queue, taker& one, shard_id keeper, const operation_result& outcome) {
     if (!one.seeks_key) return; // the missing partition has responded after all
     if (is_moved(outcome)) return restart(queue, one);
     const auto* const seen = std::get_if<queue::look_answer>(&outcome.what);
-    one.may_have_note = one.may_have_note || seen == nullptr || seen->remembered;
+    one.may_have_note = one.may_have_note || seen == nullptr || seen->remembered ||
+                        (seen->has_former_keys && had_no_notes(queue.layout(), keeper, one.sought.value_or(keeper)));
     advance(queue, one);
   }
 

@@ -24,10 +24,10 @@ struct scans_fixture : reads_fixture {
     take_in(whole).match_hidden = true;
     return whole;
   }
-  void fail_takes_at(shard_id shard) {
-    cluster.fault_for = [shard](const operation& part) -> std::optional<partitioned_cluster::fault> {
+  void fail_takes_at(shard_id shard, partitioned_cluster::fault how = {}) {
+    cluster.fault_for = [shard, how](const operation& part) -> std::optional<partitioned_cluster::fault> {
       if (part.shard != shard || !std::holds_alternative<queue::take>(part.what)) return std::nullopt;
-      return partitioned_cluster::fault{};
+      return how;
     };
   }
   void undo(const operation_result& of) {
@@ -184,6 +184,19 @@ TEST_CASE_FIXTURE(scans_fixture, "partition scans: a failure midway loses no cla
   const auto shown = run(claim_with_hidden(10));
   CHECK(bodies_of(shown) == texts{"0a", "1a"});
   CHECK(taken(shown).more);
+  CHECK_FALSE(shown.has_unknown_part);
+}
+
+TEST_CASE_FIXTURE(scans_fixture, "partition scans: a page says that a partition may have deleted more") {
+  fill(1);
+  fail_takes_at(shards[2], {errc::unknown_outcome, true});
+  operation removal = claim_with_hidden(10);
+  take_in(removal).action = queue::take_action::remove;
+  take_in(removal).hide.reset();
+  const auto shown = run(removal);
+  CHECK(bodies_of(shown) == texts{"0a", "1a"});
+  CHECK(shown.has_unknown_part);
+  CHECK(visible() == 3);
 }
 
 TEST_CASE_FIXTURE(scans_fixture, "partition scans: a take goes on after a change of settings midway") {

@@ -1,6 +1,8 @@
+#include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/routing/operation_rules.hpp"
 #include "cluster/routing/reads/ready_set.hpp"
 #include "test/cluster/routing/reads/reads_fixture.hpp"
+#include "test/cluster/routing/routed_queue.hpp"
 
 namespace burrow::test {
 namespace {
@@ -221,6 +223,19 @@ TEST_CASE_FIXTURE(takes_fixture, "partition takes: a key is refused if its note 
   cluster.finalize_upgrade();
   cluster.leaders.erase(shards[2]);
   CHECK(code_of(run(keyed_claim("two are down"))) == errc::not_leader);
+}
+
+TEST_CASE("partition takes: a missing note proves nothing for one window after growth from two partitions") {
+  routed_queue grown(2);
+  grown.finalize_upgrade();
+  grown.insert(grown.own, {{"a", grown.key_in(1)}});
+  CHECK(grown.run(grown.own, takes_fixture::keyed_claim("before")).shard == grown.shard(1));
+  grown.configure(grown.own, partitions_change(3));
+  grown.leaders.erase(grown.shard(1));
+  grown.run_at(grown.shard(2), insert_operation({{"b"}}));
+  CHECK(routed_queue::error_code(grown.run(grown.own, takes_fixture::keyed_claim("before"))) == errc::not_leader);
+  grown.pass(std::chrono::seconds(limits::dedupe_window_default_s));
+  CHECK(grown.run(grown.own, takes_fixture::keyed_claim("later")).bodies.size() == 1);
 }
 
 TEST_CASE_FIXTURE(takes_fixture, "partition takes: a key claims only after its note is stored") {
