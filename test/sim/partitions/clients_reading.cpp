@@ -25,6 +25,13 @@ void clients::work() {
   }
   // Such a take goes through the partitions one after the other.
   take.match_hidden = role_ == role::names && take.idempotency_key.empty() && world_.chance.chance(150);
+  const bool may_scan = role_ == role::names || role_ == role::jobs;
+  if (world_.setup.has_deleting_scans && may_scan && take.idempotency_key.empty() && world_.chance.chance(400)) {
+    take.match_hidden = true;
+    take.action = queue::take_action::remove;
+    take.hide.reset();
+    take.limit = 16;
+  }
   const duration wait = world_.chance.chance(600) ? world_.draw(100ms, 4s) : 0ms;
   const duration patience = world_.chance.chance(80) ? world_.draw(1ms, 4 * world_.setup.latency_max) : 0ms;
   const auto claim = take_on(name_, std::move(take), wait);

@@ -66,8 +66,9 @@ dispatching::dispatcher& dispatcher::core() {
 
 dispatcher::request_number dispatcher::start(operation what, responder done) {
   if (is_read(what)) what.client = std::make_shared<client_presence>(); // a reader's pages share theirs
+  auto client = what.client;
   const request_number number = core().start(std::make_shared<operation>(std::move(what)), {});
-  requests_.emplace(number, request{std::move(done)});
+  requests_.emplace(number, request{std::move(done), std::move(client)});
   run_effects();
   return number;
 }
@@ -81,7 +82,7 @@ void dispatcher::withdraw(request_number number) {
 }
 
 void dispatcher::stop() {
-  checks_.stopping();
+  for (const auto& [number, open] : requests_) checks_.ending_wait(open.client.get());
   stops_at_ = world_.now() + limits::stop_wait_max;
   world_.at(stops_at_, [this] { exit_if_drained(); });
   core().drain();
@@ -100,7 +101,7 @@ void dispatcher::run_effects() {
     }
   }
   if (is_idle() && !undelivered_.empty())
-    world_.fail("live_claims", world_.name_of(*undelivered_.begin()) + " was taken, but no request returned it");
+    world_.fail("live_claims", world_.name_of(undelivered_.begin()->first) + " was taken, but no request returned it");
   exit_if_drained();
   const instant deadline = core_.next_deadline();
   if (deadline == no_instant || !timers_.insert(deadline).second) return;
@@ -132,9 +133,11 @@ void dispatcher::carry_out(const dispatching::effect& effect) {
 }
 
 void dispatcher::send(request_number number, node_id to, shard_id shard, const operation& op) {
-  if (std::holds_alternative<queue::unclaim>(op.what)) checks_.undoing(op);
+  if (const auto* const undo = std::get_if<queue::unclaim>(&op.what)) {
+    checks_.undoing(op);
+    std::erase_if(undelivered_, [&](const auto& one) { return one.second == std::pair{shard, undo->claim}; });
+  }
   if (op.retry_id.again && op.wait > 0ms) world_.count("polls_resent");
-  if (op.retry_id.again) checks_.resending(op);
   in_flight_[number] = {to, shard, op.client};
   links_.send(to, shard, op, [this, number, to, shard](partitioning::result_ptr outcome) {
     on_result(number, to, shard, std::move(outcome));
@@ -146,7 +149,7 @@ void dispatcher::on_result(request_number number, node_id from, shard_id shard, 
   if (sent.empty()) return;
   const auto* const taken = outcome ? std::get_if<queue::take_reply>(&outcome->what) : nullptr;
   if (taken != nullptr && !sent.mapped().client->gone)
-    for (const auto& message : taken->items) undelivered_.insert(message.body.hash);
+    for (const auto& message : taken->items) undelivered_[message.body.hash] = {shard, message.claim};
   if (!outcome) {
     core().peer_lost(from);
     core().call_lost(number);

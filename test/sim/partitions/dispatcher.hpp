@@ -28,6 +28,7 @@ class dispatcher final : private partitioning::cluster_view, private dispatching
  private:
   struct request {
     responder done;
+    std::shared_ptr<client_presence> client;
     bool has_left = false;
   };
   struct sent_operation {
@@ -69,7 +70,8 @@ class dispatcher final : private partitioning::cluster_view, private dispatching
   std::map<request_number, request> requests_;
   std::map<request_number, sent_operation> in_flight_;
   std::set<instant> timers_;
-  std::set<hash128> undelivered_; ///< messages that were taken for a client, and that no request has returned yet
+  /// The messages that were taken for a client, and that are neither returned to it nor being undone.
+  std::map<hash128, std::pair<shard_id, claim_id>> undelivered_;
 };
 
 } // namespace burrow::partition_sim

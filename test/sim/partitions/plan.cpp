@@ -13,6 +13,8 @@ constexpr std::array<std::string_view, 4> role_names{"jobs", "groups", "names", 
 constexpr std::uint64_t first_lookup_seed = 11'000'500'000, lookup_seeds = 500'000;
 /// Earlier seeds keep their histories, because kept seeds and mutations refer to them.
 constexpr std::uint64_t first_stop_seed = 11'001'000'000;
+constexpr std::uint64_t first_scan_seed = 11'001'500'000, scan_seeds = 500'000;
+constexpr std::uint64_t first_seed_after_scans = 1'799'030'000'000'000; // fresh seeds come from the clock
 
 } // namespace
 
@@ -54,6 +56,8 @@ plan draw_plan(std::uint64_t seed) {
   out.keeps_endings = (seed >= first_lookup_seed && seed < first_lookup_seed + lookup_seeds) ||
                       (seed >= sim::first_seed_after_endings && chance.chance(500));
   if (seed >= first_stop_seed) out.stops = chance.between(10, 100);
+  out.has_deleting_scans = (seed >= first_scan_seed && seed < first_scan_seed + scan_seeds) ||
+                           (seed >= first_seed_after_scans && chance.chance(500));
   return out;
 }
 
@@ -72,6 +76,7 @@ std::string plan::text() const {
   add("layouts", layouts_max);
   add("dead letters", has_dead_letters);
   add("endings", keeps_endings);
+  add("deleting scans", has_deleting_scans);
   add("max_messages", max_messages);
   add("loss", loss);
   add("stalls", stalls);

@@ -33,7 +33,8 @@ struct plan {
   std::size_t operators = 0;   ///< clients that change the settings of each queue
   std::size_t layouts_max = 0; ///< of each router
   bool has_dead_letters = false, has_sequences = false, keeps_endings = false;
-  std::uint64_t max_messages = 0; ///< of each queue; 0 = no limit
+  bool has_deleting_scans = false; ///< many takes delete from several partitions
+  std::uint64_t max_messages = 0;  ///< of each queue; 0 = no limit
 
   // Faults, per mille.
   std::uint64_t loss = 0;           ///< of requests to another node, and again of their responses

@@ -137,7 +137,7 @@ void shard_server::on_reply(const request_ptr& r, queue::reply reply, bool repea
   if (repeated && lacks_removed_messages(reply)) return r->respond(error_result(errc::unknown_outcome));
   const auto* const taken = std::get_if<queue::take_reply>(&reply);
   const bool is_empty = taken != nullptr && taken->count == 0 && taken->problem == errc::ok && !taken->replayed;
-  if (is_empty && repeated) checks_.expired_claim_resent();
+  if (is_empty && repeated && is_claim(r->what)) checks_.expired_claim_resent(std::get<queue::take>(r->what.what));
   if (is_empty && !repeated) return hold_or_respond(r, result_of(std::move(reply)));
   respond(*r, result_of(std::move(reply)));
 }

@@ -11,7 +11,7 @@ checkers::checkers(context& world)
     , live_claims_(world, stored_)
     , polls_(world, stored_)
     , cursors_(world, stored_)
-    , deliveries_(world) {}
+    , deliveries_(world, stored_) {}
 
 void checkers::applied(const applied_entry& entry, shard_log& log) {
   layouts_.applying(entry);

@@ -23,9 +23,8 @@ class checkers {
   void finished(const client_request& request, const operation_result& outcome);
 
   void undoing(const operation& unclaim) { live_claims_.undoing(unclaim); }
-  void expired_claim_resent() { polls_.expired_claim_resent(); }
-  void resending(const operation& op) { deliveries_.resending(op); }
-  void stopping() { polls_.stopping(); }
+  void expired_claim_resent(const queue::take& claim) { polls_.expired_claim_resent(claim); }
+  void ending_wait(const client_presence* client) { polls_.ending_wait(client); }
   void check_deliveries() const { deliveries_.check(); }
   void expect_prompt_takes(instant from) { polls_.expect_prompt_takes(from); }
   void tick() { polls_.tick(); }

@@ -13,6 +13,16 @@ void polls::started(const std::shared_ptr<const client_request>& request) {
   if (std::holds_alternative<queue::take>(request->what.what)) open_.push_back(request);
 }
 
+void polls::expired_claim_resent(const queue::take& claim) {
+  for (const auto& one : open_)
+    if (std::get<queue::take>(one->what.what).request_hash == claim.request_hash) excused_.insert(one.get());
+}
+
+void polls::ending_wait(const client_presence* client) {
+  for (const auto& one : open_)
+    if (one->what.client.get() == client && one->what.wait > 0ms) excused_.insert(one.get());
+}
+
 const ledger::stored_message* polls::takeable_before(const queue_ref& name, instant time) const {
   return stored_.find(
       name, [&](const ledger::stored_message& m) { return m.takeable_since != no_instant && m.takeable_since < time; });
@@ -20,10 +30,11 @@ const ledger::stored_message* polls::takeable_before(const queue_ref& name, inst
 
 void polls::finished(const client_request& request, const operation_result& outcome) {
   std::erase_if(open_, [&](const auto& one) { return one.get() == &request; });
+  const bool is_excused = excused_.erase(&request) == 1;
   const auto* const reply = std::get_if<queue::take_reply>(&outcome.what);
   if (reply == nullptr || reply->count > 0 || reply->replayed || reply->problem != errc::ok) return;
   world_.count("empty_polls");
-  if (excused_at_ >= request.started) return;
+  if (is_excused) return;
   if (const auto* const overlooked = takeable_before(request.what.queue, request.started))
     world_.fail("polls", "a take is empty, but " + world_.name_of(overlooked->message.body.hash) + " was takeable");
   if (world_.now() < request.started + request.what.wait) world_.fail("polls", "a long poll is empty before its time");

@@ -4,6 +4,8 @@
 
 #include "test/sim/partitions/checkers/ledger.hpp"
 
+#include <set>
+
 namespace burrow::partition_sim {
 
 class polls {
@@ -15,9 +17,9 @@ class polls {
   void started(const std::shared_ptr<const client_request>& request);
   void finished(const client_request& request, const operation_result& outcome);
   /// A resent claim was answered after its hide had ended. That is empty whatever the queue holds.
-  void expired_claim_resent() { excused_at_ = world_.now(); }
-  /// A node that stops ends its long polls early.
-  void stopping() { excused_at_ = world_.now(); }
+  void expired_claim_resent(const queue::take& claim);
+  /// The node of this client stops. A long poll then ends like one whose time is over (proto/api/native-messages.md).
+  void ending_wait(const client_presence* client);
   void expect_prompt_takes(instant from) { prompt_from_ = from; }
   void tick();
 
@@ -28,7 +30,8 @@ class polls {
   context& world_;
   const ledger& stored_;
   std::vector<std::shared_ptr<const client_request>> open_; ///< takes
-  instant excused_at_, prompt_from_;
+  std::set<const client_request*> excused_;                 ///< of those
+  instant prompt_from_;
 };
 
 } // namespace burrow::partition_sim
