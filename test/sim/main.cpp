@@ -3,13 +3,12 @@
 //   burrow_sim --from 1 --count 1000    a range
 //   burrow_sim --seconds 60             fresh seeds for so long, from the clock on
 //   burrow_sim --kept FILE              each line begins with a world and a seed
-//   burrow_sim --steps 200000000        so many steps at least, half of them in each world, from a seed on
 //   --world raft|replicas|partitions    the cores alone (as if not given), whole replicas with their clients, or
 //                                       partitioned queues (partitions/world.hpp)
 //   --each-case 10                      fails unless the seeds of partitions met each of its cases so often
 //   --needs schedule_runs               fails unless that counter is at least the number of seeds
 //   burrow_sim --sampled FILE             1 % of the ranges that FILE (last_run.json) names, drawn anew each time
-//   --json FILE                         writes what --steps met, a world a time
+// long_run.py continues after a failure, and writes last_run.json.
 #include "cluster/sim/replicas/replica_world.hpp"
 #include "test/sim/partitions/world.hpp"
 
@@ -68,8 +67,8 @@ void on_abort(int) {
 
 struct arguments {
   std::optional<std::uint64_t> seed;
-  std::uint64_t from = 1, count = 0, seconds = 0, steps = 0, each_case = 0;
-  std::string kept, sampled, json, needs;
+  std::uint64_t from = 1, count = 0, seconds = 0, each_case = 0;
+  std::string kept, sampled, needs;
 };
 
 arguments parse(int argc, char** argv) {
@@ -85,8 +84,6 @@ arguments parse(int argc, char** argv) {
       out.count = number;
     else if (name == "--seconds")
       out.seconds = number;
-    else if (name == "--steps")
-      out.steps = number;
     else if (name == "--each-case")
       out.each_case = number;
     else if (name == "--needs")
@@ -95,8 +92,6 @@ arguments parse(int argc, char** argv) {
       out.kept = value;
     else if (name == "--sampled")
       out.sampled = value;
-    else if (name == "--json")
-      out.json = value;
     else if (name == "--world" && is_world(value))
       running_world = value;
     else if (name != "--commit") {
@@ -170,7 +165,7 @@ bool run_sampled(const std::string& path, totals& sum) {
   file << in.rdbuf();
   const auto text = file.str();
   burrow::random chance(static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch().count()));
-  for (const std::string world : {"raft", "replicas"}) {
+  for (const std::string world : {"raft", "replicas", "partitions"}) {
     const auto at = text.find("\"world\": \"" + world + '"');
     if (at == std::string::npos) continue;
     running_world = world;
@@ -209,38 +204,6 @@ bool lacks_coverage(const totals& sum, const std::string& needed) {
   return !is_met;
 }
 
-void write_json(std::ostream& out, const totals& sum) {
-  out << "  {\n    \"world\": \"" << running_world << "\",\n    \"commit\": \"" << commit()
-      << "\",\n    \"first_seed\": " << sum.first << ",\n    \"last_seed\": " << sum.last
-      << ",\n    \"steps\": " << sum.steps;
-  sum.met.each([&](const char* name, std::uint64_t n) { out << ",\n    \"" << name << "\": " << n; });
-  out << "\n  }";
-}
-
-/// A long run: both worlds, one after the other. What it met is written when both are through.
-bool run_steps(const arguments& a, totals& sum) {
-  std::ostringstream json;
-  for (const bool replicas : {true, false}) {
-    running_world = replicas ? "replicas" : "raft";
-    totals of_world;
-    for (auto seed = a.from; of_world.steps < a.steps / 2; ++seed) {
-      if (run_one(seed, of_world, false)) continue;
-      ++sum.failed;
-      sum.seeds += of_world.seeds;
-      return false;
-    }
-    json << (replicas ? "[\n" : ",\n");
-    write_json(json, of_world);
-    sum.first = of_world.first;
-    sum.seeds += of_world.seeds;
-    sum.steps += of_world.steps;
-    sum.last = of_world.last;
-    sum.met.add(of_world.met);
-  }
-  if (!a.json.empty()) std::ofstream(a.json) << json.str() << "\n]\n";
-  return true;
-}
-
 bool run_all(const arguments& a, totals& sum) {
   if (a.seed) return run_one(*a.seed, sum, true);
   if (!a.kept.empty() && !run_kept(a.kept, sum)) return false;
@@ -248,7 +211,6 @@ bool run_all(const arguments& a, totals& sum) {
   for (std::uint64_t i = 0; i < a.count; ++i) {
     if (!run_one(a.from + i, sum, false)) return false;
   }
-  if (a.steps > 0 && !run_steps(a, sum)) return false;
   if (a.seconds == 0) return true;
   using clock = std::chrono::steady_clock;
   const auto end = clock::now() + std::chrono::seconds(a.seconds);
