@@ -176,10 +176,12 @@ class Load:
     `work` goes to `dead`. With `groups` each writer's messages in `work` are a group that stays in order.
 
     With `partitions`, both queues start with that many. There are then twice as many clients, and each queue also has
-    writers without keys. `unordered` has the labels of the writers whose messages may overtake each other."""
+    writers without keys. `unordered` has the labels of the writers whose messages may overtake each other.
+
+    `epoch` makes the names and keys differ from those of an earlier load on the same queues."""
 
     def __init__(self, history, endpoints, account, seed=0, dead=False, groups=False, threads=3, pause=0.01, timeout=4,
-                 partitions=0, forget=0.05):
+                 partitions=0, forget=0.05, epoch=''):
         self.history, self.account, self.endpoints = history, account, endpoints
         self.queues = ['keep', 'work'] + (['dead'] if dead else [])
         if dead:
@@ -189,13 +191,13 @@ class Load:
         for queue in ('keep', 'work') if partitions else ():
             configure(endpoints, f'{account}/{queue}', partitions=partitions)
         scale, more = 2 if partitions else 1, {'pause': pause, 'timeout': timeout}
-        self.keepers = Numbered(history, endpoints, account, 'keep', 'k', reads=True, threads=threads * scale, **more)
-        self.writers = Numbered(history, endpoints, account, 'work', 'j', groups=groups, threads=threads * scale, **more)
-        self.workers = Workers(history, endpoints, account, 'work', 't', threads=2 * scale, seed=seed, timeout=timeout,
+        self.keepers = Numbered(history, endpoints, account, 'keep', 'k' + epoch, reads=True, threads=threads * scale, **more)
+        self.writers = Numbered(history, endpoints, account, 'work', 'j' + epoch, groups=groups, threads=threads * scale, **more)
+        self.workers = Workers(history, endpoints, account, 'work', 't' + epoch, threads=2 * scale, seed=seed, timeout=timeout,
                                hide=4, poison=7 if dead else 0, forget=forget)
         self.all, self.unordered = [self.keepers, self.writers, self.workers], ()
         if partitions:
-            self.all += [Keyless(history, endpoints, account, queue, label, threads=threads, **more)
+            self.all += [Keyless(history, endpoints, account, queue, label + epoch, threads=threads, **more)
                          for queue, label in (('keep', 'f'), ('work', 'g'))]
             self.unordered = ('k', 'f', 'g') if groups else ('k', 'f', 'g', 'j')
 

@@ -14,6 +14,7 @@ import threading
 import time
 
 INSIDE = 'BURROW_CHAOS_INSIDE'
+CLIENT_HOST = '10.77.0.254'
 CLONE_NEWNET = 0x40000000
 HERE = os.path.dirname(os.path.abspath(__file__))
 BUILD = os.path.join(os.path.dirname(os.path.dirname(HERE)), 'build/chaos')
@@ -86,7 +87,7 @@ class Network:
         self.delayers, self.sockets = {}, {}
         with contextlib.suppress(RuntimeError):
             run('ip', 'link', 'add', 'br0', 'type', 'bridge')
-            run('ip', 'addr', 'add', '10.77.0.254/24', 'dev', 'br0')
+            run('ip', 'addr', 'add', CLIENT_HOST + '/24', 'dev', 'br0')
         run('ip', 'link', 'set', 'br0', 'up')
         for name in names:
             run('ip', 'netns', 'add', name)

@@ -35,11 +35,12 @@ class Disk:
         os.makedirs(self.kept)
         self.jump(0)
 
-    def environment(self):
+    def environment(self, power_cuts=True):
         shims = [net.compiled(os.path.join(HERE, 'power_cut.c')), net.compiled(os.path.join(HERE, 'clock_jump.c')),
                  net.compiled(os.path.join(HERE, '../support/slow_sync.c'))]
         # power_cut comes first: it sees a sync as done when the others have let it through.
-        return {'LD_PRELOAD': ':'.join(shims), 'BURROW_POWER_DIR': self.root, 'BURROW_POWER_LOG': self.log,
+        return {'LD_PRELOAD': ':'.join(shims if power_cuts else shims[1:]),
+                'BURROW_POWER_DIR': self.root, 'BURROW_POWER_LOG': self.log,
                 'BURROW_POWER_KEEP': self.kept, 'BURROW_CLOCK_FILE': self.clock, 'BURROW_SYNC_DIR': self.root,
                 'BURROW_SYNC_STALL_FILE': self.stall, 'BURROW_SYNC_FAIL_FILE': self.fail}
 
@@ -55,9 +56,10 @@ class Disk:
 
 class World(Cluster):
     """The nodes and their network (None on loopback). With `identity` they ask for keys, and speak TLS to clients and
-    between nodes. The corner of test/support/matrix.py may add either, and says how the load reaches them."""
+    between nodes. The corner of test/support/matrix.py may add either, and says how the load reaches them.
+    The shim for `power_cuts` logs every write, which a long run has no room for."""
 
-    def __init__(self, size=3, apart=True, disk_size=None, arguments=(), identity=False):
+    def __init__(self, size=3, apart=True, disk_size=None, arguments=(), identity=False, power_cuts=True):
         loose = ['--insecure-http', '--insecure-cluster'] if apart and not identity else []
         threads = [f'{flag}={value}' for flag, value in matrix.corner.thread_flags.items() if flag not in arguments]
         super().__init__(size, [*arguments, *loose, *threads])
@@ -66,7 +68,7 @@ class World(Cluster):
         self.disks = {}
         for m in self.members:
             self.disks[m.name] = disk = Disk(os.path.join(os.path.realpath(self.directory), m.name), disk_size)
-            m.data, m.environment = disk.data, disk.environment()
+            m.data, m.environment = disk.data, disk.environment(power_cuts)
             if self.network:
                 m.host, m.prefix = self.network.hosts[m.name], self.network.prefix(m.name)
                 m.http, m.admin, m.cluster = 8080, 8081, 7700

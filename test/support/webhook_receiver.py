@@ -68,7 +68,7 @@ class Receiver:
     `certificates` is a directory of `burrow cert server`: then it speaks HTTPS."""
 
     def __init__(self, certificates=None, keeps_bodies=True, host='127.0.0.1', port=None):
-        self.keeps_bodies = keeps_bodies
+        self.keeps_bodies, self.host = keeps_bodies, host
         self.port = port or free_ports(1)[0]
         self.scheme, self.replies = 'https' if certificates else 'http', {}
         self.by_path, self.changed, self.closing = collections.defaultdict(list), threading.Condition(), threading.Event()
@@ -90,6 +90,10 @@ class Receiver:
     def requests(self, path):
         with self.changed:
             return list(self.by_path[path])
+
+    def forget(self, path):
+        with self.changed:
+            self.by_path[path].clear()
 
     def wait(self, count, path, seconds=60):
         """All requests to the path, once there are at least `count`."""
