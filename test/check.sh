@@ -2,10 +2,11 @@
 # Installs what the tests need, builds, and runs the suites of test/suites.cmake with CTest.
 # usage: test/check.sh            the default check: build suites
 #        test/check.sh --ci       those, and: lint node chaos
-#        test/check.sh --full     those, and: slow asan fuzz sim mutations timing scenarios matrix bench clients package
-#                                 compatibility containers kubernetes optimized arm64. It skips the parts that have
-#                                 already passed on this commit.
-#        test/check.sh PART...    only these parts; `tsan` and `debian13` run only by name
+#        test/check.sh --full     those, and: tidy slow asan tsan fuzz sim mutations soak timing scenarios matrix bench
+#                                 clients package compatibility containers kubernetes optimized arm64. It skips the
+#                                 parts that have already passed on this commit.
+#        test/check.sh PART...    only these parts; `debian13` runs only by name
+#        test/check.sh --list [--ci | --full]    prints the parts instead of running them
 # The last line is `N passed, N failed`. The exit status is 1 if anything failed. Logs are in build/check/.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
@@ -15,14 +16,16 @@ unset BURROW_BINARY BURROW_TREE BURROW_SEED BURROW_SEED_PERCENT BURROW_CHAOS_SEE
 if [ -z "${TMPDIR:-}" ] && [ "$(stat --file-system --format=%T /tmp)" = tmpfs ]; then export TMPDIR=/var/tmp; fi
 default=(build suites)
 ci=("${default[@]}" lint node chaos)
-full=("${ci[@]}" slow asan fuzz sim mutations timing scenarios matrix bench clients package compatibility containers kubernetes)
+full=("${ci[@]}" tidy slow asan tsan fuzz sim mutations soak timing scenarios matrix bench clients package compatibility
+  containers kubernetes)
 # Only amd64 has an optimized program, and `arm64` compares an emulated program with the machine's own.
 [ "$(uname -m)" != x86_64 ] || full+=(optimized arm64)
-known=("${full[@]}" tsan debian13)
+known=("${full[@]}" debian13)
 logs=$PWD/build/check
 cores=$(nproc)
 
-resume=
+resume='' lists=''
+if [ "${1:-}" = --list ]; then lists=1 && shift; fi
 case ${1:-} in
   '') set -- "${default[@]}" ;;
   --ci) set -- "${ci[@]}" "${@:2}" ;;
@@ -35,6 +38,7 @@ for part; do
     exit 2
   fi
 done
+if [ "$lists" ]; then echo "$@" && exit; fi
 
 # suites TREE JOBS [PART|PART...]: runs the suites of those parts, by default of the current one.
 suites() {
@@ -60,8 +64,7 @@ run_part() {
   local slots=$((cores * 3 / 2))
   case $part in
     # clang-tidy takes its flags and generated headers from the clang tree.
-    lint) echo "clang-tidy adds up to 30 min on two cores with an empty cache" &&
-      deploy/build dev burrow_generated && deploy/build asan burrow_generated && suites dev "$cores" ;;
+    lint | tidy) deploy/build dev burrow_generated && deploy/build asan burrow_generated && suites dev "$cores" ;;
     build) deploy/build dev ;;
     suites) deploy/build dev && suites dev "$slots" ;;
     sim | mutations) deploy/build dev && suites dev "$cores" ;;

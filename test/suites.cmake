@@ -87,6 +87,8 @@ if(BURROW_SANITIZE STREQUAL "thread")
   endforeach()
   burrow_test(key_restarts PART tsan COST 120 ALONE ENVIRONMENT ${sanitizers}
     COMMAND test/support/no_sanitizer_report.sh test/node/key_restarts_test.py)
+  burrow_test(tls_restarts PART tsan COST 150 ALONE ENVIRONMENT ${sanitizers}
+    COMMAND test/support/no_sanitizer_report.sh test/node/tls_restarts_test.py 6)
   return()
 endif()
 
@@ -122,7 +124,12 @@ burrow_test(batches PART lint COMMAND test/lint/batches.py ${PROJECT_BINARY_DIR}
 # Each version of a formatter or linter has other findings, so those of Debian 12 define the style.
 if(codename STREQUAL "bookworm")
   burrow_test(new_code PART lint COST 30 COMMAND test/lint/changed.py format shell python types)
-  burrow_test(clang_tidy PART lint COST 60 TIMEOUT 3000 ALONE COMMAND test/lint/changed.py tidy)
+  # All files take half an hour with an empty cache, which CI does not have.
+  execute_process(COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python -c "from support.releases import *; print(COMMITS[PREVIOUS])"
+    OUTPUT_VARIABLE last_release OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS support/releases.py)
+  burrow_test(clang_tidy PART lint COST 60 TIMEOUT 3000 ALONE COMMAND test/lint/changed.py --tidy-since ${last_release} tidy)
+  burrow_test(clang_tidy PART tidy COST 1800 ALONE COMMAND test/lint/changed.py tidy)
   burrow_test(changed_test PART lint COMMAND test/python test/lint/changed_test.py)
   burrow_test(clangd PART lint COST 20 COMMAND test/lint/clangd_test.py)
   # Elsewhere it would report that no suite runs the two scripts above.
@@ -160,10 +167,13 @@ burrow_world(endings_world replicas 8000500000 6 --needs endings_read)
 burrow_world(partition_endings_world partitions 11000500000 30)
 # Seeds from 11001000000 on stop nodes in order.
 burrow_world(stops_world partitions 11001000000 90)
+# Seeds from 11001500000 on often delete from several partitions at once.
+burrow_world(scans_world partitions 11001500000 60)
 # Seeds from 9000000000 on have schedules.
 burrow_world(schedules_world replicas 9000000000 6 --needs schedule_runs)
 burrow_test(partition_world PART suites
   COMMAND burrow_sim --world partitions --from 11000000000 --count 60 --each-case 2)
+burrow_test(long_run PART suites COST 3 COMMAND test/sim/long_run_test.py)
 burrow_test(bench_report PART suites COST 1 COMMAND test/bench/report_test.py)
 burrow_test(ports PART suites COST 1 COMMAND test/support/ports_test.py)
 burrow_test(cases PART suites COST 1 COMMAND test/support/cases_test.py)
@@ -172,9 +182,9 @@ burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --
 # Every test/node/NAME_test.py is in the part `node` unless it is listed here.
 set(default_suites cluster documents)
 set(timing_suites fairness rates weights)
-set(slow_suites account_limits addresses claims cli_failures cluster_damage cluster_operate deep_backlog floods
-  foreign_cluster job_failover key_restarts keys_after_removal layout_repair many_threads openstack partitions
-  pinned_leader readiness recover repair shards_per_account shipped tasks turning_on zone_bodies)
+set(slow_suites account_limits addresses cluster_damage cluster_operate deep_backlog floods foreign_cluster job_failover
+  key_restarts keys_after_removal layout_repair many_threads openstack pinned_leader shards_per_account shipped tasks
+  turning_on zone_bodies)
 set(other_suites horizon keystone large_cluster lost_leader_keys oidc package prometheus schedule_cluster sqs_move
   unsaved_map upgrade upgrade_from zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
@@ -196,20 +206,18 @@ endforeach()
 burrow_test(crash_loop PART suites COST 30 COMMAND test/python test/node/crash_loop.py --rounds 10 --seed 1)
 burrow_test(dashboard_quantities PART node COMMAND test/dashboard/quantities_test.py)
 burrow_test(dashboard_display PART node COMMAND test/dashboard/display_test.py)
-burrow_test(dashboard PART node COST 60 HEAVY COMMAND test/dashboard/browser_test.py
-  first_steps every_page queues put_and_purge settings settings_form dead_letters signed_in)
-burrow_test(dashboard PART slow COST 250 HEAVY COMMAND test/dashboard/browser_test.py)
+burrow_test(dashboard PART node COST 250 HEAVY COMMAND test/dashboard/browser_test.py)
 burrow_test(lost_leader_keys PART slow COST 20 COMMAND test/node/lost_leader_keys_test.py)
 burrow_test(celery PART node COST 15 COMMAND test/frameworks/celery_test.py)
 burrow_test(oidc PART node COST 20 COMMAND test/node/oidc_test.py)
-burrow_test(progress PART slow COST 60 COMMAND test/python test/node/combinations_test.py --progress 1)
+burrow_test(progress PART node COST 60 COMMAND test/python test/node/combinations_test.py --progress 1)
 burrow_test(worker_model PART suites COST 10 COMMAND test/workers/model_test.py)
 burrow_test(generated_types PART node COST 1 COMMAND test/lint/fresh_types.sh)
 burrow_test(generated_settings PART node COST 1 COMMAND test/lint/fresh_settings.sh)
 
 # The corners of test/support/matrix.py. The default check runs the conformance suites in the plain corner. CI runs them,
-# and chaos, also in the corner that is closest to production. The native and SQS suites leave that corner to `slow`, except
-# for SQS's signatures, and so do the longest native checks. The part `matrix` runs the other corners.
+# and chaos, also in the corner that is closest to production. The native suite leaves that corner and its longest checks
+# to `slow`. The part `matrix` runs the other corners.
 execute_process(COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python support/matrix.py
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} OUTPUT_VARIABLE corners COMMAND_ERROR_IS_FATAL ANY)
 string(REGEX MATCHALL "[a-z,]+" corners "${corners}")
@@ -224,7 +232,7 @@ foreach(corner ${corners})
   endif()
   foreach(dialect native sqs)
     set(part ${conformance_part})
-    if("${dialect}:${corner}" MATCHES "^(native:plain|.*:tls,close,nginx,keys)$")
+    if("${dialect}:${corner}" MATCHES "^native:(plain|tls,close,nginx,keys)$")
       set(part slow)
     endif()
     burrow_test(${dialect}:${corner} PART ${part} COST 120 HEAVY COMMAND test/conformance/${dialect}/run --matrix ${corner})
@@ -238,7 +246,6 @@ foreach(corner ${corners})
   endif()
 endforeach()
 burrow_test(native:plain PART suites COST 120 HEAVY COMMAND test/conformance/native/run --quick)
-burrow_test(sqs:tls,close,nginx,keys PART node COMMAND test/conformance/sqs/run --only signed --matrix tls,close,nginx,keys)
 
 # The parts that --full adds.
 
@@ -247,14 +254,17 @@ burrow_test(clock_steps PART slow COST 20 COMMAND test/python test/node/clock_st
 burrow_test(replacement PART slow COST 90 COMMAND test/python test/node/replacement_test.py --full)
 
 foreach(world raft replicas partitions)
-  burrow_test(fresh_${world} PART sim COST 120 COMMAND burrow_sim --world ${world} --seconds 120)
+  burrow_test(fresh_${world} PART sim COST 1800 COMMAND test/sim/long_run.py ${world} --minutes 30
+    --program $<TARGET_FILE:burrow_sim> --file ${PROJECT_SOURCE_DIR}/build/check/fresh_seeds.json)
 endforeach()
-burrow_test(last_long_run PART sim COST 30 COMMAND burrow_sim --sampled test/sim/last_run.json)
+burrow_test(last_long_run PART sim COST 240 COMMAND burrow_sim --sampled test/sim/last_run.json)
 
 burrow_test(references PART scenarios COST 30 COMMAND test/python test/node/references_test.py --full)
 burrow_test(apply_files PART scenarios COST 20 COMMAND test/python test/node/apply_files_test.py --full)
 burrow_test(cli_failures PART scenarios COST 70 COMMAND test/python test/node/cli_failures_test.py --full)
 burrow_test(cli_http PART scenarios COST 80 COMMAND test/python test/node/cli_http_test.py --full)
+
+burrow_test(cluster PART soak COST 1900 ALONE COMMAND test/chaos/soak.py --minutes 30)
 
 burrow_test(planted PART mutations COST 1800 ALONE COMMAND python3 test/mutations/run.py)
 

@@ -8,6 +8,12 @@ permissions:
   contents: read
 
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+
+  nightly:
+    uses: ./.github/workflows/nightly.yml
+
   build:
     strategy:
       matrix:
@@ -43,7 +49,7 @@ jobs:
           retention-days: 7
 
   publish:
-    needs: build
+    needs: [ci, nightly, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     container:
@@ -59,6 +65,7 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@v7
         with:
+          pattern: debian-*
           path: build/downloads
           merge-multiple: true
       - run: .github/release/pack

@@ -1,5 +1,5 @@
-#!/usr/bin/env test/python
-"""The workflows pass actionlint, and their scripts turn a tag into a release. Needs root and micromamba.
+#!/usr/bin/env -S test/python --debian
+"""The workflows pass actionlint and run every part, and their scripts turn a tag into a release. Needs root and micromamba.
 
 The real gh and Buildah publish to a stand-in for GitHub and to a registry on loopback. The files of this machine's
 processor and Debian release are built; those of the workflow's other jobs are placeholders.
@@ -19,6 +19,8 @@ import tarfile
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
+
+import yaml
 
 from deploy.github_stand_in import HOST, GitHub
 from lint.source_tree import files_of
@@ -110,6 +112,21 @@ def lint_workflows() -> None:
     checks.check('actionlint accepts the workflows', done.returncode == 0, done.stdout + done.stderr)
 
 
+def check_coverage() -> None:
+    ci, nightly, release = (yaml.safe_load(Path(ROOT, f'.github/workflows/{name}.yml').read_text())['jobs']
+                            for name in ('ci', 'nightly', 'release'))
+    parts = {selection: subprocess.check_output([f'{ROOT}/test/check.sh', '--list', selection], text=True).split()
+             for selection in ('--ci', '--full')}
+    nightly_parts = ' '.join(nightly['check']['strategy']['matrix']['parts']).split()
+    checks.equal('CI or a nightly job runs each part but timing', sorted([*parts['--ci'], *nightly_parts, 'timing']),
+                 sorted(parts['--full']))
+    checks.equal('a release waits for both workflows', {release[job].get('uses') for job in release['publish']['needs']},
+                 {None, './.github/workflows/ci.yml', './.github/workflows/nightly.yml'})
+    for name, job in ('CI', ci['check']), ('a nightly job', nightly['check']):
+        last = job['steps'][-1]
+        checks.equal(f'{name} keeps its logs after a failure', (last['if'], last['with']['path']), ('failure()', 'build/check'))
+
+
 def build(runner: Runner) -> None:
     runner.fails('a tag of another version is refused', 'build image', 'CMakeLists.txt has', GITHUB_REF_NAME='v0.0.1')
     runner.fails('an unknown product is refused', 'build image rpm', "unknown product 'rpm'")
@@ -185,6 +202,7 @@ def check_image(runner: Runner) -> None:
 
 def main() -> int:
     lint_workflows()
+    check_coverage()
     if os.geteuid() != 0:
         checks.skip('the release scripts', 'needs root')
         return checks.finish()

@@ -3,7 +3,9 @@
 that was moved is an older one. C++: clang-format, clang-tidy (.clang-tidy). Shell: shellcheck. Python: flake8,
 and mypy outside test/.
 
-usage: changed.py [--root DIR] [--since COMMIT] [--fix] [format|shell|python|types|tidy...]     default: all
+usage: changed.py [--root DIR] [--since COMMIT] [--tidy-since COMMIT] [--fix] [format|shell|python|types|tidy...]
+       by default, all linters run
+       --tidy-since: clang and clang-tidy skip the files that have not changed since this commit
        --fix: formats the C++
 Prints `file:line: what is wrong`; exit 1 if anything is. clang-tidy needs generated headers: deploy/build asan
 burrow_generated
@@ -172,10 +174,11 @@ def has_code(path, ranges):
         return any(within(ranges, number) and not line.startswith('#include') for number, line in enumerate(file, 1))
 
 
-def tidy(changed, _):
+def tidy(changed, options):
     changed = {path: ranges for path, ranges in changed.items() if has_code(path, ranges)}
     linter = ClangTidy(ROOT)
-    work = sorted(linter.plan(changed).items(), key=lambda item: -len(item[1]))
+    paths = changed_lines(first_commit(options.tidy_since)) if options.tidy_since else {*linter.units, *changed}
+    work = sorted(linter.plan({path: changed.get(path, []) for path in paths}).items(), key=lambda item: -len(item[1]))
     print(f'clang-tidy: {sum(len(files) for _, files in work)} files are not in the cache', flush=True)
     for found in in_parallel(lambda item: linter.check(*item, changed), work, job_mib=1800):
         yield from found
@@ -187,6 +190,7 @@ LINTERS = {'format': format_cpp, 'shell': shell, 'python': python, 'types': type
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument('--since', default=SINCE)
+    parser.add_argument('--tidy-since')
     parser.add_argument('--fix', action='store_true')
     parser.add_argument('--root')
     parser.add_argument('linter', nargs='*')

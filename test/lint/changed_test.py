@@ -35,7 +35,8 @@ class Project:
                 file.write(text)
 
     def expect(self, name, linter, status, *texts):
-        done = subprocess.run([sys.executable, os.path.join(HERE, 'changed.py'), '--root', self.root, '--since', 'HEAD', linter],
+        done = subprocess.run([sys.executable, os.path.join(HERE, 'changed.py'), '--root', self.root, '--since', 'HEAD',
+                               *linter.split()],
                               env={**os.environ, 'XDG_CACHE_HOME': self.cache}, capture_output=True, text=True)
         checks.check(name, done.returncode == status and all(text in done.stdout for text in texts), done)
 
@@ -60,6 +61,13 @@ def linters(scratch):
     project.expect('a batch passes', 'tidy', 0)
     project.write({'b.cpp': 'int same(int shared) { return shared; }\n'})
     project.expect("clang's warning about an unchanged neighbour fails", 'tidy', 1, ' 1 files are not', 'b.cpp:1:', 'shadows')
+    released = Project(scratch + '/third', scratch + '/other-cache')
+    released.write({'b.cpp': 'int one() { return missing; }\n'})
+    for words in (['add', '.'], ['-c', 'user.name=test', '-c', 'user.email=', 'commit', '-m', 'release']):
+        subprocess.run(['git', *words], cwd=released.root, check=True, capture_output=True)
+    released.write({'a.cpp': SOURCE + '\n'})
+    released.expect('CI skips a file that is as in the last release', '--tidy-since HEAD tidy', 0, ' 1 files are not')
+    released.expect('the full run does not', 'tidy', 1, 'b.cpp:1:')
     project.write({'test/tool.py': 'def f(x):\n    return x\n'})
     project.expect('tests need no type annotations', 'types', 0)
     project.write({'deploy/tool': '#!/usr/bin/env python3\nimport os\n\n\ndef f(x):\n    return x\n'})

@@ -76,10 +76,10 @@ class ClangTidy:
                   [self.read(name) for name in sorted(self.includes(source))]]
         return os.path.join(self.cache, hashlib.sha256(json.dumps(inputs).encode()).hexdigest())
 
-    def plan(self, changed):
-        """{Unit: {path: mark}} of the files that are not known to pass."""
+    def plan(self, lines_of):
+        """{Unit: {path: mark}} of those files that are not known to pass. One without lines is only compiled."""
         work = collections.defaultdict(dict)
-        for path, lines in sorted({**dict.fromkeys(self.units, []), **changed}.items()):
+        for path, lines in sorted(lines_of.items()):
             source = self.source_for(path) if path.endswith(('.cpp', '.hpp')) else None
             if source and not os.path.exists(mark := self.mark(path, source, lines)):
                 work[self.units[source]][path] = mark
