@@ -131,10 +131,10 @@ def table(results: Figures, labels: Iterable[str]) -> str:
     return '\n'.join([report.paragraph(caption), '', *lines])
 
 
-def full_section(results: Figures) -> str:
+def full_section(results: Figures, labels: Iterable[str] = ROWS) -> str:
     notes = [f'{name} exited during a start after the kill, so its restart time includes another start.'
              for name, figures in results['values'].items() if figures['failed_starts']]
-    return '\n\n'.join([table(results, ROWS), *notes, f'![Rates at each depth]({os.path.basename(CHART)})'])
+    return '\n\n'.join([table(results, labels), *notes, f'![Rates at each depth]({os.path.basename(CHART)})'])
 
 
 def rates_by_depth(figures: Figures, phase: str, planned: int) -> list[tuple[float, float]]:
@@ -150,5 +150,6 @@ def write(results: Figures, root: str) -> list[str]:
     panels = {heading: {name: rates_by_depth(figures, phase, results['outage']) for name, figures in results['values'].items()}
               for phase, heading in (('fill', 'Filling'), ('drain', 'Draining'))}
     picture = chart.draw_lines('Messages per second, by the number of waiting messages', panels, results['outage'])
-    sections = {report.COMPARISON: full_section(results), report.MANUAL: table(results, HEADLINES)}
+    others = [label for label in ROWS if label not in HEADLINES]
+    sections = {report.COMPARISON: full_section(results, others), report.MANUAL: table(results, HEADLINES)}
     return report.update_pages(root, 'outage', sections, {CHART: picture})

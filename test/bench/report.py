@@ -1,4 +1,4 @@
-"""Turns the results of manual_table.py into the table of comparison.md, and its extract in the manual."""
+"""Turns the results of manual_table.py into tables: the main rows for the manual, and the others for comparison.md."""
 import collections
 import math
 import os
@@ -66,21 +66,21 @@ def values_of(results, row, name):
     return None if rounds is None else [one[row.figure] for one in rounds]
 
 
-def cell(values, rounds, with_spread=True):
+def cell(values, rounds):
     if not values:
         return '–' if values is None else 'failed'
     text = number(statistics.median(values))
-    if with_spread and len(values) > 1:
+    if len(values) > 1:
         text += f' ±{spread(values)}%'
     return text if len(values) == rounds else f'{text} ({len(values)} of {rounds} rounds)'
 
 
-def table(results, rows, with_spread=True):
+def table(results, rows):
     names = list(results['versions'])
     lines = [f'| Workload | {" | ".join(map(title, names))} |', '|---' + '|--:' * len(names) + '|']
     for row in rows:
         if row.workload in results['values']:
-            cells = [cell(values_of(results, row, name), results['rounds'], with_spread) for name in names]
+            cells = [cell(values_of(results, row, name), results['rounds']) for name in names]
             lines.append(f'| {row.label} | {" | ".join(cells)} |')
     return '\n'.join(lines)
 
@@ -112,7 +112,7 @@ def caveats(results):
                 yield f'{title(name)} ran out of messages in "{row.label}" after {shortest:.1f} s.'
 
 
-def full_section(results):
+def full_section(results, rows=ROWS):
     facts = results['machine']
     command = f'test/bench/side_by_side.py --table --rounds {results["rounds"]} --seconds {results["seconds"]:g}'
     source = (f'The table comes from one run of `{command}`. Machine: {machine(results)} and '
@@ -121,15 +121,15 @@ def full_section(results):
     legend = ('Values are messages per second, unless the row says otherwise. Each is the median of the rounds, followed by '
               'the largest distance of a round from it.')
     notes = '\n'.join('- ' + sentence for sentence in caveats(results))
-    return '\n\n'.join([paragraph(source), paragraph(legend), table(results, ROWS), notes]).rstrip()
+    return '\n\n'.join([paragraph(source), paragraph(legend), table(results, rows), notes]).rstrip()
 
 
 def summary(results: dict) -> str:
     rows = [MAIN_ROWS[workload]._replace(label=label) for workload, label in HEADLINES.items()]
     source = (f'The table shows messages of 1 KiB per second, as medians of {results["rounds"]} rounds of up to '
-              f'{results["seconds"]:g} seconds. Messages have no names unless stated. Machine: {machine(results)}, shared by '
-              f'the client and all servers. Versions: {versions(results)}.')
-    return paragraph(source) + '\n\n' + table(results, rows, with_spread=False)
+              f'{results["seconds"]:g} seconds, with the largest distance of a round from the median. Messages have no names '
+              f'unless stated. Machine: {machine(results)}, shared by the client and all servers. Versions: {versions(results)}.')
+    return paragraph(source) + '\n\n' + table(results, rows)
 
 
 def manual_section(results: dict) -> str:
@@ -172,5 +172,6 @@ def write(results, root):
     """Updates the pages under `root`, and returns their paths. A rival that failed is shown as such."""
     if max((len(by_name.get('Burrow', ())) for by_name in results['values'].values()), default=0) < MIN_ROUNDS:
         raise ValueError(f'Burrow completed fewer than {MIN_ROUNDS} rounds')
-    sections = {COMPARISON: full_section(results), MANUAL: manual_section(results)}
+    others = [row for row in ROWS if row.workload not in HEADLINES or row != MAIN_ROWS[row.workload]]
+    sections = {COMPARISON: full_section(results, others), MANUAL: manual_section(results)}
     return update_pages(root, 'table', sections, {CHART: picture(results)})

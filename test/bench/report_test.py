@@ -93,8 +93,8 @@ def pages(directory):
     report.write(example(), directory)
     written = contents()
     for path, text in original.items():
-        checks.check(f'{path} changes only between its markers', '| 20 000 ' in written[path]
-                     and report.replace_section(written[path], 'table', '') == report.replace_section(text, 'table', ''))
+        checks.check(f'{path} changes only between its markers', ('| 20 000 ' in written[path]) == (path == report.MANUAL)
+                     and written[path] != text and report.replace_section(written[path], 'table', '') == report.replace_section(text, 'table', ''))
     report.write(json.loads(json.dumps(example())), directory)
     checks.check('saved results give the same pages and chart', contents() == written and report.CHART in written)
     pathlib.Path(directory, report.MANUAL).write_text(report.BEGIN.format(mode='table'))

@@ -44,7 +44,7 @@ def readme(node, checks, scratch):
 
 def readme_figures(checks):
     def rows(page):
-        figures = (set(re.findall(r'\| (\d[\d .]*) (?=\|)', line)) for line in section(page).splitlines())
+        figures = (set(re.findall(r'\| (\d[\d .]*) (?=[|±])', line)) for line in section(page).splitlines())
         return [row for row in figures if row]
 
     quoted, measured = rows('README.md#Figures'), rows(MANUAL + 'performance.md')
