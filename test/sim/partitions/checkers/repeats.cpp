@@ -16,13 +16,14 @@ void repeats::started(const client_request& request) {
 void repeats::check_claim(const applied_entry& entry, const queue::take& take) {
   const bool is_plain = take.request_hash != hash128{} && take.idempotency_key.empty() && !take.match_hidden;
   if (!is_plain) return;
-  // An empty reply is not kept, so a copy that the resend has overtaken can still claim.
+  // A delayed copy of a claim may run after its resend has found nothing (deploy/manual/concepts.md). A delete may not.
+  const bool is_claim = take.action == queue::take_action::claim;
   const auto& id = entry.command.request;
   const bool is_empty = std::get<queue::take_reply>(entry.reply()).count == 0;
-  if (is_empty && id.again) resent_in_vain_.emplace(id.gateway, id.number);
+  if (is_claim && is_empty && id.again) resent_in_vain_.emplace(id.gateway, id.number);
   if (is_empty || resent_in_vain_.contains({id.gateway, id.number})) return;
-  // A late copy without a revision can run in a new queue of the same name.
-  const bool is_new_queue = stored_.of(entry.command.queue).deleted + 5s > world_.now();
+  // Without a revision, such a copy can also run in a new queue of the same name.
+  const bool is_new_queue = is_claim && stored_.of(entry.command.queue).deleted + 5s > world_.now();
   if (!claimed_by_.insert(take.request_hash).second && !is_new_queue)
     world_.fail("repeats", "one request takes messages twice" + on_shard(entry.shard));
 }
