@@ -71,6 +71,18 @@ def sigterm(checks):
                          [(each['claims'], each['hide']) for each in site.messages('celery')], [(0, 0)] * 3)
 
 
+def body_without_callbacks(checks):
+    with CeleryDeployment() as site:
+        app = site.configure(task_acks_late=True, worker_deduplicate_successful_tasks=True)
+        with app.producer_or_acquire() as producer:
+            producer.publish([['null'], {}, None], routing_key='celery', headers={'task': run.name, 'id': 'a'}, serializer='json')
+        site.call('POST', 'celery?hide=1')  # so that the worker gets it as a second delivery
+        worker = site.worker('solo')
+        site.wait_for_run('null')
+        site.wait_until_empty('celery')
+        checks.check('a body with null for the callbacks causes no error', 'Traceback' not in worker.output(), worker.output())
+
+
 def node_killed(checks):
     with CeleryDeployment(Cluster(3, NODE_ARGUMENTS)) as site:
         victim = site.leader('celery.chords')

@@ -7,7 +7,7 @@ from celery import chord
 from frameworks import celery_app as tasks
 from frameworks.celery_deployment import POOLS, TIMEOUT, CeleryDeployment
 from frameworks.celery_incidents import KEEP, dead_errors
-from frameworks.deployment import NODE_ARGUMENTS
+from frameworks.deployment import NODE_ARGUMENTS, logged_warnings
 from support.burrow_cluster import Cluster
 from support.cli_run import cli
 from support.ports import free_ports
@@ -131,6 +131,10 @@ def automatic_rule(checks):
         warnings = [line for line in worker.output().splitlines() if 'no dead-letter rule' in line]
         command = 'burrow queue settings shop/old dead_letter.queue=celery.dead dead_letter.max_claims=1000'
         checks.check('a worker warns once of a queue without a rule', len(warnings) == 1 and command in warnings[0], warnings)
+
+        with logged_warnings() as logged:
+            site.configure(options={'keep_failed': 'failed'}).send_task('add')
+        checks.check('a rule for another queue causes a warning', 'names celery.dead, but `keep_failed` names failed' in str(logged), logged)
 
         site.configure(options={'keep_failed': 'graves', 'prefix': 'a.'})
         site.call('PUT', 'a.graves/~settings', {'dead_letter': {'queue': 'a.loop', 'max_claims': 5}})

@@ -20,7 +20,8 @@ QUICK = (features.features, features.foreign_messages, settings.schemes, setting
          contracts.lowered_priorities, patches.sender_in_outage, patches.prompt_acknowledgements, patches.acknowledged_in_outage,
          patches.removed_tasks, incidents.kept_failures)
 FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_account, features.large_chord,
-        failures.longer_than_hide, failures.sigterm, failures.node_killed, failures.chord_faults, failures.outage,
+        failures.longer_than_hide, failures.sigterm, failures.body_without_callbacks,
+        failures.node_killed, failures.chord_faults, failures.outage,
         failures.worker_cut_off, failures.children_replaced, failures.quota_exceeded, failures.task_kills_workers,
         features.settings_return, features.production, features.readme, settings.wrong_access, settings.entry_point,
         settings.keys_in_frames, settings.proxy, contracts.busy_worker, contracts.rate_beside_backlog, contracts.revoke_cost,

@@ -18,7 +18,7 @@ def continue_with_newest(extra, *packages):
     if sys.prefix.startswith(ENVIRONMENTS):
         return
     pre = ['--pre'] if '--pre' in sys.argv else []
-    prefix = os.path.join(ENVIRONMENTS, ''.join([extra, *pre]))
+    prefix = os.path.join(ENVIRONMENTS, ''.join([extra, *(flag for flag in ('--pre', '--previous') if flag in sys.argv)]))
     environment = {**os.environ, 'PYTHONPATH': ROOT + '/test'}
 
     def run(*command, **variables):

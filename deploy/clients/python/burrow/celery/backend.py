@@ -239,7 +239,9 @@ Backend.__name__ = 'Burrow'  # for Celery's warnings. A pickle has `__qualname__
 
 def is_chord_part(request: Any) -> bool:
     """Only in this backend, where counting a part again does no harm."""
-    return bool(request.chord) and isinstance(request.task.backend, Backend)
+    with contextlib.suppress(AttributeError):  # another producer's body may have null in place of the callbacks
+        return bool(request.chord) and isinstance(request.task.backend, Backend)
+    return False
 
 
 def count_stored_part(request: Any) -> bool:

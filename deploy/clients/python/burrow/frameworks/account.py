@@ -95,12 +95,19 @@ class AccountQueue:
 
     def set_up(self) -> None:
         if self not in _set_up:
-            self._create_settings()
-            if 'groups' in self.advised:
-                with contextlib.suppress(BurrowError):  # only an owner may read them; a worker learns it from a claim
-                    response = self.call(Request('GET', '/~settings', may_be_forbidden=True))
-                    self._warn_of_missing_groups(response.document.get('groups'))
+            is_new = self._create_settings()
+            if 'groups' in self.advised or (self._dead_letters and not is_new):
+                with contextlib.suppress(BurrowError):  # only an owner may read them; a worker learns less from a claim
+                    self._review_settings(self.call(Request('GET', '/~settings', may_be_forbidden=True)).document)
             _set_up[self] = 0
+
+    def _review_settings(self, settings: Mapping[str, Any]) -> None:
+        if 'groups' in self.advised:
+            self._warn_of_missing_groups(settings.get('groups'))
+        target = (settings.get('dead_letter') or {}).get('queue')
+        if self._dead_letters and target and target != (wanted := self._dead_letters.name.partition('/')[2]):
+            warn_once(f'the dead-letter rule of {self.name} names {target}, but `keep_failed` names {wanted}. Tasks '
+                      f'with `acks_late` follow the rule, and the views find no others. Set `keep_failed` to match it')
 
     def store(self, request: Request) -> None:
         """Sends a message. The response can show that the settings are gone, because the queue was deleted."""
