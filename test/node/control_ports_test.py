@@ -65,6 +65,12 @@ def check_doctor(cluster, member):
     checks.check('and does not ask for a majority', 'control connections' in advice[0], advice)
 
 
+def check_doctor_at_leader(cluster):
+    leader, = (one for one in cluster.members if one.ready())
+    advice = [one['advice'] for one in doctor(leader) if one['check'] == 'replicas' and one['severity'] == 'bad']
+    checks.check('the leader of shard 0 does not ask to repair nodes', all('control connections' in one for one in advice), advice)
+
+
 def main():
     enter_loopback_namespace(lambda: None)
     with Cluster(3, ['--shards', '2', '--auth', 'keys', '--auth-stale', '5']) as cluster:
@@ -75,6 +81,7 @@ def main():
             firewall('-A', member)
         check_warnings(cluster)
         check_doctor(cluster, check_readiness(cluster, token))
+        check_doctor_at_leader(cluster)
         for member in members[:2]:  # the third is the one that both others would dial
             firewall('-D', member)
         await_links(cluster, 'the links to return, with one open port for each pair')

@@ -187,7 +187,10 @@ private:
       if (quiet) silent.push_back(std::to_string(number));
     }
     const auto before = out.size();
-    if (!stopped.empty())
+    if (!stopped.empty() && std::ranges::any_of(f.reports, lacks_control_link))
+      say(severity::bad, "replicas", "shards " + listed(stopped), "no report from a leader; they may still serve",
+          "restore the control connections first (see links): leaders report through them");
+    else if (!stopped.empty())
       say(severity::bad, "replicas", "shards " + listed(stopped),
           "no leader or no majority: these shards are unavailable",
           "start or repair the nodes that store them; see burrow shards --problems");
