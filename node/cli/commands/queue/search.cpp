@@ -306,6 +306,8 @@ int retry_selected(const cli_context& context) {
     if (failure.http_status != 400) throw;
     throw failure.followed_by("if the node runs 0.7.0 or earlier, upgrade it");
   }
+  if (selected.count == 0 && !context.quiet)
+    fmt::print(stderr, "note: only jobs in back-off can be retried; Celery's own retries are new delayed messages\n");
   if (context.has("dry-run")) {
     if (!print_json_list(context, selected.with_unreadable({{"messages", selected.count}})))
       fmt::print("{} would be retried\n", human_count(selected.count));
@@ -328,8 +330,6 @@ int retry_selected(const cli_context& context) {
   if (!print_json_list(context,
                        selected.with_unreadable({{"retried", retried}, {"refused", refused}, {"skipped", skipped}})))
     fmt::print("{} retried\n", human_count(retried));
-  if (selected.count == 0 && !context.quiet)
-    fmt::print(stderr, "note: only jobs in back-off can be retried; Celery's own retries are new delayed messages\n");
   if (skipped > 0) fmt::print(stderr, "warning: skipped {} (gone, changed, or due)\n", human_count(skipped, "job"));
   if (refused == 0) return selected.exit_code();
   throw cli_failure(exit_refused,
