@@ -272,7 +272,7 @@ foreach(suite ${timing_suites})
   burrow_test(${suite} PART timing COST 40 ALONE COMMAND test/python test/node/${suite}_test.py)
 endforeach()
 
-foreach(suite backup bad_input cli cluster floods identity isolation metrics zone_bodies zone_leaders)
+foreach(suite backup bad_input cli cluster floods identity isolation metrics tls_stop zone_bodies zone_leaders)
   burrow_test(${suite} PART timing COST 150 ALONE ENVIRONMENT ${environment_${suite}}
     COMMAND test/python test/node/${suite}_test.py --timing)
 endforeach()

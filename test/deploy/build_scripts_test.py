@@ -124,7 +124,7 @@ def services_stay_disabled(scratch):
 
 def full_check_continues(scratch):
     """A project whose build is empty, with one suite in each part. A suite fails while build/fail-PART exists."""
-    parts = ('suites lint node chaos slow asan fuzz sim mutations timing scenarios matrix clients package '
+    parts = ('suites lint node chaos tidy slow asan tsan fuzz sim mutations soak timing scenarios matrix clients package '
              'compatibility containers kubernetes').split()
     if os.uname().machine == 'x86_64':
         parts += ['optimized', 'arm64']
@@ -133,7 +133,7 @@ def full_check_continues(scratch):
     scripts = ('test/check.sh', 'test/support/summary.py', 'test/support/node_logs.py', 'test/support/expected_time.py', 'deploy/install')
     create_files(scratch, {
         **{name: pathlib.Path(ROOT, name).read_text() for name in scripts},
-        **{f'build/{tree}/test/CTestTestfile.cmake': suites for tree in ('dev', 'asan', 'release', 'arm64-dev')},
+        **{f'build/{tree}/test/CTestTestfile.cmake': suites for tree in ('dev', 'asan', 'tsan', 'release', 'arm64-dev')},
         'deploy/build': '#!/bin/sh\n', 'deploy/packages.txt': '', 'test/packages.txt': '', '.gitignore': 'build\n',
         'deploy/optimize': '#!/bin/sh\ninstall -D /bin/true build/optimized/burrow\n', 'build/fail-sim': ''})
     total = len(parts) + 2 * ('optimized' in parts)  # `optimized` repeats `node` and `chaos`

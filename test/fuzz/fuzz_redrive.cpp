@@ -50,7 +50,8 @@ void check_as_job(const std::string& body, const std::string& criterion) {
   const message_criteria criteria{.arguments = {{criterion, criterion}}};
   selection_hints hints(criteria);
   hints.examine({}, body);
-  for (const auto& hint : hints.to_json()) BURROW_ASSERT((hint.at("text") == "") == criteria.matches({}, {}, body));
+  for (const auto& hint : hints.to_json())
+    BURROW_ASSERT(hint.at("text").get<std::string>().empty() == criteria.matches({}, {}, body));
 }
 
 /// Mutations rarely produce an envelope, or a wrapper in it.
