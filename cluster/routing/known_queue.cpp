@@ -64,7 +64,8 @@ void known_queue::start(request what) {
 
 part_number known_queue::adopt(request what) {
   const part_number number = ++router_.last_part;
-  const job_ptr owner = adopt_home_job(what.number, number);
+  const job_ptr owner =
+      is_one_of<queue::configure>(*what.what) ? adopt_settings_job(what.number) : adopt_home_job(what.number, number);
   router_.parts.emplace(number, part_entry{this, owner, {number, home_, 0}, what.what});
   router_.requests.emplace(what.number, request_entry{this, what, owner});
   uses_ += 2;

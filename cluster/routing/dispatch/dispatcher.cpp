@@ -23,6 +23,13 @@ bool concerns_router(const operation_result& outcome) {
   return settings != nullptr ? settings->layout.ending : std::holds_alternative<queue::layout_mismatch>(outcome.what);
 }
 
+/// The reply to a resent change shows the current settings. Another client may just have added partitions, which must
+/// have those settings before they are confirmed.
+bool confirms_partitions(const operation_result& outcome) {
+  const auto* const reply = std::get_if<queue::settings_reply>(&outcome.what);
+  return reply != nullptr && reply->problem == errc::ok && reply->layout.is_partitioned();
+}
+
 bool is_empty_take(const operation_result& outcome) {
   const auto* const taken = std::get_if<queue::take_reply>(&outcome.what);
   return taken != nullptr && taken->count == 0 && taken->problem == errc::ok;
@@ -186,7 +193,8 @@ void dispatcher::end(request& r, result_ptr outcome) {
   if (r.is_unsure && why != nullptr && why->code != errc::session_lost) outcome = failure(errc::unknown_outcome);
   // A lost attempt still has its whole wait, and may claim long after a stop has ended that of the last one.
   if (r.is_unsure && r.has_ended_wait && is_empty_take(*outcome)) outcome = failure(errc::unknown_outcome);
-  if (r.from.hops == 0 && concerns_router(*outcome)) on_layout_news(r, outcome);
+  if (r.from.hops == 0 && (concerns_router(*outcome) || (r.is_unsure && confirms_partitions(*outcome))))
+    on_layout_news(r, outcome);
   const bool is_unknown = outcome->failed() != nullptr && outcome->failed()->code == errc::unknown_outcome;
   if (is_unknown && r.is_undone_if_unknown && may_resend(r)) {
     keep_for_undo(r);

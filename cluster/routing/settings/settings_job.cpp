@@ -26,6 +26,9 @@ std::optional<error> check_partition_count(std::size_t wanted, const router_opti
 
 class settings_job final : public job {
  public:
+  explicit settings_job(request_number adopted = 0)
+      : number_(adopted) {}
+
   void start(queue_context& queue, request what) override {
     number_ = what.number;
     change_ = *what.what;
@@ -150,7 +153,7 @@ class settings_job final : public job {
     wake(queue);
   }
 
-  request_number number_ = 0;
+  request_number number_;
   operation change_;
   busy_retry retry_{no_instant};
   std::uint64_t revision_ = 0;
@@ -164,5 +167,7 @@ class settings_job final : public job {
 } // namespace
 
 job_ptr make_settings_job() { return std::make_shared<settings_job>(); }
+
+job_ptr adopt_settings_job(request_number number) { return std::make_shared<settings_job>(number); }
 
 } // namespace burrow::partitioning

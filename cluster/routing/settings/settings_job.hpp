@@ -7,5 +7,7 @@
 namespace burrow::partitioning {
 
 [[nodiscard]] job_ptr make_settings_job();
+/// For a change that has been sent to the home already, and whose result is due. Do not start it.
+[[nodiscard]] job_ptr adopt_settings_job(request_number number);
 
 } // namespace burrow::partitioning
