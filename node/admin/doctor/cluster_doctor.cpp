@@ -146,7 +146,7 @@ private:
           fmt::format("{} {} up", nodes_.size(), nodes_.size() == 1 ? "node is" : "nodes are"));
   }
 
-  /// Data links as the asked node sees them; a pair of others shows when one of them is asked. Each node reports its
+  /// Only the data links of the node that runs the check; run it on the other nodes for theirs. Each node reports its
   /// missing control links itself.
   void links() {
     std::vector<std::string> without;
