@@ -44,6 +44,7 @@ struct queue_request {
   bool further = false;         ///< `next` counts
   std::vector<queue::unclaim> claimed; ///< in steps: by those so far
   std::size_t claimed_places = 0;
+  std::size_t window_bytes = 0; ///< while proposing: what its command takes of the command_window
   bool for_arriving = false;    ///< was proposed with an insert, for what that brings
   bool keyed = false;           ///< its key is among those that are running
   bool is_lookup = false;       ///< it is in the actor's lookup_table

@@ -1,5 +1,6 @@
 #include "actors/queue/queue_shell.hpp"
 
+#include "cluster/replica/admission/admission.hpp"
 #include "cluster/routing/operation_traits.hpp"
 
 #include <algorithm>
@@ -13,6 +14,8 @@ constexpr duration contended_pause{10};
 constexpr std::uint32_t claims_again_after = 64;
 /// An account may have this many times more reads of partitions in flight than other operations.
 constexpr std::size_t partition_reads_factor = 16;
+/// Operations of one queue, without those that wait.
+constexpr std::size_t queue_inflight_least = 1000;
 
 /// One poll or list sends a small read to each partition. Those have a budget of their own, so that idle workers cannot
 /// use up the operations of their account.
@@ -93,7 +96,7 @@ errc queue_shell::refused(const operation& what) const {
   if (stopping_) return errc::draining;
   const auto rank = rank_of(what);
   const auto inflight = requests_.size() - held_ - lookups_.size();
-  return inflight < places_for(rank, o_.common->inflight_max) ? errc::ok : errc::busy;
+  return inflight < places_for(rank, queue_inflight_least) ? errc::ok : errc::busy;
 }
 
 void queue_shell::take_in(submit& m) {
@@ -156,7 +159,7 @@ void queue_shell::propose(key k) {
   if (client_gone(r)) return finish(k, errc::timed_out);
   if (!pass_usage_gate(k)) return;
   if (!key_of(*r.what).empty() && !begin_key(k)) return;
-  if (with_replica_ >= o_.common->window) {
+  if (!window_.has_room()) {
     r.stage = request_stage::lined_up;
     return lined_up_.push_back(k);
   }
@@ -166,14 +169,15 @@ void queue_shell::propose(key k) {
   r.notices_seen = notices_;
   r.for_arriving = claiming_arriving_;
   if (const auto* const put = std::get_if<queue::insert>(&r.what->what)) arriving_ += put->items.size();
-  ++with_replica_;
   const auto weight = o_.common->weight ? o_.common->weight(r.what->queue.tenant) : 1;
   outgoing_.proposals.push_back(
       {{k}, std::move(*command), r.what->bodies, r.what->want_bodies, weight, r.what->by_ref_above});
+  r.window_bytes = waiting_bytes_of(outgoing_.proposals.back());
+  window_.add(r.window_bytes);
 }
 
 void queue_shell::fill_window() {
-  while (!lined_up_.empty() && with_replica_ < o_.common->window) {
+  while (!lined_up_.empty() && window_.has_room()) {
     const auto k = lined_up_.front();
     lined_up_.pop_front();
     propose(k);
@@ -191,7 +195,7 @@ void queue_shell::on_reply(reply_effect& m) {
   const auto k = m.to.value;
   const auto found = requests_.find(k);
   if (found == requests_.end() || found->second.stage != request_stage::proposing) return; // of a replica that is gone
-  --with_replica_;
+  window_.remove(found->second.window_bytes);
   if (!m.outcome) {
     const auto code = m.outcome.code();
     // Nothing was done, and it may be possible in a moment: where the shard leads, or led a moment ago.
@@ -373,7 +377,7 @@ void queue_shell::down(const caf::down_msg& m) {
   // What was not sent yet was certainly not done; what was sent may have been.
   for (const auto& p : outgoing_.proposals) at(p.from.value).stage = request_stage::retrying;
   outgoing_ = {};
-  with_replica_ = 0;
+  window_.clear();
   lined_up_.clear();
   std::vector<key> keys;
   for (const auto& [k, r] : requests_)

@@ -3,6 +3,7 @@
 // queue_waiting.cpp those who are held, queue_lookups.cpp job lookups, and queue_watches.cpp what a partition adds.
 #pragma once
 
+#include "actors/queue/command_window.hpp"
 #include "actors/queue/lookup_table.hpp"
 #include "actors/queue/queue_actor.hpp"
 #include "actors/queue/queue_request.hpp"
@@ -145,7 +146,7 @@ private:
   std::set<std::tuple<std::uint64_t, std::uint64_t, key>> resent_; ///< held takes with `again`, by gateway and number
   partitioning::watch_rule watch_rule_;
   std::deque<key> lined_up_;       ///< for room in the window
-  std::size_t with_replica_ = 0;   ///< commands there or in `outgoing_`
+  command_window window_;          ///< commands with the replica or in `outgoing_`
   std::vector<key> retrying_;
   std::map<key, usage_gate::request> gated_; ///< requests that may add to the account
   duration queue_charged_until_{0};

@@ -9,6 +9,9 @@ namespace burrow {
 
 class shared_flight_limit final : public flight_limit {
  public:
+  explicit shared_flight_limit(std::size_t cores = 1)
+      : rule_(flight_rule::shipped, cores) {}
+
   [[nodiscard]] std::optional<std::size_t> of(const tenant_id& tenant, shard_backlog backlog, duration now) override {
     const std::scoped_lock lock(guard_);
     return rule_.of(tenant, backlog, now);

@@ -104,9 +104,9 @@ public:
   [[nodiscard]] std::vector<reply_effect> overdue(duration now);
   [[nodiscard]] std::vector<reply_effect> take_all();
   [[nodiscard]] std::optional<duration> wake() const;
-  [[nodiscard]] bool full() const { return held_.size() >= limits::waiting_commands_max; }
+  [[nodiscard]] bool full() const { return held_.size() >= limits::moves_held_replies_max; }
 
-private:
+ private:
   struct held {
     std::set<queue::move_key> open, refused;
     duration until;

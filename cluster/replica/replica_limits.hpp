@@ -8,7 +8,8 @@ namespace burrow::limits {
 // Commands and queries.
 inline constexpr std::size_t inflight_entries_max = 1000;
 inline constexpr std::size_t inflight_bytes_max = 32 * mib;
-inline constexpr std::size_t waiting_commands_max = 4096;      ///< of a shard, not yet in an entry
+/// Of a shard, not yet in an entry. A tenant may use half, which holds the wide windows of many queues.
+inline constexpr std::size_t waiting_commands_max = 65'536, waiting_bytes_max = 96 * mib;
 inline constexpr std::size_t flight_commands_max = 4096;       ///< of a shard, in entries not yet applied
 inline constexpr std::size_t entry_joined_bytes_max = 1 * mib; ///< commands joined; a larger one stands alone
 inline constexpr std::size_t questions_waiting_max = 4096;     ///< of a shard
@@ -43,6 +44,7 @@ inline constexpr std::size_t install_sessions_max = 2;          ///< of a shard 
 inline constexpr duration install_silence_max = 10s;
 
 // Moves (cluster/README.md rule 19).
+inline constexpr std::size_t moves_held_replies_max = 4096;    ///< of a shard: requests that wait for their moves
 inline constexpr std::size_t move_batches_max = 4;             ///< with one target at a time
 inline constexpr std::size_t moves_flight_bytes_max = 4 * mib; ///< of bodies, from one shard, or one batch more
 inline constexpr duration move_answer_max = 1s;                ///< a request that causes a move waits for it, no longer

@@ -22,7 +22,16 @@ std::size_t text_bytes_of(const queue::subscribe& what) {
          (options.post_data ? options.post_data->size() : 0);
 }
 
-std::size_t size_of(const proposal& p) {
+/// Publishes to a large topic may put only about one entry of copies ahead of other tenants.
+std::size_t unwritten_limit_for(const proposal& next, std::size_t commands) {
+  const auto* const batch = std::get_if<queue::insert>(&next.what.what);
+  if (batch == nullptr || batch->copies <= queue::subscriptions_per_queue_max) return commands;
+  return std::min<std::size_t>(commands, std::max<std::size_t>(1, limits::entry_messages_max / batch->copies));
+}
+
+} // namespace
+
+std::size_t waiting_bytes_of(const proposal& p) {
   std::size_t total = command_overhead_bytes;
   for (const auto& b : p.bodies) total += b.size();
   // These can be so large that a full entry of them would exceed its limit.
@@ -43,23 +52,14 @@ std::size_t size_of(const proposal& p) {
   return total;
 }
 
-/// Publishes to a large topic may put only about one entry of copies ahead of other tenants.
-std::size_t unwritten_limit_for(const proposal& next, std::size_t commands) {
-  const auto* const batch = std::get_if<queue::insert>(&next.what.what);
-  if (batch == nullptr || batch->copies <= queue::subscriptions_per_queue_max) return commands;
-  return std::min<std::size_t>(commands, std::max<std::size_t>(1, limits::entry_messages_max / batch->copies));
-}
-
-} // namespace
-
 admission_options admission_options::standard() {
-  return {limits::waiting_commands_max,   2 * limits::inflight_bytes_max,
+  return {limits::waiting_commands_max,   limits::waiting_bytes_max,
           limits::flight_commands_max,    limits::entry_commands_max,
           limits::entry_joined_bytes_max, limits::entry_messages_max - limits::entry_due_max};
 }
 
 result<void> admission::add(proposal& what, std::optional<std::size_t> unwritten_max) {
-  const auto size = size_of(what);
+  const auto size = waiting_bytes_of(what);
   if (waiting_ >= options_.waiting_commands_max || (waiting_ > 0 && bytes_ + size > options_.waiting_bytes_max)) {
     return errc::busy;
   }

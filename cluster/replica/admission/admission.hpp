@@ -24,6 +24,9 @@ struct admission_options {
   static admission_options standard();
 };
 
+/// What a proposal counts against admission_options::waiting_bytes_max.
+[[nodiscard]] std::size_t waiting_bytes_of(const proposal& p);
+
 class admission {
 public:
   explicit admission(admission_options options = admission_options::standard()) : options_(options) {}

@@ -25,12 +25,13 @@ class flight_limit {
 };
 
 /// The rule, for one thread. Fewer than these cost a flood more than they give others (test/bench/README.md). On a slow
-/// disk more fit into the time that everybody waits for it.
+/// disk more fit into the time that everybody waits for it, and so they do with eight or more cores.
 class flight_rule final : public flight_limit {
  public:
   static constexpr std::size_t shipped = 24;
-  explicit flight_rule(std::size_t least = shipped)
-      : least_(least) {}
+  explicit flight_rule(std::size_t least = shipped, std::size_t cores = 1)
+      : least_(least)
+      , cores_(cores) {}
 
   [[nodiscard]] std::optional<std::size_t> of(const tenant_id& tenant, shard_backlog backlog, duration now) override;
   void synced(std::chrono::microseconds took) override;
@@ -40,7 +41,7 @@ class flight_rule final : public flight_limit {
     tenant_id tenant; ///< empty: none yet
     duration at{0};
   };
-  const std::size_t least_;
+  const std::size_t least_, cores_;
   visit last_, other_;                ///< the two tenants that were here last
   std::chrono::microseconds sync_{0}; ///< of late
   flight_shares shares_;

@@ -9,19 +9,41 @@ namespace burrow::dispatching {
 namespace {
 
 /// A shard limits its gateways per value of the highest byte. Lanes keep to the upper half, so that they can never
-/// displace the sequence of ordinary commands. The lowest byte of a lane's gateway is its index.
+/// displace a sequence of ordinary commands. The lowest byte of a lane's gateway is its index.
 constexpr std::uint64_t lane_bit = std::uint64_t{1} << 63U, lane_index_mask = 0xFF;
 static_assert(retry_ids::lanes_max <= lane_index_mask + 1 && retry_ids::span_max < limits::gateway_replies_max);
 
 } // namespace
 
 retry_ids::retry_ids(std::uint64_t seed)
-    : chance_(seed)
-    , commands_{(chance_.next() & ~lane_bit) | 1U} {}
+    : chance_(seed) {}
 
 queue::request_id retry_ids::sequence::next() {
   open.insert(open.end(), ++last);
   return {gateway, last, *open.begin(), false};
+}
+
+retry_ids::sequence& retry_ids::add_sequence(std::vector<std::uint64_t>& gateways) {
+  const std::uint64_t gateway = (chance_.next() & ~lane_bit) | 1U;
+  gateways.push_back(gateway);
+  return commands_.try_emplace(gateway, sequence{gateway}).first->second;
+}
+
+queue::request_id retry_ids::for_command(shard_id shard) {
+  auto& gateways = gateways_of_[shard.value];
+  sequence* shortest = nullptr;
+  for (const std::uint64_t gateway : gateways) {
+    sequence& one = commands_.at(gateway);
+    if (one.span() < span_max) return one.next();
+    if (shortest == nullptr || one.span() < shortest->span()) shortest = &one;
+  }
+  if (shortest != nullptr && gateways.size() >= sequences_per_shard_max) return shortest->next();
+  return add_sequence(gateways).next();
+}
+
+queue::request_id retry_ids::for_command_in_one_sequence() {
+  auto& gateways = gateways_of_[0];
+  return (gateways.empty() ? add_sequence(gateways) : commands_.at(gateways.front())).next();
 }
 
 queue::request_id retry_ids::for_poll(const queue_ref& name) {
@@ -46,7 +68,7 @@ retry_ids::sequence& retry_ids::choose_lane(std::size_t busy_queue) {
 
 void retry_ids::release(const queue::request_id& id) {
   if (id.gateway == 0) return;
-  sequence& owner = (id.gateway & lane_bit) == 0 ? commands_ : lanes_.at(id.gateway & lane_index_mask);
+  sequence& owner = (id.gateway & lane_bit) == 0 ? commands_.at(id.gateway) : lanes_.at(id.gateway & lane_index_mask);
   const bool was_open = owner.gateway == id.gateway && owner.open.erase(id.number) == 1;
   BURROW_ASSERT(was_open);
 }
