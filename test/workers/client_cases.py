@@ -2,9 +2,11 @@
 import json
 import re
 import shutil
+import time
 
 from support.burrow_node import ROOT
 from support.manual_pages import read, run
+from support.stand_in import StandIn
 from workers.harness import NODE, PYTHON, TRACE, closed_url
 from workers.shared_cases import LossyProxy
 
@@ -38,6 +40,48 @@ def sending(case):
                and full['request_id'], full)
     case.check('or which node is unreachable', unreachable['status'] == 0 and urls[2].split('/')[2] in unreachable['detail'], unreachable)
     case.check('wrong arguments are refused', printed['misuse'] == ['refused'] * 12, printed['misuse'])
+
+
+class KeyProxy(StandIn):
+    def __init__(self, case):
+        super().__init__(case.service.nodes[0].http, '')
+        self.insert_keys, self.claim_keys = [], []
+
+    def answer(self, request):
+        if key := request.headers['Idempotency-Key']:
+            (self.claim_keys if 'take=true' in request.path else self.insert_keys).append(key)
+        super().answer(request)
+
+
+KEY_USERS = {'python': '''
+import os, sys, burrow
+queue = burrow.Queue(sys.argv[1], key_file=os.environ['BURROW_KEY_FILE'])
+for n in range(30):
+    queue.send(n)
+queue.send_many([1, 2])
+queue.work(lambda job: None, exit_when_empty=True)
+''', 'javascript': f'''
+const {{ Queue }} = await import('{ROOT}/deploy/clients/javascript/burrow.js');
+const queue = new Queue(process.argv[2], {{ keyFile: process.env.BURROW_KEY_FILE }});
+for (let n = 0; n < 30; n++) await queue.send(n);
+await queue.sendMany([1, 2]);
+await queue.work(() => {{}}, {{ exitWhenEmpty: true }});
+'''}
+
+
+def generated_keys(case):
+    proxy, started = KeyProxy(case), int(time.time() * 1000)
+    program = case.write('program.mjs', KEY_USERS[case.front_end])
+    process = case.launch([case.program('sender')[0], program, f'{proxy.url}/v1.0/{case.queue}'], case.service.tokens['owner'])
+    code, ended = process.exit_code(), time.time() * 1000
+    proxy.close()
+    keys = proxy.insert_keys + proxy.claim_keys
+    case.check('inserts and claims have keys', code == 0 and len(proxy.insert_keys) == 31 and proxy.claim_keys, keys)
+    case.check('a key begins with the time',
+               all(re.fullmatch('[0-9a-f]{32}', key) and started <= int(key[:12], 16) <= ended for key in keys), keys)
+    random_parts = {int(key[12:], 16) for key in keys}
+    case.check('and its other 80 bits are random',
+               all({part >> bit & 1 for part in random_parts} == {0, 1} for bit in range(80)), keys)
 
 
 HANDLERS = {'python': '''
@@ -127,5 +171,5 @@ def package(case):
     (python_package if case.front_end == 'python' else javascript_package)(case, built)
 
 
-QUICK = (sending, handlers)
+QUICK = (sending, generated_keys, handlers)
 FULL = (*QUICK, package)

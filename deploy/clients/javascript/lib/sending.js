@@ -13,7 +13,7 @@ const { Buffer, crypto } = require('#builtins');
 const { batchEntry, batchRequest, checkedMetadata, putIfAbsent } = require('./encoding.js');
 const { BurrowError, DuplicateError } = require('./errors.js');
 const { entryError } = require('./transport.js');
-const { MAX_BATCH_ENTRIES, text } = require('./values.js');
+const { MAX_BATCH_ENTRIES, newIdempotencyKey, text } = require('./values.js');
 
 /** @typedef {import('./encoding.js').Entry} Entry */
 /** @typedef {import('./messages.js').Message} Message */
@@ -42,7 +42,7 @@ class Sender {
     if (idempotencyKey === '') throw new TypeError('`idempotencyKey` cannot be empty; leave it out for a random key');
     this.#transport = transport;
     this.#query = ifClaimed === 'wait' ? '?if_claimed=wait' : '';
-    this.#key = text(idempotencyKey ?? crypto.randomUUID(), 'idempotencyKey');
+    this.#key = text(idempotencyKey ?? newIdempotencyKey(), 'idempotencyKey');
   }
 
   /** @param {Message} message */

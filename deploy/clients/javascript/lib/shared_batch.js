@@ -11,12 +11,12 @@
 //   twice.
 'use strict';
 
-const { crypto } = require('#builtins');
 const { batchRequest } = require('./encoding.js');
 const { BurrowError } = require('./errors.js');
 const { INVALID_STATUSES } = require('./sending.js');
 const { realTime } = require('./time.js');
 const { entryError } = require('./transport.js');
+const { newIdempotencyKey } = require('./values.js');
 
 /**
  * @typedef {object} Call
@@ -91,7 +91,7 @@ class SharedBatch {
     this.#calls = [...this.#open];
     this.#confirmed.clear();
     this.#keyCreatedAt = realTime();
-    const request = batchRequest(this.#calls.map((call) => call.entry), crypto.randomUUID());
+    const request = batchRequest(this.#calls.map((call) => call.entry), newIdempotencyKey());
     return Object.assign(request, { onDoubt: () => { this.#isInDoubt = true; } });
   }
 

@@ -1,7 +1,7 @@
 // Converts arguments to the forms that the HTTP API takes. A value that has no such form fails with the remedy.
 'use strict';
 
-const { util } = require('#builtins');
+const { crypto, util } = require('#builtins');
 
 const MAX_HIDE = 14 * 24 * 3600;
 const MAX_BATCH_ENTRIES = 100;
@@ -87,4 +87,12 @@ function kindOf(value) {
   return Object.prototype.toString.call(value).slice('[object '.length, -1);
 }
 
-module.exports = { MAX_BATCH_ENTRIES, MAX_HIDE, checkOptions, metadata, pathSegment, seconds, text, timestamp, toJson };
+/** The time, and 80 random bits. A node stores keys in order, and writes neighbouring ones with less work. */
+function newIdempotencyKey() {
+  const uuid = crypto.randomUUID(); // faster than randomBytes(). Its first and last groups are wholly random
+  return Date.now().toString(16).padStart(12, '0') + uuid.slice(0, 8) + uuid.slice(-12);
+}
+
+module.exports = {
+  MAX_BATCH_ENTRIES, MAX_HIDE, checkOptions, metadata, newIdempotencyKey, pathSegment, seconds, text, timestamp, toJson,
+};

@@ -13,7 +13,6 @@ from __future__ import annotations
 import collections
 import hashlib
 import itertools
-import os
 import re
 from collections.abc import Callable, Iterable, Iterator
 from typing import Literal, cast
@@ -45,7 +44,8 @@ class Sender:
             raise ValueError('`idempotency_key` cannot be empty; pass None for a random key')
         self._transport = transport
         self._query = '?if_claimed=wait' if if_claimed == 'wait' else ''
-        self._key = os.urandom(16).hex() if idempotency_key is None else values.text(idempotency_key, 'idempotency_key')
+        self._key = (values.new_idempotency_key() if idempotency_key is None
+                     else values.text(idempotency_key, 'idempotency_key'))
         self._ids: list[str | None] = []  # by position; None until the message is known to be stored
 
     def send_one(self, message: Message, if_absent: bool) -> str:
@@ -138,7 +138,7 @@ def send_alone(transport: Transport, entry: Entry, on_retry: Callable[[], None] 
             raise response.error_of(result)
 
     try:
-        response = transport.call(batch_request([entry], os.urandom(16).hex()), check, on_retry=on_retry)
+        response = transport.call(batch_request([entry], values.new_idempotency_key()), check, on_retry=on_retry)
     except BurrowError as error:
         error.sent = [None]
         raise

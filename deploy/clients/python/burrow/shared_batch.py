@@ -16,7 +16,6 @@ import contextlib
 import contextvars
 import copy
 import math
-import os
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future, InvalidStateError
 from typing import Any, Union
@@ -27,6 +26,7 @@ from .encoding import Entry, batch_request
 from .errors import BurrowError
 from .sending import INVALID_STATUSES
 from .transport import Attempts, Transport
+from .values import new_idempotency_key
 
 Result = Union[str, Exception]  # an id or an error
 
@@ -70,7 +70,7 @@ class SharedBatch:
 
     def _create_request(self) -> None:
         self._calls = self._open  # one for each entry of the request
-        self._request = batch_request([call.entry for call in self._calls], os.urandom(16).hex())
+        self._request = batch_request([call.entry for call in self._calls], new_idempotency_key())
         self._request.checks_connection = len(self._calls) > 1
         self._confirmed: dict[Call, Mapping[str, Any]] = {}  # with the result of its entry
         self._may_be_stored = False  # an open call

@@ -3,6 +3,8 @@ from __future__ import annotations
 
 import json
 import math
+import os
+import time
 import urllib.parse
 import uuid
 from collections.abc import Mapping
@@ -84,3 +86,8 @@ def _refuse(value: object) -> object:
 
 
 _BODY_ENCODER = json.JSONEncoder(allow_nan=False, separators=(',', ':'), default=_refuse)
+
+
+def new_idempotency_key() -> str:
+    """The time, and 80 random bits. A node stores keys in order, and writes neighbouring ones with less work."""
+    return f'{time.time_ns() // 1_000_000:012x}{os.urandom(10).hex()}'

@@ -4,12 +4,11 @@
 // request unless a long poll is open, so a busy worker needs one round trip per batch of jobs.
 'use strict';
 
-const { crypto } = require('#builtins');
 const { Interrupter } = require('../connections.js');
 const { BurrowError } = require('../errors.js');
 const { backOff, monotonic } = require('../time.js');
 const { entryError } = require('../transport.js');
-const { MAX_BATCH_ENTRIES } = require('../values.js');
+const { MAX_BATCH_ENTRIES, newIdempotencyKey } = require('../values.js');
 const { Claim, Claims, RELEASE } = require('./claims.js');
 const { RateWatch } = require('./rate.js');
 const { Reports } = require('./reports.js');
@@ -127,7 +126,7 @@ class Consumer {
     exchange.wait = this.#hasSucceeded && !exchange.claims.length ? wait : 0;
     exchange.reportsAll = exchange.claims.length === this.claims.held.size;
     exchange.request.path += `?take=true&hide=${this.#options.hide}&limit=${exchange.limit}&wait=${exchange.wait}`;
-    exchange.request.headers['Idempotency-Key'] = crypto.randomUUID();
+    exchange.request.headers['Idempotency-Key'] = newIdempotencyKey();
     exchange.request.headers.Prefer = 'one-per-group, outlive-ttl';
     this.#claiming = exchange;
     if (exchange.claims.length) this.#reporting = exchange;

@@ -11,13 +11,13 @@ from __future__ import annotations
 
 import dataclasses
 import itertools
-import os
 from collections.abc import Iterator
 from typing import Any, Union
 
 from ..frameworks.account import MAX_PAGE, AccountQueue
 from ..frameworks.records import Record, Records, record_name
 from ..messages import Message
+from ..values import new_idempotency_key
 
 TTL = 30 * 24 * 3600
 
@@ -46,7 +46,7 @@ class Roster:
 
     def create(self, layout: Layout) -> None:
         """A task that starts a chord can run again. With the first token, it resets no entry."""
-        token = os.urandom(16).hex()
+        token = new_idempotency_key()
         head = self._message(self._head, {'token': token, 'layout': layout, 'closer': None})
         if not self._records.create(head):
             if earlier := self._records.read(self._head):

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from ..claim_protocol import POLL_INTERVAL, POLL_OPEN_TIME, RELEASE, SLOT_WAIT_TIME, poll_time
 from ..errors import BurrowError, Outcome, Release
 from ..messages import ReceivedMessage
-from ..values import MAX_BATCH_ENTRIES, parse_time
+from ..values import MAX_BATCH_ENTRIES, new_idempotency_key, parse_time
 from . import envelopes, failures, revocations
 from .claims import Claim, Unreadable, claims_of
 from .envelopes import Envelope
@@ -67,7 +67,7 @@ class TaskReader(Reader):
         if self._wait:  # an empty queue must not keep slots from the others, so its poll reserves none
             limit = 1 if self._prefetch.is_shared else limit
             self._unreserve()
-        self._idempotency_key = os.urandom(16).hex()
+        self._idempotency_key = new_idempotency_key()
         try:
             messages = self._retry(functools.partial(self._claim, limit))
             self._distribute(collections.deque(task for message in messages if (task := self._admit(message))))

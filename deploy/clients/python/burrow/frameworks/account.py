@@ -3,7 +3,6 @@ from __future__ import annotations
 
 import contextlib
 import logging
-import os
 import time
 import urllib.parse
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -133,7 +132,7 @@ class AccountQueue:
     def send(self, message: Message, idempotency_key: str | None = None) -> None:
         """Unlike a batch, this takes a body of any size that the queue allows."""
         request = raw_request(message)
-        request.headers['Idempotency-Key'] = idempotency_key or os.urandom(16).hex()
+        request.headers['Idempotency-Key'] = idempotency_key or values.new_idempotency_key()
         self.store(request)
 
     def send_many(self, messages: Iterable[Message], idempotency_key: str | None = None) -> None:

@@ -8,7 +8,6 @@ from __future__ import annotations
 import dataclasses
 import logging
 import math
-import os
 from collections.abc import Sequence
 
 from ..claim_protocol import (GONE_STATUSES, POLL_CLOSE_TIME, POLL_INTERVAL, POLL_OPEN_TIME, RELEASE, ErrorPolicy,
@@ -19,7 +18,7 @@ from ..errors import BurrowError
 from ..messages import Job
 from ..reports import Reports
 from ..transport import Transport, back_off
-from ..values import MAX_BATCH_ENTRIES
+from ..values import MAX_BATCH_ENTRIES, new_idempotency_key
 from .claims import Claim, Claims
 from .options import Options
 from .rate import RateWatch
@@ -99,7 +98,7 @@ class Consumer:
         exchange.wait = wait if self._has_succeeded and not exchange.claims else 0
         exchange.reports_all = len(exchange.claims) == len(self.claims.held)
         exchange.request = claim_request(exchange.request, self._options.hide, limit, exchange.wait,
-                                         os.urandom(16).hex())
+                                         new_idempotency_key())
         if exchange.claims:
             self._reporting = exchange
 
