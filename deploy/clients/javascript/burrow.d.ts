@@ -65,6 +65,8 @@ export type WorkOptions = {
   signal?: AbortSignal | undefined;
   /** False leaves SIGTERM and SIGINT to the application, which then aborts `signal`. */
   signals?: boolean | undefined;
+  /** Replaces `HOST:PID:RANDOM` in the CLI and the dashboard. False sends no name. */
+  workerName?: string | boolean | undefined;
   /** Receives warnings; by default, the `log` of the first queue does. */
   log?: Log | undefined;
 };

@@ -40,9 +40,11 @@ export const http: {
 };
 export const https: typeof http;
 export const net: { Socket: new () => Socket & { setTimeout(delay: number, listener: () => void): void } };
+export const os: { hostname(): string };
 export const path: { resolve(path: string): string };
 export const process: Record<'on' | 'off', (name: string, listener: (signal: string) => void) => void> & {
   env: Record<string, string | undefined>;
+  pid: number;
   uptime(): number;
 };
 export const timers: {

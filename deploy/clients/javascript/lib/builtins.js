@@ -9,6 +9,7 @@ module.exports = {
   http: require('node:http'),
   https: require('node:https'),
   net: require('node:net'),
+  os: require('node:os'),
   path: require('node:path'),
   process: require('node:process'),
   timers: require('node:timers/promises'),

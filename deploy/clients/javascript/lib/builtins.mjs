@@ -5,6 +5,7 @@ export { default as fs } from 'node:fs';
 export { default as http } from 'node:http';
 export { default as https } from 'node:https';
 export { default as net } from 'node:net';
+export { default as os } from 'node:os';
 export { default as path } from 'node:path';
 export { default as process } from 'node:process';
 export { default as timers } from 'node:timers/promises';

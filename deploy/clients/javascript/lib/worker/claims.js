@@ -11,6 +11,7 @@ const CANCEL_TIME = 3; // for a cancelled handler to return
 const REPORT_RETRY_TIME = 0.25;
 const REJECT_RETRY_TIME = 3600;
 const PROGRESS_INTERVAL = 1;
+const MAX_SILENCE = 30; // between the extensions of a named claim, which show that its worker is alive
 const MAX_RESULTS_BYTES = 256 * 1024; // in one request, which must stay below the 1 MiB that proxies allow
 
 /** @type {Outcome} */
@@ -27,6 +28,7 @@ class Claim {
   /** @type {'new' | 'accepted' | 'declined'} */
   admission = 'new';
   startedAt = Infinity;
+  ranFor = 0; // once its handler has returned
   timesOutAt = Infinity;
   reportAt = 0;
   endsBatch = false; // its outcome was in a request that was too large
@@ -34,10 +36,12 @@ class Claim {
 
   /**
    * @param {Record<string, any>} message
-   * @param {{queue: string, isFifo: boolean, maxClaims: number | null, sentAt: number, receivedAt: number}} delivery
+   * @param {{queue: string, isFifo: boolean, isNamed: boolean, maxClaims: number | null, sentAt: number,
+   *   receivedAt: number}} delivery
    * @param {import('./reports.js').Reports | null} reports Null unless the queue keeps them.
    */
-  constructor(message, { queue, isFifo, maxClaims, sentAt, receivedAt }, reports) {
+  constructor(message, { queue, isFifo, isNamed, maxClaims, sentAt, receivedAt }, reports) {
+    this.isNamed = isNamed; // a node that has not stored the worker's name may refuse `running_ms`
     this.reports = reports;
     this.job = new Job(message, this.#controller.signal, maxClaims, queue, reports && ((value) => {
       if (!this.outcome) reports.setProgress(value);
@@ -62,6 +66,19 @@ class Claim {
   /** What a node should still receive, or undefined. */
   get progress() {
     return this.reports && this.outcome?.outcome !== 'done' ? this.reports.progress : undefined;
+  }
+
+  /** @param {number} now */
+  extensionEntry(now) {
+    const isRunning = this.isNamed && this.startedAt !== Infinity && !this.outcome;
+    const elapsed = isRunning ? milliseconds(now - this.startedAt) : undefined;
+    return { ...this.entry, progress: this.progress, running_ms: elapsed };
+  }
+
+  outcomeEntry() {
+    const isTimed = this.isNamed && this.reports && this.outcome?.outcome === 'done';
+    const { id, receipt } = this.entry;
+    return { id, receipt, running_ms: isTimed ? milliseconds(this.ranFor) : undefined, ...this.outcome };
   }
 
   toString() {
@@ -158,9 +175,9 @@ class Claims {
    */
   extendable(now) {
     const held = [...this.held];
-    const isDue = held.some(({ confirmedAt, outcome, progress }) => {
+    const isDue = held.some(({ confirmedAt, isNamed, outcome, progress }) => {
       const hasNews = progress !== undefined && (outcome || now >= confirmedAt + PROGRESS_INTERVAL);
-      return hasNews || now >= confirmedAt + this.#options.hide / 3;
+      return hasNews || (isNamed && now >= confirmedAt + MAX_SILENCE) || now >= confirmedAt + this.#options.hide / 3;
     });
     if (!isDue) return [];
     return held.sort((one, other) => one.confirmedAt - other.confirmedAt).slice(0, MAX_BATCH_ENTRIES);
@@ -280,6 +297,14 @@ class Claims {
       if (later.fifoGroup === claim.fifoGroup && !this.running.has(later)) later.outcome ??= RELEASE;
     }
   }
+}
+
+/**
+ * A clock can go back, at least in an application's tests.
+ * @param {number} seconds
+ */
+function milliseconds(seconds) {
+  return Math.max(Math.round(seconds * 1000), 0);
 }
 
 module.exports = { Claim, Claims, DONE, RELEASE };

@@ -128,6 +128,8 @@ class Consumer {
     exchange.request.path += `?take=true&hide=${this.#options.hide}&limit=${exchange.limit}&wait=${exchange.wait}`;
     exchange.request.headers['Idempotency-Key'] = newIdempotencyKey();
     exchange.request.headers.Prefer = 'one-per-group, outlive-ttl';
+    if (this.#options.workerName) exchange.request.headers['Burrow-Worker'] = this.#options.workerName;
+    exchange.request.expectedWarning = 'worker-ignored';
     this.#claiming = exchange;
     if (exchange.claims.length) this.#reporting = exchange;
   }
@@ -182,7 +184,7 @@ class Consumer {
   #extension(now) {
     const claims = this.claims.extendable(now);
     if (!claims.length) return null;
-    const messages = claims.map(({ entry, progress }) => ({ ...entry, progress }));
+    const messages = claims.map((claim) => claim.extensionEntry(now));
     const exchange = new Exchange('/~extend', { hide: this.#options.hide, messages }, claims, now);
     exchange.progress = messages.map(({ progress }) => progress);
     exchange.failures = this.#extending?.failures ?? 0;
@@ -278,6 +280,7 @@ class Consumer {
     const delivery = {
       queue: this.#transport.queueName,
       isFifo: headers['burrow-groups'] === 'fifo',
+      isNamed: 'burrow-worker' in headers,
       maxClaims: 'burrow-max-claims' in headers ? Number(headers['burrow-max-claims']) : null,
       sentAt: exchange.createdAt,
       receivedAt: now,
@@ -370,7 +373,7 @@ class Consumer {
  * @param {number} now
  */
 function settlement(claims, now) {
-  const messages = claims.map(({ entry, outcome }) => ({ id: entry.id, receipt: entry.receipt, ...outcome }));
+  const messages = claims.map((claim) => claim.outcomeEntry());
   return new Exchange('/~settle', { messages }, claims, now);
 }
 

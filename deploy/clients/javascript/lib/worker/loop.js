@@ -120,10 +120,11 @@ class Worker {
    * @param {import('./claims.js').Outcome} outcome
    */
   #onHandlerReturned(consumer, claim, outcome) {
+    claim.ranFor = monotonic() - claim.startedAt;
     consumer.claims.onHandlerReturned(claim, outcome);
     this.#isolation.onJobEnded(claim);
     for (const other of this.#consumers) {
-      if (other !== consumer) other.rate.onOtherJobEnded(monotonic() - claim.startedAt);
+      if (other !== consumer) other.rate.onOtherJobEnded(claim.ranFor);
     }
   }
 

@@ -2,6 +2,7 @@
 'use strict';
 
 const { MAX_BATCH_ENTRIES, MAX_HIDE, checkOptions, seconds } = require('../values.js');
+const { chosenName } = require('./names.js');
 
 class Options {
   /**
@@ -9,7 +10,8 @@ class Options {
    * @param {import('../../burrow.js').Log} defaultLog
    */
   constructor(options, defaultLog) {
-    checkOptions(options, ['concurrency', 'hide', 'grace', 'jobTimeout', 'exitWhenEmpty', 'signal', 'signals', 'log']);
+    checkOptions(options, ['concurrency', 'hide', 'grace', 'jobTimeout', 'exitWhenEmpty', 'signal', 'signals', 'log',
+      'workerName']);
     const { concurrency = 1, hide = 30, grace = 25, exitWhenEmpty = false, signals = true } = options;
     this.concurrency = concurrency;
     this.hide = Math.ceil(seconds(hide, 'hide'));
@@ -18,6 +20,7 @@ class Options {
     this.exitWhenEmpty = exitWhenEmpty;
     this.signal = options.signal;
     this.signals = signals;
+    this.workerName = chosenName(options.workerName ?? true);
     this.log = options.log ?? defaultLog;
     if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > MAX_BATCH_ENTRIES) {
       throw new TypeError(`\`concurrency\` must be a whole number from 1 to ${MAX_BATCH_ENTRIES}`);
