@@ -107,9 +107,10 @@ class AsyncQueue:
 
     async def work(self, handler: Handler, *, concurrency: int = 1, hide: Duration = 30, grace: Duration = 25,
                    job_timeout: Duration | None = None, exit_when_empty: bool = False,
-                   stop: asyncio.Event | threading.Event | None = None, signals: bool = True) -> None:
+                   stop: asyncio.Event | threading.Event | None = None, signals: bool = True,
+                   worker_name: str | bool | None = None) -> None:
         await work_async({self: handler}, concurrency=concurrency, hide=hide, grace=grace, job_timeout=job_timeout,
-                         exit_when_empty=exit_when_empty, stop=stop, signals=signals)
+                         exit_when_empty=exit_when_empty, stop=stop, signals=signals, worker_name=worker_name)
 
     async def close(self) -> None:
         self._queue.close()
@@ -132,7 +133,8 @@ class AsyncQueue:
 
 async def work_async(handlers: Mapping[AsyncQueue, Handler], *, concurrency: int = 1, hide: Duration = 30,
                      grace: Duration = 25, job_timeout: Duration | None = None, exit_when_empty: bool = False,
-                     stop: asyncio.Event | threading.Event | None = None, signals: bool = True) -> None:
+                     stop: asyncio.Event | threading.Event | None = None, signals: bool = True,
+                     worker_name: str | bool | None = None) -> None:
     """Like `burrow.work`. `async def` handlers run as tasks of the current event loop, and others on threads.
 
     Cancelling the call starts the grace period, and cancelling it again ends that period.
@@ -141,7 +143,7 @@ async def work_async(handlers: Mapping[AsyncQueue, Handler], *, concurrency: int
         raise TypeError('work_async() takes a dict with a handler for each AsyncQueue; for a Queue, use work()')
     loop = asyncio.get_running_loop()
     sources = {queue._queue._transport: event_loop_handler(handler, loop) for queue, handler in handlers.items()}
-    worker = Worker(sources, Options(concurrency, hide, grace, job_timeout, exit_when_empty))
+    worker = Worker(sources, Options(concurrency, hide, grace, job_timeout, exit_when_empty, worker_name))
     cancellation: asyncio.CancelledError | None = None
 
     def should_stop() -> bool:

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any, Protocol
+from typing import Any, NamedTuple, Protocol
 
 from .connections import Request, Response
 from .errors import BurrowError, Outcome, Release
@@ -17,6 +17,7 @@ POLL_INTERVAL = 0.1  # at least, because a node that is shutting down ends its p
 POLL_OPEN_TIME = 0.5  # a younger poll is not closed, because its response may be on its way
 POLL_CLOSE_TIME = 0.25  # for a proxy to pass the close on; until then the poll could claim what is released
 SLOT_WAIT_TIME = 1  # a message that gets no slot in this time is released for other workers
+MAX_SILENCE = 30  # between the extensions of a named claim, which show that its worker is alive
 REJECT_RETRY_TIME = 3600
 GONE_STATUSES = (404, 412)  # the receipt is no longer valid
 FATAL_STATUSES = (400, 401, 403, 414, 421)  # not 404, which comes from a node that is not upgraded yet
@@ -27,6 +28,23 @@ RELEASE = Release()
 
 class HasOutcome(Protocol):
     outcome: Outcome | None
+
+
+class Timing(NamedTuple):
+    """Which entries of a claim may have `running_ms`. A node that has not stored the worker's name may refuse it."""
+
+    in_extensions: bool
+    in_outcome: bool
+
+    @classmethod
+    def of(cls, response: Response) -> Timing:
+        is_named = 'Burrow-Worker' in response.headers
+        return cls(is_named, is_named and 'Burrow-Keep-Finished' in response.headers)
+
+
+def milliseconds(seconds: float) -> int:
+    """For `running_ms`. A clock can go back, at least in an application's tests."""
+    return max(round(seconds * 1000), 0)
 
 
 def drop_diagnostics(claims: Iterable[HasOutcome]) -> bool:
@@ -42,11 +60,15 @@ def settle_request(entries: Sequence[object]) -> Request:
     return Request('POST', '/~settle', compact_json({'messages': entries}))
 
 
-def claim_request(settlement: Request, hide: int, limit: int, wait: int, idempotency_key: str | None) -> Request:
+def claim_request(settlement: Request, hide: int, limit: int, wait: int, idempotency_key: str | None,
+                  worker_name: str | None) -> Request:
     """A claim is a settlement that also takes messages. With the same key, a retry gets the same ones."""
     headers = {'Idempotency-Key': idempotency_key} if idempotency_key else {}
+    if worker_name:
+        headers['Burrow-Worker'] = worker_name
     return Request(settlement.method, f'{settlement.path}?take=true&hide={hide}&limit={limit}&wait={wait}',
-                   settlement.body, {**headers, 'Prefer': 'one-per-group, outlive-ttl'})
+                   settlement.body, {**headers, 'Prefer': 'one-per-group, outlive-ttl'},
+                   expected_warning='worker-ignored')
 
 
 def extend_request(entries: Sequence[object], hide: int) -> Request:

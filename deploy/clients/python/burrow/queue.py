@@ -149,10 +149,10 @@ class Queue:
 
     def work(self, handler: Handler, *, concurrency: int = 1, hide: Duration = 30, grace: Duration = 25,
              job_timeout: Duration | None = None, exit_when_empty: bool = False, stop: threading.Event | None = None,
-             signals: bool = True) -> None:
+             signals: bool = True, worker_name: str | bool | None = None) -> None:
         """Calls `handler` for each job, until SIGTERM, SIGINT or `stop`. `burrow.work` describes the options."""
         work({self: handler}, concurrency=concurrency, hide=hide, grace=grace, job_timeout=job_timeout,
-             exit_when_empty=exit_when_empty, stop=stop, signals=signals)
+             exit_when_empty=exit_when_empty, stop=stop, signals=signals, worker_name=worker_name)
 
     def close(self) -> None:
         """Closes the idle connections. The object remains usable."""
@@ -169,7 +169,7 @@ class Queue:
 
 def work(handlers: Mapping[Queue, Handler], *, concurrency: int = 1, hide: Duration = 30, grace: Duration = 25,
          job_timeout: Duration | None = None, exit_when_empty: bool = False, stop: threading.Event | None = None,
-         signals: bool = True) -> None:
+         signals: bool = True, worker_name: str | bool | None = None) -> None:
     """Calls each queue's handler for its jobs, on threads, until SIGTERM, SIGINT or `stop`.
 
     Args:
@@ -179,10 +179,11 @@ def work(handlers: Mapping[Queue, Handler], *, concurrency: int = 1, hide: Durat
         job_timeout: A job that takes longer is cancelled and retried.
         exit_when_empty: Returns when no job runs and none can be claimed.
         signals: False leaves SIGTERM and SIGINT to the application, which then sets `stop`.
+        worker_name: Replaces `HOST:PID:RANDOM` in the CLI and the dashboard. False sends no name.
     """
     if not (isinstance(handlers, Mapping) and handlers and all(isinstance(queue, Queue) for queue in handlers)):
         raise TypeError('work() takes a dict with a handler for each Queue; for an AsyncQueue, use work_async()')
     sources = {queue._transport: blocking_handler(handler) for queue, handler in handlers.items()}
-    worker = Worker(sources, Options(concurrency, hide, grace, job_timeout, exit_when_empty))
+    worker = Worker(sources, Options(concurrency, hide, grace, job_timeout, exit_when_empty, worker_name))
     with SignalWatch(signals) as watch:
         worker.run(watch, lambda: stop is not None and stop.is_set())

@@ -24,7 +24,7 @@ from . import patches
 from .backend import Backend
 from .options import hiding_variables
 from .transport import Transport
-from .worker_step import add_worker_step, count_skipped_part
+from .worker_step import add_worker_step, count_skipped_part, watch_running_time
 
 
 class HttpScheme(Transport):
@@ -47,4 +47,5 @@ with contextlib.suppress(ModuleNotFoundError):  # a copy of only the directory `
 patches.patch_libraries()
 signals.worker_init.connect(add_worker_step)
 signals.task_received.connect(patches.watch_failures)
+signals.task_received.connect(watch_running_time)
 signals.task_received.connect(count_skipped_part)

@@ -16,10 +16,12 @@ from kombu.transport import virtual
 
 from ..claim_protocol import DONE, FATAL_STATUSES, POLL_CLOSE_TIME, RELEASE
 from ..errors import BurrowError, Outcome, Reject, Retry
+from ..frameworks.account import AccountQueue
 from ..frameworks.advice import warn_once
 from ..frameworks.records import record_name
 from ..sending import KEY_REUSED
-from . import context, envelopes, failures, revocations
+from ..worker_names import chosen_name
+from . import context, envelopes, failures, retries, revocations
 from .broadcasts import Binding, Follower, broadcast_message, newest_id, send_in_background
 from .claims import Claim, Claims, Unreadable
 from .envelopes import Envelope
@@ -64,6 +66,7 @@ class Channel(virtual.Channel):  # type: ignore[misc]
     def __init__(self, connection: Any, **kwargs: Any) -> None:
         super().__init__(connection, **kwargs)
         self.is_told_of_starts = False  # otherwise a task counts as started once its consumer has it
+        self.node_name: str | None = None  # of Celery's worker
         self._service: Service = connection.service
         self._bindings: dict[str, list[Binding]] = connection.broadcast_bindings
         self._prefetch = Prefetch()
@@ -155,7 +158,8 @@ class Channel(virtual.Channel):  # type: ignore[misc]
         if not readers or not all(self._is_broadcast(each.exchange) for each in self.state.queue_bindings(queue)):
             if context.is_adding_queue.get():
                 self._check_access(queue)
-            task_reader = TaskReader(self._service, queue, inbox, self._prefetch, receive)
+            worker_name = chosen_name(self._service.options.worker_name, self.node_name)
+            task_reader = TaskReader(self._service, queue, inbox, self._prefetch, worker_name, receive)
             self._claims.add(task_reader.claims)
             self._prefetch.is_shared = len(self._claims) > 1
             readers.append(task_reader)
@@ -250,14 +254,20 @@ class Channel(virtual.Channel):  # type: ignore[misc]
             self.settle(tag, DONE)
 
     def _send_task(self, queue: str, envelope: Envelope, patient: bool) -> None:
-        message = envelopes.task_message(envelope, self._get_message_priority(envelope))
         deduplication_id = envelope['properties'].get('MessageDeduplicationId')
         key = context.next_idempotency_key() or (record_name(deduplication_id) if deduplication_id else None)
+        labels = retries.failure_labels(envelope['headers'])
+        self._store_task(self._service.tasks(queue, patient), envelope, key, labels)
+
+    def _store_task(self, queue: AccountQueue, envelope: Envelope, key: str | None, labels: Mapping[str, str]) -> None:
         try:
-            self._service.tasks(queue, patient).send(message, key)
+            queue.send(envelopes.task_message(envelope, self._get_message_priority(envelope), labels), key)
         except BurrowError as error:
-            if error.type != KEY_REUSED:  # otherwise it was sent before, in a slightly different envelope
+            if error.type == KEY_REUSED:  # it was sent before, in a slightly different envelope
+                return
+            if error.retryable or not labels:
                 raise
+            self._store_task(queue, envelope, key, {})  # a firewall may refuse the text of an exception
 
     def _learn_routes(self, exchange: str) -> None:
         """A sender declares at most one queue, and expects the broker to know the bindings of the others."""

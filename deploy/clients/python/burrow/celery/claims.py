@@ -8,10 +8,12 @@ from __future__ import annotations
 import logging
 import threading
 import time
+import weakref
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ..claim_protocol import DONE, GONE_STATUSES, REJECT_RETRY_TIME, RELEASE, drop_diagnostics
+from ..claim_protocol import (DONE, GONE_STATUSES, MAX_SILENCE, REJECT_RETRY_TIME, RELEASE, Timing, drop_diagnostics,
+                              milliseconds)
 from ..errors import BurrowError, Outcome, Reject, Retry
 from ..forks import PerProcess
 from ..frameworks.account import AccountQueue, settings_command
@@ -19,7 +21,6 @@ from ..transport import back_off
 from ..values import MAX_BATCH_ENTRIES
 from .reader import MAX_PAUSE, RESPONSE_TIME
 
-MAX_EXTENSION_INTERVAL = 30
 REPORT_INTERVAL = 0.02  # so that the outcomes of a busy worker share requests
 
 log = logging.getLogger('burrow')
@@ -30,7 +31,7 @@ class Unreadable(Reject):
 
 
 class Claim:
-    def __init__(self, owner: Claims, message: Mapping[str, Any], claimed_at: float,
+    def __init__(self, owner: Claims, message: Mapping[str, Any], claimed_at: float, timing: Timing,
                  on_expired: Callable[[], None]) -> None:
         self.owner = owner
         self.id: str = message['id']
@@ -40,7 +41,10 @@ class Claim:
         self.expires_at: float = claimed_at + message['hide']
         self.outcome: Outcome | None = None
         self.is_lost = False  # a node has refused the receipt
-        self.has_started = False
+        self.timing = timing
+        self.request: weakref.ref[Any] | None = None  # Celery's, if it acknowledges the task late
+        self.started_at: float | None = None  # when the pool got the task
+        self.ran_ms: int | None = None  # if it is done
         self.is_dropped = False  # it was lost before its task started
         self.on_dropped: Callable[[], None] | None = None
         self.is_needed: Callable[[], bool] = lambda: True
@@ -56,6 +60,22 @@ class Claim:
     def settle(self, outcome: Outcome) -> None:
         self.owner.settle(self, outcome)
 
+    def running_ms(self) -> int | None:
+        """None until the pool has accepted the task. Celery notes that on the wall clock, which can jump."""
+        request = self.request() if self.request else None
+        if not request or not request.time_start or self.started_at is None:
+            return None
+        return milliseconds(min(time.time() - request.time_start, time.monotonic() - self.started_at))
+
+    def entry(self, running_ms: int | None) -> dict[str, object]:
+        entry: dict[str, object] = {'id': self.id, 'receipt': self.receipt}
+        if running_ms is not None:
+            entry['running_ms'] = running_ms
+        return entry
+
+    def extension_entry(self) -> dict[str, object]:
+        return self.entry(self.running_ms() if self.timing.in_extensions and not self.outcome else None)
+
     def copy_once(self, failure: Outcome) -> None:
         """Celery can report one failure twice, as a timeout and as an exception."""
         keep_copy, self.keep_copy = self.keep_copy, None
@@ -67,19 +87,21 @@ class Claims:
     def __init__(self, queue: AccountQueue, hide: int) -> None:
         self._queue = queue
         self._hide = hide
-        self._interval = min(hide / 3, MAX_EXTENSION_INTERVAL)
+        self._interval = min(hide / 3, MAX_SILENCE)
         self._timeout = min(max(hide / 3, 1), RESPONSE_TIME)
         self._changed = threading.Condition()
         self._held: dict[tuple[str, str], Claim] = {}  # until a node has confirmed the outcome
         self._thread: threading.Thread | None = None
 
-    def add(self, message: Mapping[str, Any], claimed_at: float, on_expired: Callable[[], None]) -> Claim | None:
+    def add(self, message: Mapping[str, Any], claimed_at: float, timing: Timing,
+            on_expired: Callable[[], None]) -> Claim | None:
         """Returns None if the process has this task already, as after an outage. Its claim then gets the receipt."""
-        claim = Claim(self, message, claimed_at, on_expired)
+        claim = Claim(self, message, claimed_at, timing, on_expired)
         with self._changed:
             earlier = self._held.get(claim.identity)
             if earlier and earlier.outcome in (None, DONE):
                 earlier.receipt, earlier.expires_at, earlier.is_lost = claim.receipt, claim.expires_at, False
+                earlier.timing = timing
                 return None
             self._held[claim.identity] = claim
             if not self._thread:
@@ -89,14 +111,17 @@ class Claims:
 
     def start(self, claim: Claim) -> bool:
         with self._changed:
-            claim.has_started = not claim.is_dropped and claim.outcome is not RELEASE
-            return claim.has_started
+            may_start = not claim.is_dropped and claim.outcome is not RELEASE
+            claim.started_at = time.monotonic() if may_start else None
+            return may_start
 
     def settle(self, claim: Claim, outcome: Outcome) -> None:
         """Only the first outcome counts. Any thread can call this, and it does not wait."""
         with self._changed:
             if isinstance(outcome, Unreadable):
                 log.error('%s: message %r is set aside, because %s', self._queue.name, claim.id, outcome)
+            if claim.timing.in_outcome and outcome is DONE and not claim.outcome:
+                claim.ran_ms = claim.running_ms()
             claim.outcome = claim.outcome or outcome
             self._changed.notify_all()
 
@@ -160,7 +185,7 @@ class Claims:
         return errors
 
     def _extend(self, claims: list[Claim]) -> list[BurrowError]:
-        entries = [{'id': claim.id, 'receipt': claim.receipt} for claim in claims]
+        entries = [claim.extension_entry() for claim in claims]
         sent_at = time.monotonic()
         errors = self._queue.extend(entries, self._hide, self._timeout)
         with self._changed:
@@ -180,7 +205,7 @@ class Claims:
         if claim.outcome:
             return
         effect = 'may run again unless it was deleted'
-        if not claim.has_started:
+        if claim.started_at is None:
             effect = 'will not start unless it is delivered again'
             claim.is_dropped = True
             if self._held.get(claim.identity) is claim:
@@ -189,7 +214,7 @@ class Claims:
                     self._queue.name, claim.task_id, claim.id, effect)
 
     def _report(self, claims: list[Claim]) -> list[BurrowError]:
-        entries = [{'id': each.id, 'receipt': each.receipt, **each.outcome.fields} for each in claims if each.outcome]
+        entries = [each.entry(each.ran_ms) | each.outcome.fields for each in claims if each.outcome]
         try:
             errors = self._queue.settle(entries, self._timeout)
         except BurrowError as refusal:

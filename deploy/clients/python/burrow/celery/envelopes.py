@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import base64
 import binascii
+from collections.abc import Mapping
 from datetime import datetime, timedelta, timezone
 from json import JSONDecodeError
 from typing import Any
@@ -16,7 +17,7 @@ from ..messages import Message
 Envelope = dict[str, Any]
 
 CONTENT_TYPE = 'application/json'
-MAX_META_LENGTH = 255
+MAX_META_LENGTH = 255  # characters, so that three values of any text fit into a node's 4096 bytes
 
 
 def encode(envelope: Envelope) -> bytes:
@@ -45,7 +46,7 @@ def due_time(envelope: Envelope) -> datetime | None:
     return maybe_make_aware(maybe_iso8601(eta)) if eta else None
 
 
-def task_message(envelope: Envelope, priority: int) -> Message:
+def task_message(envelope: Envelope, priority: int, more_meta: Mapping[str, str]) -> Message:
     """It has no name, because a retry has the id of a task that is still running."""
     headers = envelope['headers']
     labels = {'task': headers.get('task'), 'task-id': headers.get('id')}
@@ -56,4 +57,4 @@ def task_message(envelope: Envelope, priority: int) -> Message:
         now = datetime.now(timezone.utc)
         due = min(due.astimezone(timezone.utc), now + timedelta(seconds=MAX_DELAY)) if due > now else None
     return Message(encode(envelope), at=due, ttl=0, group=envelope['properties'].get('MessageGroupId'),
-                   priority=priority or None, meta=meta, content_type=CONTENT_TYPE)
+                   priority=priority or None, meta={**meta, **more_meta}, content_type=CONTENT_TYPE)

@@ -35,6 +35,7 @@ from ..values import timestamp
 from .attempts import Report, Reporter, rejection, sent_task_id
 from .backend import count_stored_part
 from .claims import Claim
+from .retries import without_failure_labels
 
 MAX_UNSENT_BYTES = 64 << 20
 FLUSH_TIME = 15
@@ -160,8 +161,9 @@ def keep_copy(target: AccountQueue, source: AccountQueue, message: Mapping[str, 
 def _dead_letter_request(source: str, message: Mapping[str, Any], failure: Outcome) -> Request:
     """It has no `ttl` or `at`, so it follows the dead-letter queue, and runs at once after a redrive."""
     task = ReceivedMessage(message)
-    request = raw_request(Message(task.body, group=task.group, priority=message.get('priority') or None, meta=task.meta,
-                                  traceparent=task.traceparent, content_type=task.content_type))
+    request = raw_request(Message(task.body, group=task.group, priority=message.get('priority') or None,
+                                  meta=without_failure_labels(task.meta), traceparent=task.traceparent,
+                                  content_type=task.content_type))
     now = timestamp(datetime.now(timezone.utc))
     origin = {'queue': source.partition('/')[2], 'id': task.id, 'reason': 'rejected', 'claims': message['claims']}
     texts = {'text': failure.fields.get('error', 'failed'), 'stack': failure.fields.get('stack', '')}

@@ -18,13 +18,14 @@ from ..frameworks import settings
 from ..frameworks.advice import Terms, warn_once
 from ..frameworks.urls import account_urls, http_scheme_of
 from ..values import MAX_HIDE, path_segment
+from ..worker_names import checked_name_option
 
 URL_FORM = 'burrows://:KEY@HOST[:PORT]/v1.0/ACCOUNT'
 TERMS = Terms(URL_FORM, key='as the password in the URL', key_file='in the transport option `key_file`',
               ca_file='in the transport option `ca_file`', queues='the task queues and celery*', nodes='nodes',
               proxy='proxy_url', plain_scheme='burrow://', tls_scheme='burrows://')
 DEFAULTS = {'nodes': (), 'key_file': None, 'ca_file': None, 'proxy_url': None, 'hide': 300, 'deadline': 15,
-            'prefix': '', 'keep_failed': False}
+            'prefix': '', 'keep_failed': False, 'worker_name': True}
 DEAD_QUEUE = 'celery.dead'
 KOMBU_DURATIONS = ('interval_start', 'interval_step', 'interval_max', 'connect_retries_timeout')
 KOMBU_OPTIONS = (*KOMBU_DURATIONS, 'max_retries', 'retry_errors')
@@ -48,6 +49,7 @@ class Options:
     deadline: float
     prefix: str
     keep_failed: str | None  # the name of a queue, without the prefix
+    worker_name: str | bool
 
 
 def parse_broker_url(parse: Callable[[str], dict[str, Any]], url: str) -> dict[str, Any]:
@@ -184,6 +186,11 @@ def _queue_of_failures(value: object) -> str | None:
     return value
 
 
+def _worker_name(value: object) -> str | bool:
+    """From the environment, True and False are text."""
+    return checked_name_option({'true': True, 'false': False}.get(str(value).lower(), value))
+
+
 @_configuration_errors()
 def _checked(url: str, user: str | None, key: str | None, transport_options: Mapping[str, Any]) -> Options:
     if user or 'key' in transport_options:
@@ -206,4 +213,5 @@ def _checked(url: str, user: str | None, key: str | None, transport_options: Map
     key_file = settings.key_file_or_default(bool(key), settings.file_path(chosen['key_file'], 'key_file'), TERMS)
     return Options(account_urls(url, chosen['nodes'], TERMS), key or None, key_file,
                    settings.ca_path(chosen['ca_file'], 'ca_file'), _checked_proxy(chosen['proxy_url']),
-                   math.ceil(hide), deadline, str(chosen['prefix']), _queue_of_failures(chosen['keep_failed']))
+                   math.ceil(hide), deadline, str(chosen['prefix']), _queue_of_failures(chosen['keep_failed']),
+                   _worker_name(chosen['worker_name']))

@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
-from ..claim_protocol import POLL_INTERVAL, POLL_OPEN_TIME, RELEASE, SLOT_WAIT_TIME, poll_time
+from ..claim_protocol import POLL_INTERVAL, POLL_OPEN_TIME, RELEASE, SLOT_WAIT_TIME, Timing, poll_time
 from ..errors import BurrowError, Outcome, Release
 from ..messages import ReceivedMessage
 from ..values import MAX_BATCH_ENTRIES, new_idempotency_key, parse_time
@@ -37,12 +37,13 @@ class Task(NamedTuple):
 
 
 class TaskReader(Reader):
-    def __init__(self, service: Service, name: str, inbox: Inbox, prefetch: Prefetch,
+    def __init__(self, service: Service, name: str, inbox: Inbox, prefetch: Prefetch, worker_name: str | None,
                  receive: Callable[[Envelope, Claim], None]) -> None:
         super().__init__(service, service.tasks(name), inbox)
         self._hide = service.options.hide
         self.claims = claims_of(self._queue, self._hide)
         self._prefetch = prefetch
+        self._worker_name = worker_name
         self._receive = receive
         self._reserved = 0
         self._wait = 0  # above 0 while the queue is empty
@@ -69,8 +70,8 @@ class TaskReader(Reader):
             self._unreserve()
         self._idempotency_key = new_idempotency_key()
         try:
-            messages = self._retry(functools.partial(self._claim, limit))
-            self._distribute(collections.deque(task for message in messages if (task := self._admit(message))))
+            messages, timing = self._retry(functools.partial(self._claim, limit))
+            self._distribute(collections.deque(task for message in messages if (task := self._admit(message, timing))))
         finally:
             self._unreserve()
         if self._wait and not messages:
@@ -90,13 +91,13 @@ class TaskReader(Reader):
         self._prefetch.unreserve(self._reserved)
         self._reserved = 0
 
-    def _claim(self, limit: int) -> list[Any]:
+    def _claim(self, limit: int) -> tuple[list[Any], Timing]:
         try:
             if self.claims.has_overdue():  # a claim could return a task whose acknowledgement is on its way
                 raise BurrowError(0, {'detail': 'no node has confirmed the earlier claims'})
             self._sent_at = time.monotonic()
-            return self._queue.claim(self._hide, limit, self._wait, self._idempotency_key, self._wait + RESPONSE_TIME,
-                                     self._interrupter)
+            return self._queue.claim(self._hide, limit, self._wait, self._idempotency_key, self._worker_name,
+                                     self._wait + RESPONSE_TIME, self._interrupter)
         except BurrowError as error:
             if error.type == '/problems/dedupe-full' and self._idempotency_key:
                 self._idempotency_key = None
@@ -104,8 +105,8 @@ class TaskReader(Reader):
             self._unreserve()  # for the other queues, while this one is paused or has no leader
             raise
 
-    def _admit(self, message: Mapping[str, Any]) -> Task | None:
-        claim = self.claims.add(message, min(time.monotonic(), self._sent_at + self._wait), self._on_expired)
+    def _admit(self, message: Mapping[str, Any], timing: Timing) -> Task | None:
+        claim = self.claims.add(message, min(time.monotonic(), self._sent_at + self._wait), timing, self._on_expired)
         if not claim:
             return None
         if self._service.options.keep_failed:
@@ -174,6 +175,8 @@ class TaskReader(Reader):
             return False
         if is_revoked:
             revocations.tell_worker([task.envelope['headers']['id']])
+        if task.message.get('run_now'):  # not earlier, because only a task with an `eta` is checked for revocations
+            task.envelope['headers']['eta'] = None
         tag = task.envelope['properties']['delivery_tag']
         self._receive(task.envelope, task.claim)
         self._prefetch.mark_delivered(tag)
@@ -190,7 +193,7 @@ class TaskReader(Reader):
 
 
 def _postponement(message: Mapping[str, Any], envelope: Envelope) -> Outcome | None:
-    due = envelopes.due_time(envelope)
+    due = None if message.get('run_now') else envelopes.due_time(envelope)
     if due and (remaining := due.timestamp() - time.time()) > MAX_WAIT_IN_WORKER:
         return Release(int(remaining))
     if message.get('expired_claims') and message['claims'] > 2:

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import functools
+import weakref
 from typing import Any
 
 import celery
@@ -41,6 +42,7 @@ class WorkerStep(bootsteps.StartStopStep):  # type: ignore[misc]
     @celery_errors(ConnectionLost)
     def start(self, consumer: Any) -> None:
         consumer.task_consumer.channel.is_told_of_starts = self._patches.reports_starts
+        consumer.task_consumer.channel.node_name = consumer.hostname
         consumer.task_consumer.channel.watch_pool(functools.partial(_count_idle, consumer.pool))
         revocations.tell_worker(revocations.recent(consumer.connection.transport.service.revocations()))
 
@@ -57,6 +59,13 @@ def _count_idle(pool: Any) -> int:
 def _rejects_failures(task: Any) -> bool:
     """Celery 5.7 has divided the setting in two."""
     return not getattr(task, 'acks_on_failure', getattr(task, 'acks_on_failure_or_timeout', True))
+
+
+def watch_running_time(request: Any, **kwargs: Any) -> None:
+    """A task that is acknowledged early leaves its queue as it starts, so its claim has no running time."""
+    claim = getattr(request.message, 'claim', None)
+    if claim and request.task.acks_late:
+        claim.request = weakref.ref(request)
 
 
 def count_skipped_part(request: Any, **kwargs: Any) -> None:

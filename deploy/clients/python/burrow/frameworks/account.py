@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from .. import values
-from ..claim_protocol import claim_request, claimed_messages, extend_request, rate_limit_end, settle_request
+from ..claim_protocol import Timing, claim_request, claimed_messages, extend_request, rate_limit_end, settle_request
 from ..connections import Interrupter, Request, Response
 from ..credentials import Credentials
 from ..encoding import batch_entry, batch_request, raw_request
@@ -165,9 +165,9 @@ class AccountQueue:
     def poll(self, parameters: Mapping[str, object], timeout: float, interrupter: Interrupter) -> list[Any]:
         return self._transport.attempt(_list_request(parameters), timeout, interrupter).items or []
 
-    def claim(self, hide: int, limit: int, wait: int, idempotency_key: str | None, timeout: float,
-              interrupter: Interrupter) -> list[Any]:
-        request = claim_request(settle_request([]), hide, limit, wait, idempotency_key)
+    def claim(self, hide: int, limit: int, wait: int, idempotency_key: str | None, worker_name: str | None,
+              timeout: float, interrupter: Interrupter) -> tuple[list[Any], Timing]:
+        request = claim_request(settle_request([]), hide, limit, wait, idempotency_key, worker_name)
         response = self._transport.attempt(request, timeout, interrupter)
         if 'groups' in self.advised and 'Burrow-Groups' in response.headers:
             self._warn_of_missing_groups(response.headers['Burrow-Groups'])
@@ -175,7 +175,7 @@ class AccountQueue:
             command = settings_command(self.name, {'dead_letter': self._settings['dead_letter']})
             warn_once(f'{self.name} has no dead-letter rule, so `queue show`, `kinds` and `why` do not find its failed '
                       f'tasks in {self._dead_letters.name}. As its owner, run: {command}')
-        return claimed_messages(response)
+        return claimed_messages(response), Timing.of(response)
 
     def extend(self, entries: Sequence[object], hide: int, timeout: float) -> list[BurrowError | None]:
         return _entry_errors(self._transport.attempt(extend_request(entries, hide), timeout, Interrupter()))

@@ -6,7 +6,7 @@ import math
 from collections.abc import Mapping
 from typing import Any, Literal
 
-from ..claim_protocol import GONE_STATUSES, REJECT_RETRY_TIME, RELEASE
+from ..claim_protocol import GONE_STATUSES, MAX_SILENCE, REJECT_RETRY_TIME, RELEASE, Timing, milliseconds
 from ..errors import Outcome, Retry
 from ..messages import Job
 from ..reports import Done, compact_json
@@ -24,8 +24,9 @@ log = logging.getLogger('burrow')
 class Claim:
     """A job waits, runs and gets an outcome. The claim ends when a node confirms that outcome, or when it is lost."""
 
-    def __init__(self, job: Job, receipt: str, now: float, expired_claims: int) -> None:
+    def __init__(self, job: Job, receipt: str, now: float, expired_claims: int, timing: Timing) -> None:
         self.job = job
+        self.timing = timing
         self.is_last = bool(job.is_last_attempt) and job.attempt > 1  # nothing can protect a job's only attempt
         # One lost worker is usually a crash of its machine, so it counts only on the last attempt.
         self.is_suspect = expired_claims >= (1 if self.is_last else 2)
@@ -37,12 +38,27 @@ class Claim:
         self.confirmed_at = job._claimed_at  # when the last request that claimed or extended it was sent
         self.received_at = now
         self.started_at = math.inf
+        self.ran_for = 0.0  # once its handler has returned
         self.times_out_at = math.inf
         self.forced_outcome: Outcome | None = None  # replaces the handler's result once the job is cancelled
         self.outcome: Outcome | None = None
         self.report_at = 0.0
         self.ends_batch = False  # its outcome was in a request that was too large
         self.progress: object = None  # until a node has confirmed it
+
+    def extension_entry(self, now: float) -> dict[str, object]:
+        entry = dict(self.entry)
+        if self.progress is not None:
+            entry['progress'] = self.progress
+        if self.timing.in_extensions and self.started_at != math.inf and not self.outcome:
+            entry['running_ms'] = milliseconds(now - self.started_at)
+        return entry
+
+    def outcome_entry(self, outcome: Outcome) -> dict[str, object]:
+        entry = self.entry | outcome.fields
+        if self.timing.in_outcome and isinstance(outcome, Done):
+            entry['running_ms'] = milliseconds(self.ran_for)
+        return entry
 
     def collect_progress(self) -> None:
         if self.job._reports and not self.outcome:
@@ -115,7 +131,8 @@ class Claims:
         due = now - self._options.hide / 3
         for claim in self.held:
             has_news = claim.progress is not None and (claim.outcome or now >= claim.confirmed_at + PROGRESS_INTERVAL)
-            if has_news or claim.confirmed_at <= due:
+            is_silent = claim.timing.in_extensions and claim.confirmed_at <= now - MAX_SILENCE
+            if has_news or is_silent or claim.confirmed_at <= due:
                 return sorted(self.held, key=lambda each: each.confirmed_at)[:MAX_BATCH_ENTRIES]
         return []
 

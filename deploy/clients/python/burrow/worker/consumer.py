@@ -11,7 +11,7 @@ import math
 from collections.abc import Sequence
 
 from ..claim_protocol import (GONE_STATUSES, POLL_CLOSE_TIME, POLL_INTERVAL, POLL_OPEN_TIME, RELEASE, ErrorPolicy,
-                              claim_request, claimed_messages, drop_diagnostics, extend_request, settle_request)
+                              Timing, claim_request, claimed_messages, drop_diagnostics, extend_request, settle_request)
 from ..clock import RunningClock
 from ..connections import Interrupter, Request, Response
 from ..errors import BurrowError
@@ -98,7 +98,7 @@ class Consumer:
         exchange.wait = wait if self._has_succeeded and not exchange.claims else 0
         exchange.reports_all = len(exchange.claims) == len(self.claims.held)
         exchange.request = claim_request(exchange.request, self._options.hide, limit, exchange.wait,
-                                         new_idempotency_key())
+                                         new_idempotency_key(), self._options.worker_name)
         if exchange.claims:
             self._reporting = exchange
 
@@ -140,7 +140,7 @@ class Consumer:
         return [exchange for exchange in (self._claiming, self._reporting, self._extending) if exchange]
 
     def _settlement(self, claims: list[Claim], now: float) -> Exchange:
-        entries = [claim.entry | claim.outcome.fields for claim in claims if claim.outcome]
+        entries = [claim.outcome_entry(claim.outcome) for claim in claims if claim.outcome]
         return Exchange(settle_request(entries), claims, now)
 
     def _extension(self, now: float) -> Exchange | None:
@@ -150,8 +150,7 @@ class Consumer:
         claims = self.claims.extendable(now)
         if not claims:
             return None
-        entries = [claim.entry if claim.progress is None else {**claim.entry, 'progress': claim.progress}
-                   for claim in claims]
+        entries = [claim.extension_entry(now) for claim in claims]
         return Exchange(extend_request(entries, self._options.hide), claims, now,
                         progress=[claim.progress for claim in claims],
                         failures=self._extending.failures if self._extending else 0)
@@ -227,10 +226,11 @@ class Consumer:
         max_claims = int(header) if header else None
         keeps_reports = 'Burrow-Keep-Finished' in response.headers  # older nodes refuse results and progress
         self._expects_progress |= keeps_reports
+        timing = Timing.of(response)
         for message in messages:
             job = Job(message, is_fifo, exchange.created_at, max_claims=max_claims, queue=self._transport.queue_name,
                       reports=Reports(message['id']) if keeps_reports else None)
-            self.claims.held.append(Claim(job, message['receipt'], now, message.get('expired_claims', 0)))
+            self.claims.held.append(Claim(job, message['receipt'], now, message.get('expired_claims', 0), timing))
         self.has_backlog = bool(messages)
         self.claim_ended_at = now
         self.rate.on_jobs_claimed(len(messages))

@@ -107,11 +107,12 @@ class Worker:
                 start_handlers(self._handlers[consumer], starting, self._pool)
 
     def _on_handler_returned(self, consumer: Consumer, claim: Claim, outcome: Outcome) -> None:
+        claim.ran_for = self._clock.now() - claim.started_at
         consumer.claims.on_handler_returned(claim, outcome)
         self._isolation.on_job_ended(claim)
         for other in self._consumers:
             if other is not consumer:
-                other.rate.on_other_job_ended(self._clock.now() - claim.started_at)
+                other.rate.on_other_job_ended(claim.ran_for)
 
     def _wait_for_slot(self, consumer: Consumer, claim: Claim, now: float) -> None:
         """A release would spend a queue's rate, so the job of such a queue waits longer."""

@@ -4,11 +4,12 @@ from __future__ import annotations
 import math
 
 from ..values import MAX_BATCH_ENTRIES, MAX_HIDE, Duration, seconds
+from ..worker_names import checked_name_option, chosen_name
 
 
 class Options:
     def __init__(self, concurrency: int, hide: Duration, grace: Duration, job_timeout: Duration | None,
-                 exit_when_empty: bool) -> None:
+                 exit_when_empty: bool, worker_name: str | bool | None = None) -> None:
         if not isinstance(concurrency, int) or not 1 <= concurrency <= MAX_BATCH_ENTRIES:
             raise ValueError(f'`concurrency` must be a whole number from 1 to {MAX_BATCH_ENTRIES}')
         if not 1 <= seconds(hide, 'hide') <= MAX_HIDE:
@@ -18,6 +19,7 @@ class Options:
         self.grace = seconds(grace, 'grace')
         self.job_timeout = math.inf if job_timeout is None else seconds(job_timeout, 'job_timeout')
         self.exit_when_empty = exit_when_empty
+        self.worker_name = chosen_name(checked_name_option(worker_name))
         if self.grace < 0:
             raise ValueError('`grace` cannot be negative')
         if self.job_timeout <= 0:

@@ -12,7 +12,7 @@ from burrow.django.backend import Backend
 from burrow.django.handler import TaskHandler
 from burrow.values import path_segment
 
-WORK_OPTIONS = ('concurrency', 'hide', 'grace', 'job_timeout', 'exit_when_empty')
+WORK_OPTIONS = ('concurrency', 'hide', 'grace', 'job_timeout', 'exit_when_empty', 'worker_name')
 
 
 class Command(BaseCommand):  # type: ignore[misc]
@@ -26,6 +26,7 @@ class Command(BaseCommand):  # type: ignore[misc]
         parser.add_argument('--grace', type=float, help='Seconds for tasks to finish at shutdown. Default: 25.')
         parser.add_argument('--job-timeout', type=float, help='Seconds after which a running task is retried.')
         parser.add_argument('--exit-when-empty', action='store_true', help='Exit when no task runs or is due.')
+        parser.add_argument('--worker-name', help="For Burrow's views; '' sends none. Default: HOST:PID:RANDOM.")
 
     def handle(self, *args: Any, **options: Any) -> None:
         try:
