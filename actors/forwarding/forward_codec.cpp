@@ -63,7 +63,8 @@ bool is_layout_revision(std::uint64_t revision) { return revision != 0 && revisi
 
 /// A node that is too old for the version does not know the field, and refuses the operation.
 proto::command& command_field(proto::forward_operation& out, std::uint16_t version) {
-  if (version >= 11) return *out.mutable_command_v11();
+  if (version >= 12) return *out.mutable_command_v12();
+  if (version == 11) return *out.mutable_command_v11();
   if (version == 10) return *out.mutable_command_v10();
   if (version == 9) return *out.mutable_command_v9();
   if (version == 8) return *out.mutable_command_v8();
@@ -81,7 +82,8 @@ const proto::command* command_of(const proto::forward_operation& in) {
   if (in.has_command_v8()) return &in.command_v8();
   if (in.has_command_v9()) return &in.command_v9();
   if (in.has_command_v10()) return &in.command_v10();
-  return in.has_command_v11() ? &in.command_v11() : nullptr;
+  if (in.has_command_v11()) return &in.command_v11();
+  return in.has_command_v12() ? &in.command_v12() : nullptr;
 }
 
 template <class T>

@@ -22,6 +22,10 @@ bool fits(const std::optional<duration>& ttl, std::int64_t seconds_max) {
   return !ttl || (ttl->count() >= 0 && ttl->count() <= seconds_max * 1000);
 }
 
+bool fits_running_time(const std::optional<duration>& running) {
+  return !running || (*running >= duration{0} && *running <= queue::running_time_max);
+}
+
 bool fits(const queue::condition& c) { return c.if_match.size() <= revisions_max; }
 
 bool fits(const queue::defaults& d) {
@@ -82,6 +86,7 @@ bool fits(const queue::renew& c) {
 }
 
 bool fits(const queue::take& c) {
+  if (!c.worker.empty() && !queue::is_worker_name(c.worker)) return false;
   if (!fits(std::optional{c.grace}, limits::hide_s_max) || (c.named && c.limit > queue::named_claim_messages_max))
     return false;
   return c.action <= queue::take_action::remove && c.order <= queue::take_order::lifo && c.limit >= 1 &&
@@ -95,6 +100,7 @@ bool fits(const std::vector<queue::target>& targets) {
   for (const auto& t : targets) {
     if (!fits(t.id, limits::name_bytes_max) || !fits(t.guard) || !fits(t.progress, queue::job_progress_bytes_max))
       return false;
+    if (!fits_running_time(t.running)) return false;
   }
   return targets.size() <= limits::entry_messages_max;
 }
@@ -112,6 +118,7 @@ bool fits(const queue::settle& c) {
       return false;
     if (!fits(one.stack, queue::job_stack_bytes_max) || !fits(one.reason, queue::release_reason_bytes_max))
       return false;
+    if (!fits_running_time(one.running)) return false;
     results_bytes += one.result.size();
   }
   return c.targets.size() <= limits::entry_messages_max && results_bytes <= results_bytes_max && fits(c.fallback);

@@ -65,7 +65,7 @@ answer_if_idle try_it(work& w, queue_state& q, const take& what) {
   return idle ? answer_if_idle{std::move(made)} : std::nullopt;
 }
 
-change only(const change& what, const target& one) { return {{one}, what.ttl, what.hide, what.due}; }
+change only(const change& what, const target& one) { return {{one}, what.ttl, what.hide, what.due, what.runs_now}; }
 remove only(const remove& what, const target& one) { return {.targets = {one}, .is_purge = what.is_purge}; }
 settle only(const settle&, const settle_target& one) { return {{one}}; }
 bool changes_what_it_finds(const change& what) {

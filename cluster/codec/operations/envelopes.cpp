@@ -10,7 +10,7 @@ queue::action read_action(reader& r, const proto::command& in) {
   case proto::command::kInsert: return read(r, in.insert());
   case proto::command::kTake: return read(r, in.take());
   case proto::command::kChange: return read(r, in.change());
-  case proto::command::kRemove: return read(in.remove());
+  case proto::command::kRemove: return read(r, in.remove());
   case proto::command::kSettle: return read(r, in.settle());
   case proto::command::kRetryJobs: return queue::retry_jobs{in.retry_jobs().group()};
   case proto::command::kEraseJob: return queue::erase_job{in.erase_job().id()};

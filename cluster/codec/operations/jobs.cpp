@@ -6,7 +6,7 @@ namespace {
 
 void write_job_status(proto::job_status& out, const queue::job_status& in) {
   const auto& [state, id, attempts, created, ended, due, first_claimed, progress, result_text, result_omitted,
-               last_error, dead_queue, dead_reason, lacks_result] = in;
+               last_error, dead_queue, dead_reason, lacks_result, kind, task_id, running] = in;
   out.set_state(static_cast<std::uint32_t>(state));
   out.set_id_high(id.high);
   out.set_id_low(id.low);
@@ -22,6 +22,9 @@ void write_job_status(proto::job_status& out, const queue::job_status& in) {
   out.set_dead_queue(dead_queue);
   out.set_dead_reason(dead_reason);
   out.set_lacks_result(lacks_result);
+  out.set_kind(kind);
+  out.set_task_id(task_id);
+  if (running) out.set_running_ms(ms(*running));
 }
 
 queue::job_status read_job_status(reader& r, const proto::job_status& in) {
@@ -39,7 +42,10 @@ queue::job_status read_job_status(reader& r, const proto::job_status& in) {
           .last_error = in.has_last_error() ? std::optional(read(in.last_error())) : std::nullopt,
           .dead_queue = read_name(r, in.dead_queue()),
           .dead_reason = read_name(r, in.dead_reason()),
-          .lacks_result = in.lacks_result()};
+          .lacks_result = in.lacks_result(),
+          .kind = read_name(r, in.kind(), queue::job_label_bytes_max),
+          .task_id = read_name(r, in.task_id(), queue::job_label_bytes_max),
+          .running = in.has_running_ms() ? std::optional(r.time(in.running_ms())) : std::nullopt};
 }
 
 void write_ending_position(proto::ending_position& out, const queue::ending_position& in) {

@@ -34,6 +34,19 @@ queue::topic_origin read(reader& r, const proto::topic_origin& in) {
           r.narrow<std::uint8_t>(in.flags())};
 }
 
+void write_holder(proto::claim_holder& out, const queue::claim_holder& in) {
+  const auto& [worker, claimed, heard, started] = in;
+  out.set_worker(worker);
+  out.set_claimed_ms(claimed.ms);
+  out.set_heard_ms(heard.ms);
+  out.set_started_ms(started.ms);
+}
+
+queue::claim_holder read_holder(reader& r, const proto::claim_holder& in) {
+  if (!queue::is_worker_name(in.worker())) r.ok = false;
+  return {in.worker(), {in.claimed_ms()}, {in.heard_ms()}, {in.started_ms()}};
+}
+
 } // namespace
 
 // Protobuf allocates a string that is set, also an empty one.
@@ -116,7 +129,7 @@ void write(proto::message_view& out, const queue::message& in) {
   const auto& [id, position, name, body, attributes, created, expires, hidden_until, claim, claimed, claims,
                claims_total, revision, in_ttl_order, dead_letter, ttl_from, ttl_restarted, first_claimed, last_error,
                rerun_at, rejected, due_date, expired_claims, lateness, outlives_ttl, postponed, overrun_from, redriven,
-               progress, release_reason] = in;
+               progress, release_reason, holder, runs_now, republished] = in;
   stays_local(rejected, due_date, lateness, outlives_ttl, overrun_from); // only the machine uses them
   out.set_id_high(id.high);
   out.set_id_low(id.low);
@@ -146,6 +159,9 @@ void write(proto::message_view& out, const queue::message& in) {
   out.set_postponed(postponed);
   if (!progress.empty()) out.set_progress(progress);
   if (!release_reason.empty()) out.set_release_reason(release_reason);
+  if (holder) write_holder(*out.mutable_holder(), *holder);
+  out.set_runs_now(runs_now);
+  out.set_republished(republished);
 }
 
 queue::message read(reader& r, const proto::message_view& in) {
@@ -176,6 +192,9 @@ queue::message read(reader& r, const proto::message_view& in) {
   if (!in.progress().empty()) out.progress = read_name(r, in.progress(), queue::job_progress_bytes_max);
   if (!in.release_reason().empty())
     out.release_reason = read_name(r, in.release_reason(), queue::release_reason_bytes_max);
+  if (in.has_holder()) out.holder = read_holder(r, in.holder());
+  out.runs_now = in.runs_now();
+  out.republished = in.republished();
   if (!within_limits(out)) r.ok = false;
   return out;
 }

@@ -76,7 +76,7 @@ void write(proto::command& out, const queue::renew& in);
 void write(proto::command& out, const queue::change& in);
 [[nodiscard]] queue::change read(reader& r, const proto::change& in);
 void write(proto::command& out, const queue::remove& in);
-[[nodiscard]] queue::remove read(const proto::remove& in);
+[[nodiscard]] queue::remove read(reader& r, const proto::remove& in);
 void write(proto::command& out, const queue::settle& in);
 [[nodiscard]] queue::settle read(reader& r, const proto::settle& in);
 void write(proto::reply& out, const queue::targets_reply& in);

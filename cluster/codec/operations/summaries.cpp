@@ -156,11 +156,12 @@ void write(proto::query& out, const queue::queue_stats&) {
 }
 
 void write(proto::answer& out, const queue::stats_answer& in) {
-  const auto& [summary, last_minute, queue_exists, now, retrying, uncounted, setbacks, groups] = in;
+  const auto& [summary, last_minute, queue_exists, now, retrying, uncounted, setbacks, groups, republished_delayed] =
+      in;
   auto& encoded = *out.mutable_stats();
   write(*encoded.mutable_summary(), summary);
-  const auto& [inserted, claimed, deleted, expired, dead, retried, rejected, finished, failed, abandoned, refused_by] =
-      last_minute;
+  const auto& [inserted, claimed, deleted, expired, dead, retried, rejected, finished, failed, abandoned, refused_by,
+               republished] = last_minute;
   encoded.set_inserted(inserted);
   encoded.set_claimed(claimed);
   encoded.set_deleted(deleted);
@@ -172,6 +173,8 @@ void write(proto::answer& out, const queue::stats_answer& in) {
   encoded.set_failed(failed);
   encoded.set_abandoned(abandoned);
   encoded.set_refused_by(refused_by);
+  encoded.set_republished(republished);
+  encoded.set_republished_delayed(republished_delayed);
   write(*encoded.mutable_setbacks(), setbacks);
   if (groups != queue::group_waits{}) write(*encoded.mutable_groups(), groups);
   encoded.set_retrying(retrying);
@@ -188,13 +191,14 @@ queue::stats_answer read(reader& r, const proto::stats_answer& in) {
   const auto setbacks = in.has_setbacks() ? read(r, in.setbacks()) : queue::setback_counts{.failed = in.retrying()};
   return {read(r, in.summary()),
           {in.inserted(), in.claimed(), in.deleted(), in.expired(), in.dead(), in.retried(), in.rejected(), finished,
-           failed, in.abandoned(), static_cast<std::uint8_t>(in.refused_by())},
+           failed, in.abandoned(), static_cast<std::uint8_t>(in.refused_by()), in.republished()},
           in.queue_exists(),
           {in.now_ms()},
           in.retrying(),
           duration{in.uncounted_ms()},
           setbacks,
-          read(r, in.groups())};
+          read(r, in.groups()),
+          in.republished_delayed()};
 }
 
 void write(proto::query& out, const queue::list_queues& in) {

@@ -9,18 +9,24 @@ namespace {
 template <class Message>
 void write_targets(Message& out, const std::vector<queue::target>& in) {
   for (const auto& one : in) {
-    const auto& [id, guard, progress] = one;
+    const auto& [id, guard, progress, running] = one;
     auto& target = *out.add_targets();
     target.set_id(id);
     if (!is_plain(guard)) write(*target.mutable_guard(), guard);
     if (!progress.empty()) target.set_progress(progress);
+    if (running) target.set_running_ms(ms(*running));
   }
 }
 
+template <class Target>
+std::optional<duration> read_running_time(reader& r, const Target& in) {
+  return in.has_running_ms() ? std::optional(r.time(in.running_ms())) : std::nullopt;
+}
+
 template <class Message>
-std::vector<queue::target> read_targets(const Message& in) {
+std::vector<queue::target> read_targets(reader& r, const Message& in) {
   std::vector<queue::target> out;
-  for (const auto& t : in.targets()) out.push_back({t.id(), read(t.guard()), t.progress()});
+  for (const auto& t : in.targets()) out.push_back({t.id(), read(t.guard()), t.progress(), read_running_time(r, t)});
   return out;
 }
 
@@ -71,8 +77,8 @@ queue::look_answer read(const proto::look_answer& in) {
 
 void write(proto::command& out, const queue::take& in) {
   const auto& [action, limit, bytes_max, ttl, hide, match_hidden, order, from, below, only, idempotency_key,
-               request_hash, fallback, bounds, step, attempt, named, grace, batching, outlives_ttl, returns_nothing] =
-      in;
+               request_hash, fallback, bounds, step, attempt, named, grace, batching, outlives_ttl, returns_nothing,
+               worker] = in;
   auto& encoded = *out.mutable_take();
   encoded.set_action(static_cast<std::uint32_t>(action));
   encoded.set_limit(limit);
@@ -94,6 +100,7 @@ void write(proto::command& out, const queue::take& in) {
   encoded.set_batching(static_cast<std::uint32_t>(batching));
   encoded.set_outlives_ttl(outlives_ttl);
   encoded.set_returns_nothing(returns_nothing);
+  if (!worker.empty()) encoded.set_worker(worker);
   encoded.set_grace_ms(ms(grace));
 }
 
@@ -119,6 +126,7 @@ queue::take read(reader& r, const proto::take& in) {
   out.batching = r.one_of(in.batching(), queue::group_batching::by_group);
   out.outlives_ttl = in.outlives_ttl();
   out.returns_nothing = in.returns_nothing();
+  out.worker = in.worker();
   out.grace = r.time(in.grace_ms());
   return out;
 }
@@ -185,20 +193,22 @@ queue::renew read(reader& r, const proto::renew& in) {
 }
 
 void write(proto::command& out, const queue::change& in) {
-  const auto& [targets, ttl, hide, due] = in;
+  const auto& [targets, ttl, hide, due, runs_now] = in;
   auto& encoded = *out.mutable_change();
   write_targets(encoded, targets);
   if (ttl) encoded.set_ttl_ms(ms(*ttl));
   if (hide) encoded.set_hide_ms(ms(*hide));
   if (due) encoded.set_due_ms(due->ms);
+  encoded.set_runs_now(runs_now);
 }
 
 queue::change read(reader& r, const proto::change& in) {
   queue::change out;
-  out.targets = read_targets(in);
+  out.targets = read_targets(r, in);
   if (in.has_ttl_ms()) out.ttl = r.time(in.ttl_ms());
   if (in.has_hide_ms()) out.hide = r.time(in.hide_ms());
   if (in.has_due_ms()) out.due = instant{in.due_ms()};
+  out.runs_now = in.runs_now();
   return out;
 }
 
@@ -209,14 +219,14 @@ void write(proto::command& out, const queue::remove& in) {
   out.mutable_remove()->set_is_purge(is_purge);
 }
 
-queue::remove read(const proto::remove& in) { return {read_targets(in), in.gives_up(), in.is_purge()}; }
+queue::remove read(reader& r, const proto::remove& in) { return {read_targets(r, in), in.gives_up(), in.is_purge()}; }
 
 void write(proto::command& out, const queue::settle& in) {
   const auto& [targets, fallback] = in;
   auto& encoded = *out.mutable_settle();
   if (in.has_results()) write(*encoded.mutable_fallback(), fallback); // any other must stay readable for 0.5.0
   for (const auto& one : targets) {
-    const auto& [id, guard, outcome, after, error_text, result_text, result_omitted, stack, reason] = one;
+    const auto& [id, guard, outcome, after, error_text, result_text, result_omitted, stack, reason, running] = one;
     auto& target = *encoded.add_targets();
     target.set_id(id);
     write(*target.mutable_guard(), guard);
@@ -227,6 +237,7 @@ void write(proto::command& out, const queue::settle& in) {
     target.set_result_omitted(static_cast<std::uint32_t>(result_omitted));
     if (!stack.empty()) target.set_stack(stack);
     if (!reason.empty()) target.set_reason(reason);
+    if (running) target.set_running_ms(ms(*running));
   }
 }
 
@@ -236,7 +247,7 @@ queue::settle read(reader& r, const proto::settle& in) {
     const auto after = one.has_after_ms() ? std::optional(r.time(one.after_ms())) : std::nullopt;
     out.targets.push_back({one.id(), read(one.guard()), r.one_of(one.outcome(), queue::job_outcome::release), after,
                            one.error(), one.result(), r.one_of(one.result_omitted(), queue::result_omission::invalid),
-                           one.stack(), one.reason()});
+                           one.stack(), one.reason(), read_running_time(r, one)});
   }
   if (out.has_results()) out.fallback = read(r, in.fallback());
   return out;

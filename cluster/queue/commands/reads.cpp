@@ -226,6 +226,7 @@ answer read_queue(work& w, queue_state& q, const queue_stats&) {
   if (const duration wait = rate_wait(q.record, w.now()); wait.count() > 0) a.summary.rate_due = w.now() + wait;
   a.groups = waits_of_groups(w, q, a.summary.oldest_visible_since);
   a.retrying = q.record.retrying;
+  a.republished = q.record.republished;
   a.setbacks = setbacks_of(w, q);
   a.queue_exists = q.exists();
   return a;

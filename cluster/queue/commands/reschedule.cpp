@@ -1,5 +1,6 @@
 #include "cluster/queue/commands/reschedule.hpp"
 
+#include "cluster/base/assert.hpp"
 #include "cluster/queue/commands/redate.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/types/retention.hpp"
@@ -27,7 +28,7 @@ errc reschedule(work& txn, queue_state& queue, held& loaded, instant due, const 
   if (item.claimed) return errc::busy;
   const duration length = ttl ? bounded_ttl(ttl, {}) : ttl_length(item, queue.record.rules, txn.now());
   const instant start = std::max(due, txn.now());
-  item.claim = {};
+  item.set_claim({});
   item.ttl_restarted = start;
   if (ttl) item.ttl_from = ttl_source::own;
   set_expiry(txn, queue, loaded, length.count() == 0 ? no_instant : start + length);
@@ -37,6 +38,16 @@ errc reschedule(work& txn, queue_state& queue, held& loaded, instant due, const 
   ++item.revision;
   loaded.now.changed = true;
   save(txn, queue, loaded);
+  return errc::ok;
+}
+
+errc run_now(work& txn, queue_state& queue, held& loaded, const ttl_choice& ttl) {
+  message& item = loaded.item();
+  if (loaded.now.lined || (item.claimed && item.hidden_until > txn.now())) return errc::message_claimed;
+  if (item.claimed) return errc::busy; // as above
+  item.runs_now = true;
+  const auto move = change_attributes(txn, queue, loaded, ttl, duration{0});
+  BURROW_ASSERT(!move); // only the release of a claim sends a message away
   return errc::ok;
 }
 

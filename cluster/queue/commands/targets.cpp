@@ -100,6 +100,8 @@ targets_reply run(work& w, queue_state& q, const change& what) {
   return each(w, q, what, too_long ? errc::ttl_too_long : errc::ok,
               [&](held& h, const target& one, targets_reply& out) {
                 if (what.due) return reschedule(w, q, h, *what.due, what.ttl);
+                if (what.runs_now) return run_now(w, q, h, what.ttl);
+                if (one.guard.receipt && what.hide) note_heartbeat(h.item(), one.running, w.now());
                 if (accepts_progress(q.record, h.item(), one)) {
                   set_progress(q, h, one.progress);
                   if (!what.ttl && !what.hide) save(w, q, h);
@@ -119,10 +121,13 @@ targets_reply run(work& w, queue_state& q, const remove& what) {
     else if (ends_attempt)
       note_finished(q);
     // A receipt acknowledges only the body that was claimed.
-    if (is_replaced(h.item()) && one.guard.receipt)
+    if (is_replaced(h.item()) && one.guard.receipt) {
       rerun(w, q, h);
-    else
-      remove_message(w, q, h, reason_to_remove(what, one));
+      return errc::ok;
+    }
+    const removal_reason reason = reason_to_remove(what, one);
+    remove_message(w, q, h, reason);
+    if (reason == removal_reason::done) add_running_time(q, one.running);
     return errc::ok;
   });
 }
@@ -133,6 +138,7 @@ targets_reply run(work& txn, queue_state& queue, const settle& command) {
     const errc problem = apply_outcome(txn, queue, loaded, one, result);
     const bool is_done =
         one.outcome == job_outcome::done && one.guard.receipt && result.state == settled_state::deleted;
+    if (is_done) add_running_time(queue, one.running);
     if (is_done && one.has_result() && !add_result(txn, queue, one, command.fallback))
       result.caveats |= caveat::result_omitted;
     if (!result.move) return problem;

@@ -140,9 +140,10 @@ std::uint64_t& counter_of(queue_record& record, const message& item) {
   return item.claimed ? record.claimed : record.delayed;
 }
 
-/// What the message adds to `queue_record::retrying`.
-std::uint64_t retrying_count(const message& item) {
-  return item.last_error && item.hidden_until != no_instant && !item.claimed ? 1 : 0;
+/// Adds the message to the counters of jobs that wait to retry, or subtracts it if `sign` is -1.
+void count_retrying(queue_record& record, const message& item, int sign) {
+  if (item.hidden_until == no_instant || item.claimed || !(item.last_error || item.republished)) return;
+  (item.last_error ? record.retrying : record.republished) += static_cast<std::uint64_t>(sign); // modulo 2^64
 }
 
 /// Counts and indexes the message as visible or hidden.
@@ -226,7 +227,7 @@ void count_message(queue_record& record, const stored_message& stored, int sign)
   const auto factor = static_cast<std::uint64_t>(sign); // modulo 2^64
   record.bytes += factor * stored.item.body.size;
   record.surcharge.messages += factor * stored.surcharge;
-  record.retrying += factor * retrying_count(stored.item);
+  count_retrying(record, stored.item, sign);
   record.raised += stored.item.attributes.priority > 0 ? factor : 0;
   record.moves.lettered += stored.item.dead_letter ? factor : 0;
 }
@@ -287,7 +288,8 @@ void replace_contents(message& item, message& incoming) {
   item.last_error = std::move(incoming.last_error);
   item.progress.clear();
   item.release_reason.clear();
-  item.rejected = false;
+  item.rejected = item.runs_now = false;
+  item.republished = incoming.republished;
   item.rerun_at = incoming.rerun_at;
   if (!is_replaced(item)) reset_claims(item);
   ++item.revision;
@@ -394,12 +396,13 @@ void set_hide(work& txn, queue_state& queue, held& loaded, instant until, bool b
   unindex_state(txn, queue, loaded.now);
   const bool keeps_time = until == no_instant && txn.version() >= version_visible_since;
   loaded.now.visible_since = keeps_time ? std::min(item.hidden_until, txn.now()) : no_instant;
-  queue.record.retrying -= retrying_count(item);
+  count_retrying(queue.record, item, -1);
   item.hidden_until = until;
   item.due_date = no_instant;
   item.claimed = claimed;
-  queue.record.retrying += retrying_count(item);
+  count_retrying(queue.record, item, 1);
   item.rejected = item.postponed = false;
+  if (until != no_instant && !claimed) item.runs_now = false;
   if (item.lateness == late_retry::given_up) item.lateness = late_retry::none;
   index_state(txn, queue, loaded.now);
   if (item.outlives_ttl) set_expiry(txn, queue, loaded, item.ttl_end());
@@ -435,7 +438,7 @@ void set_priority(work& txn, queue_state& queue, held& loaded, std::uint8_t prio
 }
 
 void reset_claims(message& item) {
-  item.claim = {};
+  item.set_claim({});
   item.claims = item.claims_total = 0;
   item.expired_claims = 0;
   item.lateness = late_retry::unknown;
@@ -473,6 +476,7 @@ void replace_message(work& txn, queue_state& queue, held& loaded, message&& inco
     remove_message(txn, queue, loaded, removal_reason::replaced);
     replace_contents(item, incoming);
     forget_attempts(item);
+    item.republished = incoming.republished;
     item.expires = incoming.expires;
     item.hidden_until = incoming.hidden_until;
     item.due_date = incoming.due_date;
@@ -500,7 +504,7 @@ void wait_to_move(work& txn, queue_state& queue, held& loaded) {
   message& item = stored.item;
   unindex_state(txn, queue, stored);
   unindex_group(txn, queue, stored);
-  queue.record.retrying -= retrying_count(item);
+  count_retrying(queue.record, item, -1);
   if (item.is_gone(txn.now())) {
     unindex_expiry(txn, queue, loaded);
     unindex_name(txn, queue, stored);
@@ -510,11 +514,11 @@ void wait_to_move(work& txn, queue_state& queue, held& loaded) {
     stored.ended = stored.unnamed = true;
   } else if (!item.claimed || item.claim.value == 0) { // no claim holds it: is_doomed() keeps it hidden from now on
     item.claimed = true;
-    item.claim = {txn.number()};
+    item.set_claim({txn.number()});
   }
   if (item.hidden_until == no_instant) item.hidden_until = txn.now();
   ++counter_of(queue.record, item);
-  queue.record.retrying += retrying_count(item);
+  count_retrying(queue.record, item, 1);
   stored.hide_group = 0;
   stored.lined = true;
   index_waiting(txn, queue, item.place);

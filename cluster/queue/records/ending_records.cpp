@@ -46,7 +46,8 @@ std::uint32_t key::indexed_ending_bytes(std::string_view key) {
 
 std::uint32_t ending_bytes(std::string_view id, const job_status& ending) {
   const std::size_t texts = ending.progress.size() + ending.result.size() + error_bytes(ending.last_error) +
-                            ending.dead_queue.size() + ending.dead_reason.size();
+                            ending.dead_queue.size() + ending.dead_reason.size() + ending.kind.size() +
+                            ending.task_id.size();
   return static_cast<std::uint32_t>(ending_fixed_bytes + 2 * id.size() + texts);
 }
 
@@ -63,6 +64,10 @@ std::string encode(const job_status& ending) {
   for (const auto* text : {&ending.progress, &ending.result, &ending.dead_queue, &ending.dead_reason}) out.sized(*text);
   out.sized(ending.last_error ? std::string_view(ending.last_error->text) : std::string_view{});
   if (ending.last_error) out.varint(ms(ending.last_error->at));
+  if (ending.kind.empty() && ending.task_id.empty() && !ending.running) return bytes; // as before version_0_9
+  out.sized(ending.kind);
+  out.sized(ending.task_id);
+  out.varint(ending.running ? static_cast<std::uint64_t>(ending.running->count()) + 1 : 0);
   return bytes;
 }
 
@@ -76,6 +81,11 @@ std::optional<job_status> decode_ending(std::string_view bytes) {
   for (instant* time : {&ending.created, &ending.ended}) *time = read_instant(in);
   for (auto* text : {&ending.progress, &ending.result, &ending.dead_queue, &ending.dead_reason}) *text = in.sized();
   if (const auto text = in.sized(); !text.empty()) ending.last_error = job_error{std::string(text), read_instant(in)};
+  if (in.left() > 0) {
+    ending.kind = in.sized();
+    ending.task_id = in.sized();
+    if (const std::uint64_t running = in.varint(); running != 0) ending.running = duration{running - 1};
+  }
   const bool is_known = ending.state <= job_state::dropped && ending.result_omitted <= result_omission::invalid;
   if (!in.done() || !is_known || !ending.has_ended()) return std::nullopt;
   return ending;

@@ -144,6 +144,30 @@ std::optional<job_status> ending_after(std::optional<job_status> before, const e
   return corrected;
 }
 
+/// The first of these metadata that the job has, cut between two characters.
+std::string label_of(const message& job, std::initializer_list<std::string_view> names) {
+  const auto& meta = job.attributes.meta;
+  for (const std::string_view name : names) {
+    const auto found = meta.find(std::string(name));
+    if (found == meta.end()) continue;
+    const std::string& value = found->second;
+    std::size_t end = std::min(value.size(), job_label_bytes_max);
+    while (end > 0 && end < value.size() && (static_cast<unsigned char>(value[end]) & 0xC0U) == 0x80U) --end;
+    return value.substr(0, end);
+  }
+  return {};
+}
+
+/// The names decide what an entry stores, so they must never change. Unlike the admin API's kind_of(), this does not
+/// unpack the attributes of SQS.
+job_status ending_of(work& txn, const message& job, job_state state) {
+  job_status ending = status_of(job, state);
+  if (txn.version() < version_0_9 || job.attributes.meta.empty()) return ending;
+  ending.kind = label_of(job, {"task", "kind", "type", "schedule"});
+  ending.task_id = label_of(job, {"task-id"});
+  return ending;
+}
+
 /// Takes constant time, like a purge.
 void forget_endings(work& txn, queue_state& queue) {
   set_sweep_time(txn, queue, no_instant);
@@ -173,14 +197,14 @@ job_status* note_ending(work& txn, queue_state& queue, const stored_message& job
   ending_change& change = queue.endings.changes.emplace_back();
   change.id = job.item.shown_id();
   change.is_correction = job.unnamed;
-  job_status& ending = change.ending.emplace(status_of(job.item, state));
+  job_status& ending = change.ending.emplace(ending_of(txn, job.item, state));
   ending.ended = txn.now();
   return &ending;
 }
 
-void correct_ending(queue_state& queue, const message& job, job_state state) {
+void correct_ending(work& txn, queue_state& queue, const message& job, job_state state) {
   if (!queue.record.rules.keeps_endings()) return;
-  queue.endings.changes.push_back({.id = job.shown_id(), .ending = status_of(job, state), .is_correction = true});
+  queue.endings.changes.push_back({.id = job.shown_id(), .ending = ending_of(txn, job, state), .is_correction = true});
 }
 
 void erase_ending(queue_state& queue, const message& job) {
@@ -189,6 +213,13 @@ void erase_ending(queue_state& queue, const message& job) {
 
 void erase_ending(queue_state& queue, std::string id) {
   if (queue.record.rules.keeps_endings()) queue.endings.changes.push_back({.id = std::move(id)});
+}
+
+void add_running_time(queue_state& queue, std::optional<duration> running) {
+  if (!running || !queue.record.rules.keeps_endings()) return;
+  auto& ending = queue.endings.changes.back().ending;
+  BURROW_ASSERT(ending && ending->state == job_state::done);
+  ending->running = running;
 }
 
 bool add_result(work& txn, queue_state& queue, const settle_target& report, const defaults& account) {

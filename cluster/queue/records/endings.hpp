@@ -18,11 +18,13 @@ namespace burrow::queue {
 /// has lost its id earlier, this acts like correct_ending().
 job_status* note_ending(work& txn, queue_state& queue, const stored_message& job, job_state state);
 /// For a job whose move did not go as its ending says. It never affects a later job with that id.
-void correct_ending(queue_state& queue, const message& job, job_state state);
+void correct_ending(work& txn, queue_state& queue, const message& job, job_state state);
 /// A message with this id has entered the queue.
 void erase_ending(queue_state& queue, const message& job);
 /// The same on request.
 void erase_ending(queue_state& queue, std::string id);
+/// Adds the time to the ending that was noted last.
+void add_running_time(queue_state& queue, std::optional<duration> running);
 /// Adds the result to the ending that was noted last. Returns false if it is left out. Check txn.ok().
 [[nodiscard]] bool add_result(work& txn, queue_state& queue, const settle_target& report, const defaults& account);
 

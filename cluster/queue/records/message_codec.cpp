@@ -46,6 +46,8 @@ constexpr std::uint64_t last_error_flag = std::uint64_t{1} << 33, rerun_flag = s
 constexpr std::uint64_t rejected_flag = std::uint64_t{1} << 35; // no field follows
 constexpr std::uint64_t stack_flag = std::uint64_t{1} << 36, release_reason_flag = std::uint64_t{1} << 37;
 constexpr std::uint64_t job_flags = last_error_flag | rerun_flag | rejected_flag | release_reason_flag;
+constexpr std::uint64_t holder_flag = std::uint64_t{1} << 38;
+constexpr std::uint64_t runs_now_flag = std::uint64_t{1} << 39, republished_flag = std::uint64_t{1} << 42; // no fields
 constexpr std::uint64_t copied_flag = std::uint64_t{1} << 40, topic_flag_bit = std::uint64_t{1} << 41;
 constexpr std::uint64_t due_date_flag = std::uint64_t{1} << 48;
 constexpr std::uint64_t expired_claims_flag = std::uint64_t{1} << 49, overrun_flag = std::uint64_t{1} << 50;
@@ -184,6 +186,27 @@ void read_progress_fields(byte_reader& in, stored_message& stored, std::uint64_t
   stored.item.lateness = static_cast<late_retry>((flags >> lateness_shift) & 3U);
 }
 
+std::uint64_t worker_flags_of(const message& item) {
+  return (item.holder ? holder_flag : 0) | (item.runs_now ? runs_now_flag : 0) |
+         (item.republished ? republished_flag : 0);
+}
+/// The later times are stored as distances from the claim, which are short.
+void write_holder(byte_writer& out, const claim_holder& holder) {
+  out.sized(holder.worker);
+  out.varint(ms(holder.claimed));
+  out.varint(ms(holder.heard) - ms(holder.claimed));
+  out.varint(holder.started == no_instant ? 0 : ms(holder.started) - ms(holder.claimed) + 1);
+}
+void read_holder(byte_reader& in, claim_holder& holder) {
+  holder.worker = in.sized();
+  holder.claimed = read_instant(in);
+  const auto after_claim = [&](std::uint64_t distance) {
+    return instant{static_cast<std::int64_t>(ms(holder.claimed) + distance)};
+  };
+  holder.heard = after_claim(in.varint());
+  if (const std::uint64_t started = in.varint(); started != 0) holder.started = after_claim(started - 1);
+}
+
 void write_topic_origin(byte_writer& out, const topic_origin& origin) {
   out.sized(origin.topic);
   for (const message_id& id : {origin.subscription, origin.publish}) {
@@ -209,13 +232,14 @@ std::string encode(const stored_message& x) {
   const message& m = x.item;
   const std::uint32_t flags = flags_of(x);
   std::string bytes;
-  bytes.reserve(80 + m.name.size() + m.attributes.content_type.size());
+  bytes.reserve(80 + m.name.size() + m.attributes.content_type.size() + (m.holder ? worker_name_bytes_max : 0));
   byte_writer out(bytes);
   const bool is_copied = m.attributes.copy_hops > 0 || !m.attributes.original_id.empty();
   out.varint(flags | job_flags_of(m) | (is_copied ? copied_flag : 0) |
              (x.visible_since == no_instant ? 0 : visible_since_flag) | (m.attributes.topic ? topic_flag_bit : 0) |
              (m.due_date == no_instant ? 0 : due_date_flag) | progress_flags_of(x) |
-             (m.redriven.count == 0 ? 0 : redriven_flag) | (m.progress.empty() ? 0 : progress_text_flag));
+             (m.redriven.count == 0 ? 0 : redriven_flag) | (m.progress.empty() ? 0 : progress_text_flag) |
+             worker_flags_of(m));
   // The mark takes the top bit of the time, which is always clear. A flag would lengthen every record.
   out.u64(m.id.high | (m.id.low & message_id::mark));
   if (flags & own_number) out.u64(m.id.number());
@@ -256,6 +280,7 @@ std::string encode(const stored_message& x) {
     out.u8(m.redriven.count);
   }
   if (!m.progress.empty()) out.sized(m.progress);
+  if (m.holder) write_holder(out, *m.holder);
   return bytes;
 }
 
@@ -316,6 +341,9 @@ bool decode_message(place at, std::string_view bytes, stored_message& x) {
   read_progress_fields(in, x, all_flags);
   if (all_flags & redriven_flag) m.redriven = {read_instant(in), in.u8()};
   if (all_flags & progress_text_flag) m.progress = in.sized();
+  if (all_flags & holder_flag) read_holder(in, m.holder.emplace());
+  m.runs_now = (all_flags & runs_now_flag) != 0;
+  m.republished = (all_flags & republished_flag) != 0;
   x.reprieved = (flags & reprieved) != 0;
   return in.done() && m.attributes.trailer_bytes <= m.body.size;
 }

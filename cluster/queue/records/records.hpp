@@ -282,11 +282,12 @@ struct queue_record {
   queue_number number;
   std::uint64_t revision = 0; ///< raised by any change; never repeats in the shard
   std::uint64_t visible = 0, delayed = 0, claimed = 0;
-  std::uint64_t retrying = 0; ///< delayed messages that have a last error; `delayed` counts them too
-  std::uint64_t bytes = 0;    ///< of what is moving away, too
-  std::uint64_t ready = 0;    ///< ready keys
-  std::uint64_t id_like = 0;  ///< messages whose name could be another's 26 characters
-  place first;                ///< no message lies below
+  std::uint64_t retrying = 0;    ///< delayed messages that have a last error; `delayed` counts them too
+  std::uint64_t republished = 0; ///< the other delayed messages that are message::republished
+  std::uint64_t bytes = 0;       ///< of what is moving away, too
+  std::uint64_t ready = 0;       ///< ready keys
+  std::uint64_t id_like = 0;     ///< messages whose name could be another's 26 characters
+  place first;                   ///< no message lies below
   place head;
   place tail = place_end;
   instant ttl_last;                    ///< expiry of the last message in ttl order; none = nothing is in order

@@ -10,6 +10,7 @@ namespace {
 /// marker.
 constexpr std::uint8_t layout_marker = 0x80, discards_marker = 0x81, rate_marker = 0x82, schedules_marker = 0x83,
                        retrying_marker = 0x84, topic_marker = 0x85, setbacks_marker = 0x86, group_timers_marker = 0x87;
+constexpr std::uint8_t republished_marker = 0x8d;
 /// Replaces discards_marker if the section has the count of `subscription_deleted`, from machine version 7.
 constexpr std::uint8_t discards_7_marker = 0x8e;
 constexpr std::uint8_t layout_ends = 1, layout_has_spreads = 2;
@@ -108,12 +109,12 @@ bool read_schedule_counts(byte_reader& in, queue_schedules& counts) {
   return counts.count > 0 && counts.grouped <= counts.count;
 }
 
-void write_retrying(byte_writer& out, std::uint64_t count) {
-  out.u8(retrying_marker);
+void write_marked_count(byte_writer& out, std::uint8_t marker, std::uint64_t count) {
+  out.u8(marker);
   out.varint(count);
 }
 
-bool read_retrying(byte_reader& in, std::uint64_t& count) {
+bool read_marked_count(byte_reader& in, std::uint64_t& count) {
   static_cast<void>(in.u8());
   count = in.varint();
   return count > 0;
@@ -281,7 +282,8 @@ void write_version_5_fields(byte_writer& out, const queue_record& x) {
   if (x.discards != queue_discards{}) write_discards(out, x.discards);
   if (x.rate.debt != 0) write_rate(out, x.rate);
   if (x.schedules.count > 0) write_schedule_counts(out, x.schedules);
-  if (x.retrying > 0) write_retrying(out, x.retrying);
+  if (x.retrying > 0) write_marked_count(out, retrying_marker, x.retrying);
+  if (x.republished > 0) write_marked_count(out, republished_marker, x.republished);
   if (x.incarnation.topic != topic_counts{}) write_topic_counts(out, x.incarnation.topic);
   if (has_plain_upkeep(x)) write_plain_upkeep(out, x.fanout.upkeep);
   if (x.retention.began != no_instant) write_ttl_raise(out, x.retention);
@@ -302,7 +304,8 @@ bool read_version_5_fields(byte_reader& in, queue_record& x) {
   if ((is_next(in, discards_marker) || is_next(in, discards_7_marker)) && !read_discards(in, x.discards)) return false;
   if (is_next(in, rate_marker) && !read_rate(in, x.rate)) return false;
   if (is_next(in, schedules_marker) && !read_schedule_counts(in, x.schedules)) return false;
-  if (is_next(in, retrying_marker) && !read_retrying(in, x.retrying)) return false;
+  if (is_next(in, retrying_marker) && !read_marked_count(in, x.retrying)) return false;
+  if (is_next(in, republished_marker) && !read_marked_count(in, x.republished)) return false;
   if (is_next(in, topic_marker) && !read_topic_counts(in, x.incarnation.topic)) return false;
   if (is_next(in, upkeep_marker) && !read_plain_upkeep(in, x.fanout.upkeep)) return false;
   if (is_next(in, ttl_raise_marker) && !read_ttl_raise(in, x.retention)) return false;

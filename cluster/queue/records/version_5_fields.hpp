@@ -18,7 +18,7 @@ namespace burrow::queue {
   return x.retention != retention_change{} || x.incarnation != queue_incarnation{} || x.fanout.is_used() ||
          x.partition.has_layout() || has_accounting_fields(x) || x.discards != queue_discards{} || x.rate.debt != 0 ||
          x.retrying > 0 || x.schedules.count > 0 || has_plain_upkeep(x) || !x.setbacks.empty() ||
-         x.group_timers.is_stored() || x.endings.horizon != no_instant;
+         x.group_timers.is_stored() || x.endings.horizon != no_instant || x.republished > 0;
 }
 void write_version_5_fields(byte_writer& out, const queue_record& x);
 [[nodiscard]] bool read_version_5_fields(byte_reader& in, queue_record& x);

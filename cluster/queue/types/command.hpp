@@ -158,6 +158,7 @@ struct take {
   bool outlives_ttl = false;                          ///< sets message::outlives_ttl
   /// A removal whose client receives no messages, so their jobs are deleted and not done (version_0_6).
   bool returns_nothing = false;
+  std::string worker{}; ///< of a claim; empty = it has no name (version_0_9)
   bool operator==(const take&) const = default;
 };
 
@@ -176,7 +177,8 @@ struct renew {
 struct target {
   std::string id;
   condition guard;
-  std::string progress{}; ///< of a `change` with a receipt; empty keeps the last one (version_0_6)
+  std::string progress{};            ///< of a `change` with a receipt; empty keeps the last one (version_0_6)
+  std::optional<duration> running{}; ///< with a receipt: how long the worker has run the job (version_0_9)
   bool operator==(const target&) const = default;
 };
 
@@ -186,6 +188,8 @@ struct change {
   ttl_choice ttl;
   std::optional<duration> hide;
   std::optional<instant> due{}; ///< the due time, instead of `hide` (version_long_delays)
+  /// With a `hide` of 0: sets message::runs_now. A claimed target fails with message_claimed (version_0_9).
+  bool runs_now = false;
   bool operator==(const change&) const = default;
 };
 
@@ -217,8 +221,9 @@ struct settle_target {
   std::string result{}; ///< empty = none
   result_omission result_omitted = result_omission::none;
   // From version_0_8.
-  std::string stack{};  ///< belongs to `error`. At most job_stack_bytes_max
-  std::string reason{}; ///< of release. At most release_reason_bytes_max
+  std::string stack{};               ///< belongs to `error`. At most job_stack_bytes_max
+  std::string reason{};              ///< of release. At most release_reason_bytes_max
+  std::optional<duration> running{}; ///< as in target
   bool operator==(const settle_target&) const = default;
 
   [[nodiscard]] bool has_diagnostics() const { return !stack.empty() || !reason.empty(); }

@@ -61,6 +61,9 @@ struct activity {
   /// Among `failed`: first attempts that ended without an outcome. Someone may only have looked at the message.
   std::uint64_t abandoned = 0;
   std::uint8_t refused_by = 0; ///< bits of room_limit. The leader adds them, because few refusals have an entry
+  /// Among `failed`: inserts of a message::republished. The worker acknowledges the failed message, which therefore
+  /// counts as `finished` too.
+  std::uint64_t republished = 0;
   bool operator==(const activity&) const = default;
   activity& operator+=(const activity& more) {
     inserted += more.inserted;
@@ -74,6 +77,7 @@ struct activity {
     failed += more.failed;
     abandoned += more.abandoned;
     refused_by |= more.refused_by;
+    republished += more.republished;
     return *this;
   }
 };

@@ -5,6 +5,7 @@
 #include "cluster/base/ids.hpp"
 #include "cluster/base/limits.hpp"
 #include "cluster/base/time.hpp"
+#include "cluster/queue/types/jobs/claim_holder.hpp"
 #include "cluster/queue/types/topic.hpp"
 
 #include <algorithm>
@@ -57,6 +58,10 @@ struct job_error {
   std::string stack{};
   bool operator==(const job_error&) const = default;
 };
+
+/// Celery retries a task by sending it again. Its transport then puts the error and the number of the failed attempt
+/// into these metadata.
+inline constexpr std::string_view retry_error_meta = "retry-error", retry_attempt_meta = "retry-attempt";
 
 /// What an insert says of a message besides its body; kept unchanged until it is replaced.
 struct message_attributes {
@@ -150,8 +155,17 @@ struct message {
   /// Why a worker released it (version_0_8). The next claim, a move or a replacement clears it. It is not a
   /// `last_error`, with which a delayed job counts as retrying.
   std::string release_reason{};
+  // From version_0_9. A move or a replacement resets them, but a replacement that waits for the claim keeps `holder`.
+  std::optional<claim_holder> holder{}; ///< of `claim`, also after that has expired, since an extension revives it
+  bool runs_now = false;                ///< a user has ended its delay, and its worker must not wait either
+  bool republished = false;             ///< it was inserted with retry_error_meta
   bool operator==(const message&) const = default;
 
+  /// Makes earlier receipts stale.
+  void set_claim(claim_id next) {
+    claim = next;
+    holder.reset();
+  }
   [[nodiscard]] bool is_gone(instant now) const { return expires != no_instant && expires <= now; }
   [[nodiscard]] bool is_visible(instant now) const { return !is_gone(now) && hidden_until <= now; }
   [[nodiscard]] instant ttl_start() const { return ttl_restarted == no_instant ? created : ttl_restarted; }

@@ -229,6 +229,7 @@ struct stats_answer {
   duration uncounted{0};      ///< the part of the last minute before this leader began to count
   setback_counts setbacks{};
   group_waits groups{};
+  std::uint64_t republished = 0; ///< delayed messages that are message::republished, and not in `retrying`
   bool operator==(const stats_answer&) const = default;
 };
 struct look_answer {

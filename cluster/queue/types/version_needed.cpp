@@ -23,7 +23,12 @@ std::uint16_t version_for(const defaults& fallback) {
   return version_if(fallback.other_partitions.has_value(), version_whole_queue_limits);
 }
 
+bool has_running_time(const auto& targets) {
+  return std::ranges::any_of(targets, [](const auto& one) { return one.running.has_value(); });
+}
+
 std::uint16_t version_for(const std::vector<target>& targets) {
+  if (has_running_time(targets)) return version_0_9;
   if (std::ranges::any_of(targets, [](const target& one) { return !one.progress.empty(); })) return version_0_6;
   if (std::ranges::any_of(targets, [](const target& one) { return one.guard.accepts_earlier_claim; }))
     return version_job_progress;
@@ -105,6 +110,7 @@ std::uint16_t version_of(const configure& command) {
   return std::max(version_needed(command.to), version_if(has_layout, version_partitions));
 }
 std::uint16_t version_of(const take& command) {
+  if (!command.worker.empty()) return version_0_9;
   if (command.returns_nothing) return version_0_6;
   if (command.batching != group_batching::by_place || command.outlives_ttl) return version_job_progress;
   const bool names = command.named || command.grace != duration{0};
@@ -139,6 +145,7 @@ std::uint16_t version_of(const list_messages& read) {
   return version_if(read.filter != message_filter{}, version_list_filters);
 }
 std::uint16_t version_of(const change& command) {
+  if (command.runs_now) return version_0_9;
   return std::max(version_if(command.due.has_value(), version_long_delays), version_for(command.targets));
 }
 std::uint16_t version_of(const retry_jobs& command) {
@@ -146,13 +153,14 @@ std::uint16_t version_of(const retry_jobs& command) {
 }
 std::uint16_t version_of(const erase_job&) { return version_0_7; }
 std::uint16_t version_of(const settle& command) {
+  if (has_running_time(command.targets)) return version_0_9;
   if (std::ranges::any_of(command.targets, &settle_target::has_diagnostics)) return version_0_8;
   if (command.has_results()) return version_0_6;
   const auto has_receipt = [](const settle_target& one) { return one.guard.receipt.has_value(); };
   return std::ranges::all_of(command.targets, has_receipt) ? version_jobs : version_job_progress;
 }
 std::uint16_t version_of(const remove& command) {
-  return command.is_purge ? version_0_5 : version_for(command.targets);
+  return std::max(version_if(command.is_purge, version_0_5), version_for(command.targets));
 }
 std::uint16_t version_of(const purge& command) {
   return command.overflow ? version_whole_queue_limits : version_if(command.forget_ids, version_groups);

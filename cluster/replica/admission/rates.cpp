@@ -34,6 +34,7 @@ void rate_table::add(duration now, const queue_ref& queue, const queue::activity
   add_to(s.finished, did.finished);
   add_to(s.failed, did.failed);
   add_to(s.abandoned, did.abandoned);
+  add_to(s.republished, did.republished);
   s.refused_by |= did.refused_by;
   if (lines_.size() > queues_max_) forget_front();
 }
@@ -61,6 +62,7 @@ queue::activity rate_table::of(duration now, const queue_ref& queue) const {
     out.finished += s.finished;
     out.failed += s.failed;
     out.abandoned += s.abandoned;
+    out.republished += s.republished;
     out.refused_by |= s.refused_by;
   }
   return out;

@@ -52,7 +52,7 @@ private:
   struct second {
     std::int64_t at = 0;
     std::uint32_t inserted = 0, claimed = 0, deleted = 0, expired = 0, dead = 0, retried = 0, rejected = 0;
-    std::uint32_t finished = 0, failed = 0, abandoned = 0;
+    std::uint32_t finished = 0, failed = 0, abandoned = 0, republished = 0;
     std::uint8_t refused_by = 0;
   };
   struct line;

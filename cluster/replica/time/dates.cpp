@@ -24,8 +24,9 @@ class time_shift {
 
   void operator()(queue::message& item) const {
     all(item.created, item.expires, item.hidden_until, item.ttl_restarted, item.first_claimed, item.rerun_at);
-    all(item.dead_letter, item.last_error, item.redriven.at);
+    all(item.dead_letter, item.last_error, item.redriven.at, item.holder);
   }
+  void operator()(queue::claim_holder& holder) const { all(holder.claimed, holder.heard, holder.started); }
   void
   operator()(queue::one_of<queue::dead_letter_origin, queue::job_error, queue::delivery_attempt> auto& event) const {
     all(event.at);

@@ -7,6 +7,7 @@
 #include "cluster/queue/commands/size_limits.hpp"
 #include "cluster/queue/commands/subscriptions/copies.hpp"
 #include "cluster/queue/commands/subscriptions/upkeep.hpp"
+#include "cluster/queue/commands/takes/attempts.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/commands/topics/publish.hpp"
 #include "cluster/queue/commands/walk.hpp"
@@ -47,8 +48,10 @@ class queue_entry {
       delivery_queues_ = open_arrival_queues(txn_, queue_);
       in_.item.body.shared = was_shared || !delivery_queues_.empty();
     }
+    const bool is_republished = in_.item.republished = reports_failure();
     if (const errc problem = store(); problem != errc::ok) return problem;
     ++queue_.did.inserted;
+    if (is_republished) note_republished(queue_);
     if (queue_.record.fanout.is_delivery) schedule_trim(txn_, queue_);
     if (delivery_queues_.empty() || !txn_.ok()) return errc::ok;
     if (in_.request != nullptr)
@@ -76,6 +79,13 @@ class queue_entry {
     const held* const old = previous();
     return old != nullptr && in_.request->command.waits_for_claim && old->item().claimed &&
            old->item().hidden_until > txn_.now() && !old->now.lined;
+  }
+
+  /// Whether a worker sends it in place of a job that has failed.
+  [[nodiscard]] bool reports_failure() const {
+    const auto& meta = in_.item.attributes.meta;
+    return in_.request != nullptr && !in_.item.dead_letter && txn_.version() >= version_0_9 &&
+           std::ranges::any_of(meta, [](const auto& field) { return field.first == retry_error_meta; });
   }
 
   /// The rules that can refuse a message need a client to report to.

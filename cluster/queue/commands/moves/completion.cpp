@@ -35,7 +35,7 @@ void take_back(work& txn, queue_state& source, const leaving_message& refused) {
     item.place = {txn.number()};
   if (item.place < source.record.incarnation.purged) {
     if (is_copy) note_copy_without_subscription(txn, source);
-    correct_ending(source, item, job_state::deleted);
+    correct_ending(txn, source, item, job_state::deleted);
     return txn.body_gone(item.body);
   }
   const instant due = is_copy && !item.claimed ? item.hidden_until : no_instant;
@@ -49,7 +49,7 @@ void take_back(work& txn, queue_state& source, const leaving_message& refused) {
   }
   // Otherwise its expiry would send it to the same queue again.
   if (refused.task == 0 && item.is_gone(txn.now())) {
-    correct_ending(source, item, job_state::expired);
+    correct_ending(txn, source, item, job_state::expired);
     return finish_removal(txn, source, item, removal_reason::expired);
   }
   item.expires = not_yet_due(item.expires, txn.now());

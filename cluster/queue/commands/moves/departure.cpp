@@ -58,7 +58,7 @@ move_key depart(work& txn, queue_state& source, moved_message moved, const messa
   source.changed = true;
   item.place = {};
   item.hidden_until = no_instant;
-  item.claim = {};
+  item.set_claim({});
   item.claimed = item.in_ttl_order = item.postponed = false;
   leaving_message leaving{std::move(moved), source.ref, task.value};
   leaving.surcharge = surcharge;
@@ -66,6 +66,7 @@ move_key depart(work& txn, queue_state& source, moved_message moved, const messa
     leaving.original = *original;
     leaving.original.attributes = {};
     leaving.original.postponed = false;
+    leaving.original.holder.reset();
   }
   return open_move(txn, std::move(leaving), route);
 }

@@ -120,7 +120,7 @@ void store_moved(work& txn, queue_state& target, moved_message moved, const body
   item.body = body;
   item.place = {};
   item.hidden_until = moved.delayed_until > txn.now() ? moved.delayed_until : no_instant;
-  item.claim = {};
+  item.set_claim({});
   item.claimed = item.in_ttl_order = item.rejected = false;
   item.rerun_at = no_instant;
   ++item.revision;

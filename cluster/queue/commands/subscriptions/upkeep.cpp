@@ -105,7 +105,7 @@ bool continue_retry_pass(work& txn, queue_state& delivery, std::size_t floor) {
     if (!next) break;
     upkeep.retry_next = {next->item().place.value + 1};
     if (!is_retried(record, *next)) continue;
-    if (record.fanout.is_delivery) next->item().claim = {};
+    if (record.fanout.is_delivery) next->item().set_claim({});
     ++next->item().revision;
     set_hide(txn, delivery, *next, no_instant, false);
     save(txn, delivery, *next);

@@ -30,6 +30,11 @@ void note_abandoned(work& txn, queue_state& queue, const message& job) {
   if (is_first_attempt(job)) ++queue.did.abandoned;
 }
 
+void note_republished(queue_state& queue) {
+  ++queue.did.failed;
+  ++queue.did.republished;
+}
+
 void note_released(work& txn, queue_state& queue, const message& job) {
   if (keeps_setbacks(txn, queue)) queue.record.setbacks.add_release(job.place, txn.now());
 }

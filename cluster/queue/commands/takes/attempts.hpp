@@ -10,6 +10,8 @@ void note_finished(queue_state& queue);
 void note_failed(work& txn, queue_state& queue, const message& job);
 /// A failure that no worker has reported: the claim has expired, or was cut to 0 s.
 void note_abandoned(work& txn, queue_state& queue, const message& job);
+/// A failure that the worker reports by inserting the retry (message::republished).
+void note_republished(queue_state& queue);
 void note_released(work& txn, queue_state& queue, const message& job);
 
 /// If the queue keeps no setbacks, the jobs that wait to retry after an error count as its failed ones.

@@ -44,7 +44,7 @@ std::optional<move_key> release_away(work& w, queue_state& q, held& h, dead_lett
   ++h.item().revision;
   h.now.changed = true;
   auto move = send_off(w, q, h, why);
-  h.item().claim = {};
+  h.item().set_claim({});
   h.item().hidden_until = no_instant;
   h.item().claimed = false;
   return move;
@@ -95,7 +95,7 @@ void discount_abandoned_claim(work& w, const queue_state& q, held& h) {
   h.now.changed = true; // a late unclaim must not take it off again
 }
 
-void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide) {
+void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide, const std::string& worker) {
   discount_abandoned_claim(w, q, h);
   message& m = h.item();
   if (m.claimed && m.hidden_until <= w.now()) note_abandoned(w, q, m); // no sweep has ended the expired claim
@@ -106,7 +106,8 @@ void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide) {
     if (q.record.rules.has_back_off() && m.lateness == late_retry::unknown) m.lateness = late_retry::none;
   }
   if (!m.release_reason.empty()) set_release_reason(q, h, {});
-  m.claim = claim;
+  m.set_claim(claim);
+  if (!worker.empty() && w.version() >= version_0_9) m.holder = claim_holder{worker, w.now(), w.now()};
   if (m.first_claimed == no_instant && w.version() >= version_first_claim) m.first_claimed = w.now();
   ++m.claims;
   ++m.claims_total;
@@ -114,6 +115,12 @@ void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide) {
   ++m.revision;
   h.now.changed = h.now.reprieved = false;
   set_hide(w, q, h, w.now() + hide, true);
+}
+
+void note_heartbeat(message& item, std::optional<duration> running, instant now) {
+  if (!item.holder) return;
+  item.holder->heard = now;
+  if (running) item.holder->started = std::max(item.holder->claimed, now - *running);
 }
 
 std::optional<move_key> change_attributes(work& w, queue_state& q, held& h, const ttl_choice& ttl,
@@ -129,10 +136,10 @@ std::optional<move_key> change_attributes(work& w, queue_state& q, held& h, cons
       return std::nullopt;
     }
     if (left.count() == 0 && !is_overrunning(m, w.now()) && leaves_when_released(w, q.record, m)) {
-      m.claim = {w.number()}; // its receipt is stale, also while it waits to move
+      m.set_claim({w.number()}); // its receipt is stale, also while it waits to move
       return release_away(w, q, h, dead_letter_cause::max_claims);
     }
-    if (left.count() == 0) m.claim = {};
+    if (left.count() == 0) m.set_claim({});
     reschedule_ttl(w, q, h, left);
     set_hide(w, q, h, left.count() == 0 ? no_instant : w.now() + left, m.claim.value != 0);
     mark_postponed(w, h);
@@ -149,7 +156,7 @@ void undo(work& w, queue_state& q, claim_id claim, place at) {
   message& m = h->item();
   if (m.claim != claim || claim.value == 0 || h->now.changed || m.claims == 0 || m.is_gone(w.now())) return;
   if (is_replaced(m)) return rerun(w, q, *h);
-  m.claim = {};
+  m.set_claim({});
   --m.claims;
   --m.claims_total;
   if (m.claims == 0 && !m.dead_letter) m.first_claimed = no_instant;

@@ -29,7 +29,9 @@ void set_own_ttl(work& w, queue_state& q, held& h, duration ttl);
 /// `claims` and cannot make the message a dead letter.
 void discount_abandoned_claim(work& w, const queue_state& q, held& h);
 /// Hides it for a claim. The caller has made sure that it may be claimed.
-void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide);
+void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide, const std::string& worker);
+/// Records an extension with a receipt, if the claim has a named worker. The caller saves the message.
+void note_heartbeat(message& item, std::optional<duration> running, instant now);
 /// Sets what is given. hide 0 releases it, its receipt is stale then; another hide extends the claim that it has had
 /// last, or delays it. Without either nothing changes. A release may send it away (moving.hpp): it is not in the queue
 /// any more then, and if another shard has to be told, it returns which move that is.

@@ -87,7 +87,7 @@ class claim_ending {
       delay = cut_to_ttl(delay, item_, now);
       item_.lateness = late_retry::shortened;
     }
-    item_.claim = {};
+    item_.set_claim({});
     ++item_.revision;
     loaded_.now.changed = true;
     set_hide(txn_, queue_, loaded_, delay.count() == 0 ? no_instant : now + delay, false);
@@ -105,7 +105,7 @@ class claim_ending {
   }
 
   void dead_letter(dead_letter_cause why) {
-    item_.claim = {};
+    item_.set_claim({});
     result_.state = settled_state::dead;
     result_.move = release_away(txn_, queue_, loaded_, why);
   }

@@ -72,7 +72,7 @@ struct taking {
       const duration hide = bounded_hide(what.hide, {});
       if (const auto ttl = named ? ttl_with_grace(w, q.record, h.item(), hide, what.grace) : ttl_choice{})
         set_own_ttl(w, q, h, *ttl);
-      grant(w, q, h, claim, hide);
+      grant(w, q, h, claim, hide, what.worker);
       set_outlives_ttl(w, q, h, what.outlives_ttl);
       save(w, q, h);
     } else if (const auto move = change_attributes(w, q, h, what.ttl, what.hide)) {

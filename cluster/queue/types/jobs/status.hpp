@@ -12,6 +12,8 @@ namespace burrow::queue {
 inline constexpr std::size_t job_result_bytes_max = 64 * limits::kib;
 inline constexpr std::size_t job_progress_bytes_max = limits::kib;
 inline constexpr std::size_t job_lookup_ids_max = 100;
+inline constexpr std::size_t job_label_bytes_max = 128;
+inline constexpr duration running_time_max = std::chrono::hours(24 * 366);
 /// Of the results in the response to one lookup.
 inline constexpr std::size_t job_lookup_bytes_max = limits::mib;
 
@@ -52,6 +54,9 @@ struct job_status {
   std::optional<job_error> last_error{};
   std::string dead_queue{}, dead_reason{}; ///< if it is dead; the reason as in dead_letter_origin
   bool lacks_result = false;               ///< it has a result, which jobs_answer::limit_results() has left out
+  // Of an ending from version_0_9 on.
+  std::string kind{}, task_id{};     ///< from its metadata, at most job_label_bytes_max each
+  std::optional<duration> running{}; ///< if it is done, and its worker has reported that time
   bool operator==(const job_status&) const = default;
 
   [[nodiscard]] bool has_ended() const { return state >= job_state::done; }
