@@ -25,6 +25,9 @@ void write_job_members(json_writer& json, std::string_view id, const queue::job_
     json.member("first_claimed", job.first_claimed);
   if (job.state == queue::job_state::dead)
     json.begin_object("dead_letter").member("queue", job.dead_queue).member("reason", job.dead_reason).end_object();
+  if (!job.kind.empty()) json.member("kind", job.kind);
+  if (!job.task_id.empty()) json.member("task_id", job.task_id);
+  if (job.running) json.member("running_ms", job.running->count());
   json.key("progress").raw(stored_json_or_null(job.progress));
   write_job_error(json.key("last_error"), job.last_error);
   if (job.result_omitted != queue::result_omission::none)

@@ -33,6 +33,7 @@ enum class warning_code : std::uint8_t {
   endings_fill_quota,
   diagnostics_ignored,
   partition_outcome_unknown,
+  worker_ignored,
 };
 /// In the order of warning_code. Clients may depend on them.
 inline constexpr auto warning_code_names = std::to_array<std::string_view>({
@@ -53,6 +54,7 @@ inline constexpr auto warning_code_names = std::to_array<std::string_view>({
     "endings-fill-quota",
     "diagnostics-ignored",
     "partition-outcome-unknown",
+    "worker-ignored",
 });
 
 struct warning {

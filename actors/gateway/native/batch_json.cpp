@@ -84,10 +84,11 @@ constexpr std::array<std::string_view, 2> receipt_envelope = {"messages", "hide"
 /// Members that messages are shown with. Whoever sends back what a list has given him means them as they are, so they
 /// are ignored; but not `body_encoding` of a message to be stored, since its body would be kept as Base64.
 bool is_shown(std::string_view name) {
-  constexpr std::array<std::string_view, 18> shown = {
+  constexpr std::array<std::string_view, 19> shown = {
       "created",          "expires",  "claims", "claims_total",   "receipt",     "cursor",
       "sender",           "trace",    "etag",   "dead_letter",    "due",         "last_error",
-      "replacement_hide", "progress", "topic",  "expired_claims", "default_ttl", "original_deduplication_id"};
+      "replacement_hide", "progress", "topic",  "expired_claims", "default_ttl", "original_deduplication_id",
+      "run_now"};
   return std::ranges::find(shown, name) != shown.end();
 }
 

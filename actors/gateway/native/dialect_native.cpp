@@ -113,7 +113,7 @@ rate_class native_dialect::rate_class_of(const http_request& head) const {
   if (kind != place_kind::message && kind != place_kind::ack && kind != place_kind::settle) return rate_class::ordinary;
   parameters query;
   if (read_parameters(head.query,
-                      {kind == place_kind::message ? std::uint32_t{with_detail | with_hide} : std::uint32_t{with_take}},
+                      {kind == place_kind::message ? parameter_set{with_detail | with_hide} : parameter_set{with_take}},
                       query) ||
       query.detail.value_or(detail_level::none) >= detail_level::body)
     return rate_class::ordinary;

@@ -9,17 +9,17 @@ using enum http_method;
 using enum problem_type;
 using identity::right;
 
-constexpr std::uint32_t paged = with_limit | with_marker | with_cursor;
-constexpr std::uint32_t name_list = paged | with_detail | with_prefix | with_on_empty | names_only;
-constexpr std::uint32_t message_listing =
+constexpr parameter_set paged = with_limit | with_marker | with_cursor;
+constexpr parameter_set name_list = paged | with_detail | with_prefix | with_on_empty | names_only;
+constexpr parameter_set message_listing =
     paged | with_match_hidden | with_detail | with_wait | with_order | with_on_empty | with_match_meta;
-constexpr std::uint32_t inserting = with_ttl | with_hide | hide_is_delay | with_at | with_if_claimed | with_persistent |
+constexpr parameter_set inserting = with_ttl | with_hide | hide_is_delay | with_at | with_if_claimed | with_persistent |
                                     with_priority | with_copies | with_keep_origin | with_from_export | with_publish;
-constexpr std::uint32_t then_taking =
-    with_take | with_ttl | with_hide | (message_listing & ~std::uint32_t{with_on_empty});
+constexpr parameter_set then_taking =
+    with_take | with_ttl | with_hide | (message_listing & ~parameter_set{with_on_empty});
 constexpr std::uint32_t in_insert = in_group | in_meta | in_trace | in_key | in_producer | in_origin;
 constexpr std::uint32_t changed = out_count | out_durability;
-constexpr std::uint32_t out_claim = changed | out_replayed | out_groups | out_keep_finished;
+constexpr std::uint32_t out_claim = changed | out_replayed | out_groups | out_keep_finished | out_worker;
 constexpr std::uint32_t on_page = out_cursor | out_link;
 
 // ---- answers ------------------------------------------------------------------------------------------------------
@@ -251,8 +251,8 @@ constexpr native_method at_queue[] = {
      media::none, {}, of_list, for_list, on_page | out_count},
     {post, native::take_messages, right::take, "takeMessages",
      "Set ttl and hide of the matching messages; a hide above 0 claims them",
-     message_listing | with_ttl | with_hide, in_prefer | in_if_match | in_none_match | in_key,
-     media::none, {}, of_take, for_take, on_page | out_count},
+     message_listing | with_ttl | with_hide, in_prefer | in_if_match | in_none_match | in_key | in_worker,
+     media::none, {}, of_take, for_take, on_page | out_count | out_worker},
     {delete_, native::delete_messages, right::take, "deleteMessages", "Delete the matching messages",
      message_listing, in_prefer | in_if_match | in_none_match,
      media::none, {}, of_removal, for_removal, on_page | out_count}};
@@ -263,8 +263,8 @@ constexpr native_method at_message[] = {
      with_detail, in_prefer | in_if_match | in_if_none_match, media::none, {}, of_one, for_one},
     {post, native::change_message, right::take, "changeMessage",
      "Set ttl and hide of a message, or reschedule it; a hide of 0 releases it",
-     with_detail | with_receipt | with_ttl | with_hide | with_at, in_prefer | in_if_match | in_none_match | in_receipt,
-     media::none, {}, of_one_changed, for_change},
+     with_detail | with_receipt | with_ttl | with_hide | with_at | with_run_now,
+     in_prefer | in_if_match | in_none_match | in_receipt, media::none, {}, of_one_changed, for_change},
     {delete_, native::delete_message, right::take, "deleteMessage", "Delete a message",
      with_detail | with_receipt, in_prefer | in_if_match | in_none_match | in_receipt,
      media::none, {}, of_one_changed, for_remove}};
@@ -280,11 +280,11 @@ constexpr native_method at_raw[] = {
 constexpr native_method at_ack[] = {
     {post, native::acknowledge_messages, right::take, "acknowledgeMessages",
      "Delete up to 100 messages by receipt; with take=true also claim the next ones",
-     then_taking, in_prefer | in_key, media::json, "Acknowledge", of_ack, for_ack}};
+     then_taking, in_prefer | in_key | in_worker, media::json, "Acknowledge", of_ack, for_ack}};
 constexpr native_method at_settle[] = {
     {post, native::settle_messages, right::take, "settleMessages",
      "Report the outcome of up to 100 jobs; with take=true also claim the next ones",
-     then_taking, in_prefer | in_key, media::json, "Settle", of_ack, for_ack}};
+     then_taking, in_prefer | in_key | in_worker, media::json, "Settle", of_ack, for_ack}};
 constexpr native_method at_extend[] = {
     {post, native::extend_claims, right::take, "extendMessages",
      "Set hide of up to 100 messages by receipt; 0 releases them",

@@ -74,6 +74,7 @@ enum request_field : std::uint32_t {
   in_key = 512,
   in_producer = 1024,
   in_origin = 2048,
+  in_worker = 4096,
 };
 /// Header fields of an answer beside those that every answer has.
 enum answer_field : std::uint32_t {
@@ -92,6 +93,7 @@ enum answer_field : std::uint32_t {
   out_dropped = 4096,
   out_groups = 8192,
   out_keep_finished = 16384,
+  out_worker = 32768,
   out_ttl_extended = 1U << 20U,
 };
 
@@ -123,7 +125,7 @@ struct native_method {
   identity::required_right need;         ///< of who sends it (native.md section 13)
   std::string_view id;                   ///< operationId
   std::string_view summary;
-  std::uint32_t parameters = 0;          ///< with_* bits
+  parameter_set parameters = 0;          ///< with_* bits
   std::uint32_t fields = 0;              ///< in_* bits
   media body_form = media::none;
   std::string_view body_schema{};

@@ -18,7 +18,7 @@ namespace {
 
 struct name_bit {
   std::string_view name;
-  std::uint32_t bit;
+  parameter_set bit;
 };
 constexpr std::array known_names = {
     name_bit{"ttl", with_ttl},
@@ -50,10 +50,11 @@ constexpr std::array known_names = {
     name_bit{"id", with_id},
     name_bit{"state", with_state},
     name_bit{"group", with_group},
+    name_bit{"run_now", with_run_now},
 };
 /// No client shares a query between the routes that have these names and other requests, so there they are mistakes.
-constexpr std::uint32_t unshared_names = with_name | with_role | with_id | with_state | with_group;
-constexpr std::uint32_t repeatable_names = with_match_meta | with_id;
+constexpr parameter_set unshared_names = with_name | with_role | with_id | with_state | with_group | with_run_now;
+constexpr parameter_set repeatable_names = with_match_meta | with_id;
 
 /// Its place in `known_names`; their size: there is none.
 std::size_t index_of(std::string_view name) {
@@ -97,7 +98,7 @@ bool set_bool(std::string_view text, Target& out) {
   return true;
 }
 
-bool set_detail(std::string_view text, std::uint32_t known, std::optional<detail_level>& out) {
+bool set_detail(std::string_view text, parameter_set known, std::optional<detail_level>& out) {
   constexpr std::array<std::string_view, 6> levels = {"none", "id", "attributes", "body", "all", "full"};
   for (std::size_t i = 0; i < levels.size(); ++i) {
     if (levels[i] != text) continue;
@@ -124,11 +125,11 @@ bool set_meta(std::string_view text, std::vector<std::pair<std::string, std::str
   return true;
 }
 
-std::int64_t longest_hide(std::uint32_t known) {
+std::int64_t longest_hide(parameter_set known) {
   return (known & hide_is_delay) != 0 ? limits::delay_s_max : limits::hide_s_max;
 }
 
-bool set(std::uint32_t bit, std::string& value, std::uint32_t known, parameters& out) {
+bool set(parameter_set bit, std::string& value, parameter_set known, parameters& out) {
   switch (bit) {
   case with_ttl: return set_numeric_parameter(value, limits::ttl_s_max, out.ttl);
   case with_hide: return set_numeric_parameter(value, longest_hide(known), out.hide);
@@ -160,12 +161,13 @@ bool set(std::uint32_t bit, std::string& value, std::uint32_t known, parameters&
   case with_keep_origin: return set_bool(value, out.keep_origin);
   case with_from_export: return set_bool(value, out.from_export);
   case with_publish: return set_bool(value, out.publish);
+  case with_run_now: return set_bool(value, out.run_now);
   default: return false;
   }
 }
 
 /// What the value may be, for who has sent another.
-std::string allowed(std::uint32_t bit, std::uint32_t known) {
+std::string allowed(parameter_set bit, parameter_set known) {
   const auto seconds = [](std::int64_t most) {
     return "must be " + allowed_seconds(0, static_cast<std::uint64_t>(most)) + ".";
   };
@@ -184,6 +186,7 @@ std::string allowed(std::uint32_t bit, std::uint32_t known) {
   case with_keep_origin:
   case with_from_export:
   case with_publish:
+  case with_run_now:
   case with_include_empty: return "must be true or false.";
   case with_order: return "must be fifo or lifo.";
   case with_on_empty: return "must be 404 or 200.";
@@ -196,7 +199,7 @@ std::string allowed(std::uint32_t bit, std::uint32_t known) {
   }
 }
 
-problem unknown(std::string_view name, std::uint32_t known) {
+problem unknown(std::string_view name, parameter_set known) {
   std::vector<std::string> here;
   for (const auto& n : known_names) {
     if ((known & n.bit) != 0) here.emplace_back(n.name);

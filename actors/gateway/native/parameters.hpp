@@ -15,8 +15,9 @@ namespace burrow {
 
 enum class detail_level : std::uint8_t { none, id, attributes, body, all, full };
 
+using parameter_set = std::uint64_t;
 /// Parameters that an operation knows. Bits of a set.
-enum parameter_name : std::uint32_t {
+enum parameter_name : parameter_set {
   with_ttl = 1,
   with_hide = 2,
   with_limit = 4,
@@ -52,6 +53,7 @@ enum parameter_name : std::uint32_t {
   with_id = 1U << 29U,
   with_state = 1U << 30U,
   with_group = 1U << 31U,
+  with_run_now = 1ULL << 32U,
 };
 
 struct parameters {
@@ -74,6 +76,7 @@ struct parameters {
   bool keep_origin = false;
   bool from_export = false;
   bool publish = false;
+  bool run_now = false;
   bool waits_if_claimed = false;
   std::vector<std::pair<std::string, std::string>> match_meta;
   std::vector<std::string> ids;
@@ -82,7 +85,7 @@ struct parameters {
 
 /// What a request may bring.
 struct parameter_rule {
-  std::uint32_t known = 0; ///< with_* bits of what is read; of one that is given twice the last counts
+  parameter_set known = 0; ///< with_* bits of what is read; of one that is given twice the last counts
   bool strict = false;     ///< a name that no request has is refused with the nearest one of these; else it is ignored
 };
 /// Reads the query into `out`.

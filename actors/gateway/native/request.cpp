@@ -17,7 +17,7 @@ namespace burrow::native {
 namespace {
 
 /// A DELETE of many messages that ignored a selection would delete more than the client selected.
-std::optional<problem> ignored_selection(const http_request& http, std::uint32_t known) {
+std::optional<problem> ignored_selection(const http_request& http, parameter_set known) {
   parameters ignored;
   if (auto invalid = read_parameters(http.query, {(with_prefix | with_match_meta | with_receipt) & ~known}, ignored))
     return invalid;
@@ -33,8 +33,8 @@ std::optional<problem> ignored_selection(const http_request& http, std::uint32_t
 }
 
 /// A change that ignored `at` or `if_claimed` would take or delete at once what the client meant for later.
-std::optional<problem> ignored_timing(const http_request& http, std::uint32_t known) {
-  const auto is_ignored = [&](std::uint32_t bit, std::string_view text) {
+std::optional<problem> ignored_timing(const http_request& http, parameter_set known) {
+  const auto is_ignored = [&](parameter_set bit, std::string_view text) {
     if ((known & bit) != 0 || http.query.find(text) == std::string_view::npos) return false;
     parameters ignored;
     return read_parameters(http.query, {bit}, ignored).has_value() || ignored.at || ignored.waits_if_claimed;
@@ -75,7 +75,7 @@ bool request::has_json_type() const {
   return http.method == http_method::patch && equal_ignoring_case(media_type_of(type), "application/merge-patch+json");
 }
 
-std::optional<problem> read_query(request& r, std::uint32_t known) {
+std::optional<problem> read_query(request& r, parameter_set known) {
   if ((known & with_take) != 0) {
     if (auto invalid = read_parameters(r.http.query, {with_take}, r.query)) return invalid;
     if (!r.query.take) known = with_take; // the parameters of a claim are then ignored, whatever their values

@@ -84,7 +84,7 @@ struct request final : step_context {
 };
 
 /// Fills in `r.query`. `known` has the parameters of the request's row in the route table.
-[[nodiscard]] std::optional<problem> read_query(request& r, std::uint32_t known);
+[[nodiscard]] std::optional<problem> read_query(request& r, parameter_set known);
 
 /// Whether a Content-Type says application/json, with or without parameters.
 [[nodiscard]] bool is_json(std::string_view content_type);

@@ -74,6 +74,8 @@ std::string read_outcome(const raw_outcome& raw, settle_entry& entry) {
   entry.receipt = json_unquoted(raw.receipt);
   if (auto why = raw.report.read_into(target); !why.empty()) return why;
   if (auto why = read_diagnostic_fields(raw, target); !why.empty()) return why;
+  target.running = raw.report.running_time();
+  if (!target.running && !raw.report.running_ms.empty()) return "Field running_ms must be a whole number, 0 or more.";
   return read_result_fields(raw, target);
 }
 
@@ -118,7 +120,8 @@ class settle_reader {
     const bool is_object = json_object(scan, [&](std::string_view name, std::string_view value) {
       auto* const field = raw.field(name);
       if (field == nullptr)
-        return refuse_entry(unknown_field(name) + "use id, receipt, outcome, after, error, stack, reason and result.");
+        return refuse_entry(unknown_field(name) +
+                            "use id, receipt, outcome, after, error, stack, reason, result and running_ms.");
       *field = value == "null" ? std::string_view{} : value;
       return true;
     });
@@ -141,7 +144,13 @@ class settle_reader {
 std::string_view* outcome_fields::field(std::string_view name) {
   if (name == "outcome") return &outcome;
   if (name == "after") return &after;
+  if (name == "running_ms") return &running_ms;
   return name == "error" ? &error : nullptr;
+}
+
+std::optional<duration> outcome_fields::running_time() const {
+  const auto ms = running_ms.empty() ? std::nullopt : json_natural(running_ms);
+  return ms ? std::optional(std::min(duration{*ms}, queue::running_time_max)) : std::nullopt;
 }
 
 std::optional<queue::job_outcome> outcome_fields::kind() const {

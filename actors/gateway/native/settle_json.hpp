@@ -21,13 +21,15 @@ struct settle_entry {
 
 /// The JSON text of each field; empty if it is absent or null.
 struct outcome_fields {
-  std::string_view outcome, after, error;
+  std::string_view outcome, after, error, running_ms;
 
   /// Null for any other name.
   [[nodiscard]] std::string_view* field(std::string_view name);
   /// Nothing unless `outcome` is the name of one.
   [[nodiscard]] std::optional<queue::job_outcome> kind() const;
-  /// Returns what is wrong with the fields; empty if nothing is.
+  /// Nothing unless `running_ms` is valid.
+  [[nodiscard]] std::optional<duration> running_time() const;
+  /// Reads all but `running_ms`. Returns what is wrong with them; empty if nothing is.
   [[nodiscard]] std::string read_into(queue::settle_target& target) const;
 };
 

@@ -3,6 +3,20 @@
 #include <algorithm>
 
 namespace burrow {
+namespace {
+
+void note_worker(std::vector<recent_takers::worker>& all, const recent_takers::taking& what) {
+  using worker = recent_takers::worker;
+  auto one = std::ranges::find(all, what.worker, &worker::name);
+  if (one == all.end()) {
+    const bool is_full = all.size() >= recent_takers::workers_max;
+    one = is_full ? std::ranges::min_element(all, {}, &worker::last) : all.emplace(all.end());
+    *one = {std::string(what.worker), std::string(what.who), std::string(what.client), what.at};
+  }
+  one->last = std::max(one->last, what.at);
+}
+
+} // namespace
 
 /// A quarter of the queues at once, since a take may wait for this. The accounts with most of them give up those that
 /// were taken from longest ago, so none pushes out the others'.
@@ -34,6 +48,8 @@ void recent_takers::note(const queue_ref& queue, const taking& what) {
     found = queues_.emplace(name, entry{queue.tenant, {}, {}}).first;
   }
   found->second.last = what.at;
+  if (!what.worker.empty()) note_worker(found->second.workers, what);
+  if (what.messages == 0 && what.claim.claim == claim_id{}) return;
   auto& all = found->second.takers;
   auto one = std::ranges::find_if(all, [&](const taker& t) { return t.client == what.client && t.who == what.who; });
   if (one == all.end()) {
@@ -50,6 +66,12 @@ std::vector<recent_takers::taker> recent_takers::of(const hash128& queue) const 
   const std::lock_guard lock{mutex_};
   const auto found = queues_.find(queue);
   return found == queues_.end() ? std::vector<taker>{} : found->second.takers;
+}
+
+std::vector<recent_takers::worker> recent_takers::workers_of(const hash128& queue) const {
+  const std::lock_guard lock{mutex_};
+  const auto found = queues_.find(queue);
+  return found == queues_.end() ? std::vector<worker>{} : found->second.workers;
 }
 
 } // namespace burrow

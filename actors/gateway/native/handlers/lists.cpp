@@ -116,7 +116,23 @@ http_response list_response(const request& r, const queue::messages_answer& foun
   return response;
 }
 
-step respond_to_take(const request& r, bool is_claim, const queue::take_reply& taken, const operation_result& outcome) {
+/// A name never fails a claim, because its jobs matter more than a view of them.
+void report_worker(const request& r, const queue::take& claim, http_response& response) {
+  if (!claim.worker.empty()) {
+    response.fields.emplace_back("Burrow-Worker", claim.worker);
+    return;
+  }
+  const auto name = r.http.field("burrow-worker");
+  if (name.empty()) return;
+  std::string reason = "the key is an operator's";
+  if (!r.with.runs_version(queue::version_0_9)) reason = "the upgrade is not finalized";
+  if (!queue::is_worker_name(name)) reason = "it must have 1 to 64 printable ASCII characters";
+  add_warning(response, warning_code::worker_ignored, "The worker's name was not stored because " + reason + ".");
+}
+
+step respond_to_take(const request& r, const queue::take& asked, const queue::take_reply& taken,
+                     const operation_result& outcome) {
+  const bool is_claim = asked.action == queue::take_action::claim;
   if (taken.problem == errc::invalid_parameter) return invalid_request(order_of_groups_detail);
   if (taken.problem != errc::ok) return error{taken.problem};
   message_page page{.items = taken.items,
@@ -132,6 +148,7 @@ step respond_to_take(const request& r, bool is_claim, const queue::take_reply& t
                     .has_receipts = is_claim};
   auto response = messages_response(r, std::move(page), outcome);
   if (taken.replayed) add_replayed(response);
+  if (is_claim) report_worker(r, asked, response);
   if (is_claim && !taken.items.empty()) {
     constexpr auto modes = queue::setting_rows[queue::row_index(queue::setting::groups)].choices;
     response.fields.emplace_back("Burrow-Groups", modes.at(static_cast<std::size_t>(taken.groups)));
@@ -213,9 +230,12 @@ step take_page(const request& r, queue::take_action action) {
     if (r.prefers("one-per-group")) take.batching = queue::group_batching::one_per_group;
     take.outlives_ttl = r.prefers("outlive-ttl");
   }
+  if (is_claim && r.with.runs_version(queue::version_0_9))
+    if (const auto name = r.http.field("burrow-worker"); queue::is_worker_name(name)) take.worker = name;
 
-  const auto respond = [&r, is_claim](const queue::take_reply& taken, const operation_result& outcome) {
-    return respond_to_take(r, is_claim, taken, outcome);
+  // The authorization may still drop the name.
+  const auto respond = [&r, command](const queue::take_reply& taken, const operation_result& outcome) {
+    return respond_to_take(r, std::get<queue::take>(command->what), taken, outcome);
   };
   step next = perform<queue::take_reply>(std::move(command), respond);
   next.options.match_meta = query.match_meta;

@@ -104,6 +104,8 @@ step show_message(request& r) {
 step change_message(request& r) {
   queue::target target{r.id, {}};
   if (auto invalid = read_message_guard(r, target.guard)) return *invalid;
+  if (r.query.run_now && r.query.hide != 0) return bad_parameter("run_now", "requires hide=0.");
+  if (r.query.run_now && !r.with.runs_version(queue::version_0_9)) return queue::upgrade_required(queue::version_0_9);
   if (!r.query.ttl && !r.query.hide && !r.query.at && target.guard == queue::condition{})
     return leave_message_unchanged(r);
   queue::change change;
@@ -111,6 +113,7 @@ step change_message(request& r) {
   if (r.query.ttl) change.ttl = std::chrono::seconds{*r.query.ttl};
   if (r.query.hide) change.hide = std::chrono::seconds{*r.query.hide};
   change.due = r.query.at;
+  change.runs_now = r.query.run_now;
   return submit_to_message(r, make_operation(r.queue, std::move(change)));
 }
 

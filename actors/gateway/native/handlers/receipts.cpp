@@ -59,6 +59,28 @@ std::optional<problem> read_entry_guard(const request& r, const receipt_entry& e
   return entry.receipt ? add_receipt(r, *entry.receipt, guard) : std::nullopt;
 }
 
+/// Only the first reason of a request is reported.
+void warn_of_ignored_time(request& r, std::string_view reason) {
+  if (std::ranges::count(r.warnings, warning_code::diagnostics_ignored, &warning::code) == 0)
+    r.warnings.push_back({warning_code::diagnostics_ignored,
+                          "The running_ms of a job was not stored because " + std::string(reason) + "."});
+}
+
+/// A node can learn of the finalization later than the one that has named the worker.
+std::optional<duration> storable_time(request& r, std::optional<duration> running) {
+  if (!running || r.with.runs_version(queue::version_0_9)) return running;
+  warn_of_ignored_time(r, "the upgrade is not finalized");
+  return std::nullopt;
+}
+
+/// Earlier releases ignored this field in ~ack and ~extend, so no value of it fails an entry.
+std::optional<duration> running_time_of(request& r, const receipt_entry& entry) {
+  if (entry.report.running_ms.empty()) return std::nullopt;
+  const auto running = entry.receipt ? entry.report.running_time() : std::nullopt;
+  if (!running) warn_of_ignored_time(r, entry.receipt ? "it is not a whole number" : "its entry has no receipt");
+  return storable_time(r, running);
+}
+
 /// Gives `command` a target for each entry that `read_target` accepts.
 template <class Command, class Entry, class ReadTarget>
 checked_receipts check_entries(const request& r, Command command, std::vector<Entry>& entries, ReadTarget read_target) {
@@ -75,17 +97,19 @@ checked_receipts check_entries(const request& r, Command command, std::vector<En
   return checked;
 }
 
-checked_receipts check_plain_entries(const request& r, receipt_batch& batch) {
+checked_receipts check_plain_entries(request& r, receipt_batch& batch) {
   return check_entries(r, queue::remove{}, batch.entries, [&r](receipt_entry& entry, queue::target& target) {
     target.id = std::move(entry.id);
+    target.running = running_time_of(r, entry);
     return read_entry_guard(r, entry, target.guard);
   });
 }
 
 /// For an ~ack in which some entry keeps its message.
-checked_receipts check_ack_outcomes(const request& r, receipt_batch& batch) {
+checked_receipts check_ack_outcomes(request& r, receipt_batch& batch) {
   const auto read_target = [&r](receipt_entry& entry, queue::settle_target& target) -> std::optional<problem> {
     target.id = std::move(entry.id);
+    target.running = running_time_of(r, entry);
     if (entry.unknown.empty() && keeps_message(entry)) entry.unknown = entry.report.read_into(target);
     if (auto invalid = read_entry_guard(r, entry, target.guard)) return invalid;
     if (entry.receipt || r.with.runs_version(queue::version_job_progress)) return std::nullopt;
@@ -121,6 +145,7 @@ receipts_or_problem read_settle_body(request& r) {
   const auto read_target = [&](settle_entry& entry, queue::settle_target& target) -> std::optional<problem> {
     target = std::move(entry.target);
     if (target.has_diagnostics() && !r.with.runs_version(queue::version_0_8)) drop_diagnostics(r, target);
+    target.running = storable_time(r, target.running);
     if (drops_results) {
       target.result.clear();
       target.result_omitted = queue::result_omission::none;
@@ -268,6 +293,7 @@ step extend_claims(request& r) {
   if (!batch.hide) return invalid_request("~extend requires `hide`.");
   const auto read_target = [&r](receipt_entry& entry, queue::target& target) {
     target.id = std::move(entry.id);
+    target.running = running_time_of(r, entry);
     target.progress = storable_progress(r, entry);
     return read_entry_guard(r, entry, target.guard);
   };

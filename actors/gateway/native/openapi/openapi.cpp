@@ -12,7 +12,7 @@ namespace {
 
 /// A query parameter, header field or answer field: its bit, its name, its schema, what it means.
 struct named_bit {
-  std::uint32_t bit;
+  std::uint64_t bit;
   std::string_view name, schema, meaning;
 };
 
@@ -61,10 +61,12 @@ constexpr named_bit parameter_rows[] = {
     {with_state, "state", R"({"type": "string", "enum": ["done", "dead", "deleted", "expired", "dropped"]})",
      "Match only jobs that ended in this way"},
     {with_group, "group", R"({"type": "string"})", "The name of a group"},
+    {with_run_now, "run_now", R"({"type": "boolean"})",
+     "With hide=0: tell the next worker to run the job at once, even if its body names a later time"},
     {with_match_meta, "match_meta", R"({"type": "array", "items": {"type": "string", "pattern": "^[^:]+:"}})",
      "`name:value`, repeatable: match only messages whose meta has all of these pairs"},
 };
-constexpr std::uint32_t required_parameters = with_name | with_id | with_group;
+constexpr parameter_set required_parameters = with_name | with_id | with_group;
 constexpr std::string_view delay_schema = R"({"type": "integer", "minimum": 0, "maximum": 31622400})";
 constexpr std::string_view detail_meaning = "Level of detail for each item";
 constexpr std::string_view message_detail_meaning =
@@ -97,6 +99,8 @@ constexpr named_bit field_rows[] = {
     {in_origin, "Burrow-Original-Deduplication-Id", text_schema,
      "With `from_export`: the `original_deduplication_id` of the message, as a JSON string"},
     {in_origin, "Burrow-Topic", text_schema, "With `keep_origin`: the `topic` of the message, as JSON"},
+    {in_worker, "Burrow-Worker", text_schema,
+     "Of a claim: the worker's name, 1 to 64 printable ASCII characters; ignored if invalid"},
     {in_last_event, "Last-Event-ID", text_schema, "Resume a stream after the event with this id"},
     {in_key, "Idempotency-Key", R"({"type": "string", "minLength": 1, "maxLength": 255})",
      "A retry with the same key returns the original response and has no effect"},
@@ -131,6 +135,8 @@ constexpr named_bit answer_rows[] = {
      "Of a claim: the number of attempts after which a message becomes a dead letter; 0 if there is no such rule"},
     {out_keep_finished, "Burrow-Keep-Finished", R"({"type": "integer", "minimum": 1})",
      "The queue's `keep_finished`, if it is on. A worker reports results and progress only then"},
+    {out_worker, "Burrow-Worker", text_schema,
+     "Of a claim: the worker's name, if the node stores it. A worker reports `running_ms` only then"},
     {out_ttl_extended, "Burrow-Ttl-Extended", R"({"type": "string", "const": "true"})",
      "default_ttl is new or longer, and also extends the stored messages that have no ttl of their own"},
     {out_dropped, "Burrow-Dropped", R"({"type": "integer", "minimum": 1})",

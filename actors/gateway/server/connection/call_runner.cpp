@@ -39,14 +39,15 @@ void note_taker(recent_takers& takers, const client_call& done, const identity::
                 const http_request& request) {
   const auto* const took = std::get_if<queue::take_reply>(&done.outcome->what);
   const auto* const asked = std::get_if<queue::take>(&done.plan.operation->what);
-  if (took == nullptr || asked == nullptr || (took->items.empty() && took->count == 0)) return;
+  if (took == nullptr || asked == nullptr) return;
+  if (took->items.empty() && took->count == 0 && asked->worker.empty()) return;
   if (asked->action == queue::take_action::change) return;
   recent_takers::held claim{};
   // A take in steps over several partitions has only a count.
   if (asked->action == queue::take_action::claim && !took->items.empty())
     claim = {took->items.front().claim, took->items.front().hidden_until, done.outcome->shard_of(0)};
   const auto who = key != nullptr ? std::string_view(key->id) : std::string_view{};
-  takers.note(done.plan.operation->queue, {who, request.client, claim, took->count, request.received});
+  takers.note(done.plan.operation->queue, {who, request.client, claim, took->count, request.received, asked->worker});
 }
 
 void meter_messages(traffic_meter& meter, const client_call& done) {

@@ -531,6 +531,9 @@ bool request_access::authorize(plan& next) {
     return false;
   }
   if (const auto owner = home_.gate().tenant_of(who)) apply_bounds(*owner, next);
+  // Tenants must not see the hosts of operators.
+  if (auto* const take = std::get_if<queue::take>(&what.what); take != nullptr && identity::is_of_service(who.role))
+    take->worker.clear();
   leave_keys_to_senders(request_, home_.shared().options.dedupe, what);
   return true;
 }
