@@ -6,6 +6,7 @@
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_names.hpp"
+#include "node/admin/messages/claim_scan.hpp"
 #include "node/admin/queues/previews.hpp"
 #include "node/admin/queues/taker_views.hpp"
 #include "node/base/node_process.hpp"
@@ -36,7 +37,7 @@ bool has_worker_reports(const queue_api::answer& outcome) {
     return members.starts_with(R"({"ending")") || members.starts_with(R"({"task_result")");
   }
   return page->contains("last_error") || page->contains("progress_json") || page->contains("ending") ||
-         page->contains("release_reason") || page->contains("kind");
+         page->contains("release_reason") || page->contains("kind") || page->contains("worker");
 }
 
 /// Serves a view that can search. The bodies that it reads for a tenant count against the account's byte rate.
@@ -126,15 +127,20 @@ http_response serve_why(admin_context& admin, const admin_request& request) {
 }
 
 http_response serve_takers(admin_context& admin, const admin_request& request) {
-  auto outcome = admin.queues->takers(request.query, request.viewer);
-  if (auto* const claims = std::get_if<json>(&outcome)) {
-    const auto account = request.viewer ? request.viewer->account : query_value(request.query, "account");
-    const auto queue = recent_takers::name_hash({account, query_value(request.query, "queue")});
-    auto replies = admin.others->ask_all(codec::takers_query{queue});
+  const auto outcome = admin.queues->claims(request.query, request.viewer);
+  if (const auto* const refusal = std::get_if<problem>(&outcome))
+    return admin_response(request, queue_api::answer{*refusal});
+  const auto& census = std::get<claim_census>(outcome);
+  std::vector<std::string> replies;
+  if (!census.scope.queue.empty()) {
+    const auto queue = recent_takers::name_hash(census.scope);
+    replies = admin.others->ask_all(codec::takers_query{queue});
     replies.push_back(takers_told(*admin.facts.takers, queue));
-    name_takers(*claims, replies, *admin.facts.identities, request.viewer.has_value());
   }
-  return admin_response(request, outcome);
+  const auto has_content = [](const claimed_job& job) { return job.holder || !job.kind.empty(); };
+  if (std::ranges::any_of(census.jobs, has_content)) note_reading(admin, request);
+  return admin_response(request, queue_api::answer{takers_view(census, replies, *admin.facts.identities,
+                                                               request.viewer.has_value(), read_clocks().wall)});
 }
 
 http_response serve_dead_letters(admin_context& admin, const admin_request& request) {

@@ -20,13 +20,14 @@ constexpr admin_parameter after_account{"after", any_string, "Start after this n
 
 constexpr admin_parameter by_state{
     "state", R"({"enum": ["visible", "delayed", "claimed", "waiting", "deferred", "retrying", "backoff"]})",
-    "Only messages in this state. A job that has failed is retrying, and in backoff while it is hidden. The other "
-    "visible jobs are waiting, and the other delayed ones deferred"};
+    "Only messages in this state. A job that has failed is retrying, and in backoff while ~retry would free it. "
+    "The other visible jobs are waiting, and the other delayed ones deferred"};
 constexpr admin_parameter by_kind{"kind", any_string, "Only jobs of this kind"};
 constexpr admin_parameter by_message_group{"group", any_string, "Only messages of this message group"};
 constexpr admin_parameter by_meta{"meta", any_strings, "NAME=VALUE: only messages with this metadata. May be repeated"};
 constexpr admin_parameter by_argument{
     "where", any_strings, "PATH=VALUE: only jobs with this value in their JSON, such as kwargs.id=42. May be repeated"};
+constexpr admin_parameter by_worker{"worker", any_string, "Only jobs that this worker holds: its name, or HOST:*"};
 constexpr admin_parameter by_id_prefix{"id", any_string, "Only ids with this prefix, or this MessageId"};
 constexpr admin_parameter by_text{
     "text", any_string,
@@ -207,6 +208,9 @@ const admin_route admin_route_table[] = {
          {"deliveries", R"({"enum": ["rows", "nested"]})",
           "With nested, delivery queues are listed in the row of their source, which also gets their conditions. "
           "Default: rows"},
+         {"unattended", R"({"enum": ["rows", "folded"]})",
+          "With folded, the queues that Celery and Django keep for themselves are left out of the rows, counts and "
+          "sums while they are healthy. Default: rows"},
          {"limit", up_to_1000, "Default: 100"},
          {"after", any_count, "Skip this many queues: `next` of the previous page"}},
      .success = {200, "Queues", "A page of queues, with sums and counts over all matching queues"},
@@ -236,7 +240,7 @@ const admin_route admin_route_table[] = {
      .summary = "List or search a queue's messages, with their state, size and the start of their body",
      .parameters = {
          required_account, required_queue, by_state, by_id_prefix, by_text, by_source, of_reason, by_error_group,
-         by_kind, by_message_group, by_meta, by_argument,
+         by_kind, by_message_group, by_meta, by_argument, by_worker,
          {"order", R"({"enum": ["oldest", "newest"]})", "Which messages come first. Default: oldest"},
          {"limit", R"({"type": "integer", "minimum": 1, "maximum": 200})", "Default: 50"},
          after_position},
@@ -247,7 +251,7 @@ const admin_route admin_route_table[] = {
      .need = right::operate, .tenant_need = right::read,
      .summary = "List the ids of matching messages, to redrive, retry or delete them",
      .parameters = {required_account, required_queue, by_state, by_id_prefix, by_text, by_source, of_reason,
-                    by_error_group, by_kind, by_message_group, by_meta, by_argument,
+                    by_error_group, by_kind, by_message_group, by_meta, by_argument, by_worker,
                     {"limit", up_to_1000, "Default: 1000"},
                     {"samples", R"({"type": "integer", "minimum": 0, "maximum": 3})",
                      "Show this many of the messages. Default: 0"},
@@ -264,10 +268,10 @@ const admin_route admin_route_table[] = {
 
     {.method = post, .path = "/admin/v1/messages/retry", .handler = serve_message_retry, .id = "retryMessages",
      .need = right::operate, .tenant_need = right::manage,
-     .summary = "End the back-off of up to 1000 jobs by their ids",
+     .summary = "End the back-off, the delay or a worker's claim of up to 1000 jobs by their ids",
      .body = "MessageDeletion",
      .success = {200, "MessagesRetried", "The counts; with dry_run, nothing was changed"},
-     .problems = {malformed, unsupported_media_type, no_leader}},
+     .problems = {malformed, forbidden, unsupported_media_type, no_leader, unavailable}},
 
     {.method = get, .path = "/admin/v1/kinds", .handler = serve_kinds, .id = "kinds",
      .need = right::operate, .tenant_need = right::read,
@@ -296,10 +300,10 @@ const admin_route admin_route_table[] = {
 
     {.method = get, .path = "/admin/v1/takers", .handler = serve_takers, .id = "takers",
      .need = right::operate, .tenant_need = right::read,
-     .summary = "List a queue's claims and the workers that hold them",
-     .parameters = {required_account, required_queue},
-     .success = {200, "Takers", "Messages grouped by claim, sorted by the claim's expiry"},
-     .problems = {malformed, no_leader}},
+     .summary = "List the workers of a queue or an account, and the jobs that they hold",
+     .parameters = {required_account, {"queue", any_string, "The queue's name. Default: all queues of the account"}},
+     .success = {200, "Takers", "The claimed jobs by worker, and for a queue also by claim"},
+     .problems = {malformed, no_leader, overloaded}},
 
     {.method = get, .path = "/admin/v1/dead", .handler = serve_dead_letters, .id = "dead",
      .need = right::operate, .tenant_need = right::read,

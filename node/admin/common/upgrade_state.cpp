@@ -59,6 +59,7 @@ constexpr versioned_feature versioned_features[] = {
     {11, "fixes to overlapping retries, and to the long polls of a node that stops"},
     {11, "the stacks of failed jobs, and the reasons of released ones"},
     {12, "fixes to resent deletes, and to claims with an idempotency key after a queue gets more partitions"},
+    {12, "the names of workers, running times, the errors of Celery's retries, and burrow queue retry --run-now"},
 };
 
 template <class T>

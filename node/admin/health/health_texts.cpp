@@ -19,8 +19,8 @@ std::string attempts_sentence(const surveyed_queue& queue) {
                                 human_count(minute.finished))
                   : fmt::format("At least {} failed, and none has finished since.",
                                 human_count(queue.stats.setbacks.failed, "job"));
-  if (queue.stats.retrying > 0)
-    text += fmt::format(" {} will be retried.", human_count(queue.stats.retrying, "failed job"));
+  if (const auto retrying = queue.stats.retrying + queue.stats.republished; retrying > 0)
+    text += fmt::format(" {} will be retried.", human_count(retrying, "failed job"));
   return text;
 }
 

@@ -68,7 +68,14 @@ queue::setback_counts lasting_setbacks(const surveyed_queue& queue) {
 
 bool most_attempts_fail(const queue::activity& minute) {
   const std::uint64_t only_inspected = minute.dead == 0 ? std::min(minute.abandoned, page_of_jobs) : 0;
-  return minute.failed >= failures_min + only_inspected && minute.failed > minute.finished;
+  const std::uint64_t failed = minute.failed - minute.republished; // those cause at most a warning
+  return failed >= failures_min + only_inspected && failed > minute.finished;
+}
+
+/// As for lasting_setbacks(), a job that has succeeded meanwhile shows that the workers are not at fault.
+bool has_lasting_republished_jobs(const surveyed_queue& queue) {
+  const auto& minute = queue.stats.last_minute;
+  return queue.stats.republished > 0 && minute.finished <= minute.republished && !queue.settings.take_paused;
 }
 
 bool jobs_keep_failing(const surveyed_queue& queue, instant now) {
@@ -95,7 +102,7 @@ void add_attempt_states(queue_health& health, const surveyed_queue& queue, insta
   const auto& minute = queue.stats.last_minute;
   const bool most_fail =
       !queue.summary().is_delivery_queue && (most_attempts_fail(minute) || jobs_keep_failing(queue, now));
-  const bool some_fail = lasting_setbacks(queue).failed > 0 ||
+  const bool some_fail = lasting_setbacks(queue).failed > 0 || has_lasting_republished_jobs(queue) ||
                          (minute.failed > 0 && minute.failed * attempts_per_failure >= minute.failed + minute.finished);
   health.add_if(most_fail, health_state::failing);
   health.add_if(some_fail && !most_fail && !health.has(health_state::delivery_failing), health_state::retrying);

@@ -88,11 +88,28 @@ result<target_counts> submit_to_chosen(const message_scanner& scanner, const que
         ++counts.changed;
       else if (item.problem == errc::receipt_required)
         ++counts.receipt_required;
-      else if (item.problem != errc::message_not_found && item.problem != errc::etag_mismatch)
+      else if (item.problem != errc::message_not_found && item.problem != errc::etag_mismatch &&
+               item.problem != errc::message_claimed)
         return unfinished;
     }
   }
   return counts;
+}
+
+bool read_retry_mode(const nlohmann::ordered_json& body, chosen_messages& request) {
+  if (const auto runs_now = body.find("run_now"); runs_now != body.end()) {
+    if (!runs_now->is_boolean()) return false;
+    request.runs_now = runs_now->get<bool>();
+  }
+  const auto worker = body.find("worker");
+  if (worker == body.end()) return true;
+  if (worker->is_string()) request.worker = worker->get<std::string>();
+  return !request.worker.empty() && !request.runs_now;
+}
+
+bool is_retried(const chosen_messages& request, const chosen_message& one) {
+  if (!request.worker.empty()) return is_held_by(one.message, one.now, request.worker);
+  return is_in_state(one.message, one.now, request.runs_now ? "delayed" : "backoff");
 }
 
 } // namespace
@@ -123,6 +140,7 @@ std::optional<chosen_messages> parse_chosen_messages(const nlohmann::ordered_jso
     if (!newest->is_number_integer() || newest->get<std::int64_t>() < 0) return std::nullopt;
     request.newest = instant{newest->get<std::int64_t>()};
   }
+  if (!read_retry_mode(body, request)) return std::nullopt;
   return request;
 }
 
@@ -149,12 +167,13 @@ result<deleted_messages> delete_chosen_messages(const message_scanner& scanner, 
 result<retried_jobs> retry_chosen_jobs(const message_scanner& scanner, const chosen_messages& request) {
   retried_jobs retried;
   const auto retry = [&](const queue_partitions& partitions, std::vector<chosen_message> batch) -> result<void> {
-    std::erase_if(batch, [](const chosen_message& one) { return !is_in_state(one.message, one.now, "backoff"); });
+    std::erase_if(batch, [&](const chosen_message& one) { return !is_retried(request, one); });
     if (request.dry_run) {
       retried.count += batch.size();
       return {};
     }
-    const auto counts = submit_to_chosen(scanner, partitions, batch, queue::change{{}, {}, duration{0}});
+    const queue::change release{.targets = {}, .ttl = {}, .hide = duration{0}, .runs_now = request.runs_now};
+    const auto counts = submit_to_chosen(scanner, partitions, batch, release);
     if (!counts) return counts.error();
     retried.count += counts->changed;
     retried.refused += counts->receipt_required;

@@ -16,6 +16,9 @@ struct chosen_messages {
   /// A message that was sent or replaced later was not in the user's preview, and stays.
   std::optional<instant> newest{};
   bool dry_run = false;
+  // Only for a retry, and at most one of them.
+  std::string worker{};  ///< frees the jobs that it holds. A stamp does not identify a claim, so this is checked again
+  bool runs_now = false; ///< ends any delay, and tells the worker not to wait either
 };
 
 struct deleted_messages {
@@ -38,7 +41,8 @@ struct retried_jobs {
 [[nodiscard]] result<deleted_messages> delete_chosen_messages(const message_scanner& scanner,
                                                               const chosen_messages& request, std::uint16_t version);
 
-/// Makes those visible that are in back-off, or counts them in a dry run. Otherwise it is like a deletion.
+/// Makes those visible that are in back-off, unless the request has `worker` or `runs_now`. A dry run counts them.
+/// Otherwise it is like a deletion.
 [[nodiscard]] result<retried_jobs> retry_chosen_jobs(const message_scanner& scanner, const chosen_messages& request);
 
 } // namespace burrow

@@ -35,6 +35,8 @@ ending_lookup describe_ending(queue::job_status job, const lookup_request& reque
   if (!request.access.shows_content) {
     job.progress.clear();
     job.last_error.reset();
+    job.kind.clear();
+    job.task_id.clear();
   }
   json_writer document;
   write_job(document, request.id.text, job, request.access.shows_content);

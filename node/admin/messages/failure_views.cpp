@@ -29,7 +29,7 @@ struct failure_group {
   kind_tally kinds;
 
   void add(const message_reader::item& item, const queue_partitions& holder, instant failed_at) {
-    const auto& failure = item.message->last_error;
+    const auto failure = last_error_of(*item.message);
     add(item, holder, failed_at, failure ? error_summary(failure->text) : std::string_view{});
   }
 

@@ -44,6 +44,17 @@ bool is_celery_task(const queue::message& message) {
   return meta.contains("task") && meta.contains(std::string(task_id_meta));
 }
 
+std::string task_id_of(const queue::message& message) {
+  return std::string(utf8_prefix(meta_value(message, task_id_meta).value_or(""), kind_bytes_max));
+}
+
+std::optional<queue::job_error> last_error_of(const queue::message& message) {
+  if (message.last_error || !message.republished) return message.last_error;
+  auto text = meta_value(message, queue::retry_error_meta);
+  if (!text) return std::nullopt;
+  return queue::job_error{.text = std::move(*text), .at = message.created};
+}
+
 std::string_view utf8_prefix(std::string_view text, std::size_t bytes_max) {
   if (text.size() <= bytes_max) return text;
   std::size_t end = bytes_max;

@@ -22,6 +22,10 @@ inline constexpr std::string_view task_id_meta = "task-id";
 [[nodiscard]] std::optional<std::string> meta_value(const queue::message& message, std::string_view name);
 /// Whether it has both labels that Celery's transport sets. Other programs may use one of their names.
 [[nodiscard]] bool is_celery_task(const queue::message& message);
+/// The metadata `task-id`, cut like a kind. Empty if it has none.
+[[nodiscard]] std::string task_id_of(const queue::message& message);
+/// The error of the job's last attempt, which is among the metadata of a republished one.
+[[nodiscard]] std::optional<queue::job_error> last_error_of(const queue::message& message);
 
 /// The longest prefix that does not end inside a character.
 [[nodiscard]] std::string_view utf8_prefix(std::string_view text, std::size_t bytes_max);

@@ -24,7 +24,12 @@ std::string pattern_group_id(std::string_view scope, std::string_view pattern) {
 }
 
 std::string error_group_id(std::string_view scope, const queue::message& message) {
-  return pattern_group_id(scope, message.last_error ? error_pattern(message.last_error->text) : "");
+  const auto failure = last_error_of(message);
+  return pattern_group_id(scope, failure ? error_pattern(failure->text) : "");
+}
+
+bool is_in_back_off(const queue::message& message, instant now) {
+  return message.claims > 0 && !message.is_visible(now) && !message.claimed && !message.postponed;
 }
 
 bool is_in_error_group(const queue::message& message, instant now, std::string_view id) {
@@ -65,10 +70,10 @@ std::string_view message_state(const queue::message& message, instant now) {
 }
 
 bool waits_to_retry(const queue::message& message, instant now) {
-  if (message.claims == 0) return false;
-  if (!message.is_visible(now)) return !message.claimed && !message.postponed;
+  if (message.republished) return message_state(message, now) != "claimed";
+  if (!message.is_visible(now)) return is_in_back_off(message, now);
   // A dead letter may keep the count of its source.
-  return !message.dead_letter || message.dead_letter->claims != message.claims;
+  return message.claims > 0 && (!message.dead_letter || message.dead_letter->claims != message.claims);
 }
 
 job_phase phase_of(const queue::message& message, instant now) {
@@ -82,8 +87,19 @@ bool is_in_state(const queue::message& message, instant now, std::string_view st
   if (state == "waiting") return phase == job_phase::waiting;
   if (state == "deferred") return phase == job_phase::delayed;
   if (state == "retrying") return phase == job_phase::retrying;
-  if (state == "backoff") return phase == job_phase::retrying && !message.is_visible(now);
+  if (state == "backoff") return is_in_back_off(message, now);
   return state == message_state(message, now);
+}
+
+const queue::claim_holder* current_holder(const queue::message& message, instant now) {
+  return message.holder && message_state(message, now) == "claimed" ? &*message.holder : nullptr;
+}
+
+bool is_held_by(const queue::message& message, instant now, std::string_view worker) {
+  const auto* const holder = current_holder(message, now);
+  if (holder == nullptr) return false;
+  if (worker.ends_with(":*")) return holder->worker.starts_with(worker.substr(0, worker.size() - 1));
+  return holder->worker == worker;
 }
 
 std::string dead_letter_group_id(const queue::message& message) {
@@ -153,6 +169,7 @@ match_result message_criteria::examine(const queue::message& message, instant no
   if (!state.empty() && !is_in_state(message, now, state)) return no;
   if (!id_prefix.empty() && !message.shown_id().starts_with(id_prefix) && parse_message_uuid(id_prefix) != message.id)
     return no;
+  if (!worker.empty() && !is_held_by(message, now, worker)) return no;
   if (!group.empty() && message.attributes.group != group) return no;
   if (!queue::task_filter{from, reason, {}}.selects(message)) return no;
   if (!error_group.empty() && !is_in_error_group(message, now, error_group)) return no;

@@ -13,16 +13,21 @@ namespace burrow {
 
 /// visible, delayed or claimed.
 [[nodiscard]] std::string_view message_state(const queue::message& message, instant now);
-/// Whether an attempt in this queue has failed, and no other is running. A hidden job must be one that ~retry frees,
-/// so it does not count while it is rescheduled or released.
+/// Whether an attempt in this queue has failed, and no other is running. A hidden job must be republished, or one that
+/// ~retry frees, so it does not count while it is rescheduled or released.
 [[nodiscard]] bool waits_to_retry(const queue::message& message, instant now);
 /// Never `dead`, which depends on the queue that holds it.
 [[nodiscard]] job_phase phase_of(const queue::message& message, instant now);
-/// The three of message_state(); three phases, of which `deferred` is the phase `delayed`; and `backoff`, the retrying
-/// jobs that are still hidden.
+/// The three of message_state(); three phases, of which `deferred` is the phase `delayed`; and `backoff`, the jobs
+/// that ~retry frees.
 inline constexpr std::string_view selectable_states[] = {"visible",  "delayed",  "claimed", "waiting",
                                                          "deferred", "retrying", "backoff"};
 [[nodiscard]] bool is_in_state(const queue::message& message, instant now, std::string_view state);
+
+/// Null unless it is claimed by a worker with a name.
+[[nodiscard]] const queue::claim_holder* current_holder(const queue::message& message, instant now);
+/// `worker` is a whole name, or HOST:*. There is no other wildcard, so that web1 cannot cover web10.
+[[nodiscard]] bool is_held_by(const queue::message& message, instant now, std::string_view worker);
 
 /// The id that dead letters with the same source, reason and error pattern share. It is the same on every node.
 [[nodiscard]] std::string dead_letter_group_id(const queue::message& message);
@@ -85,9 +90,12 @@ struct message_criteria {
   std::optional<text_search> text{};
   std::vector<std::string> kinds{};
   std::vector<named_value> meta{}, arguments{};
+  std::string worker{}; ///< as in is_held_by()
 
   [[nodiscard]] bool needs_body() const { return text || !arguments.empty(); }
-  [[nodiscard]] bool needs_content() const { return needs_body() || !kinds.empty() || !meta.empty(); }
+  [[nodiscard]] bool needs_content() const {
+    return needs_body() || !kinds.empty() || !meta.empty() || !worker.empty();
+  }
   [[nodiscard]] match_result examine(const queue::message& message, instant now, std::string_view stored_body) const;
   [[nodiscard]] bool matches(const queue::message& message, instant now, std::string_view stored_body) const {
     return examine(message, now, stored_body) == match_result::yes;

@@ -28,22 +28,30 @@ void message_access::redact(queue::message& message) const {
   message.last_error.reset();
   message.progress.clear();
   message.release_reason.clear();
+  message.holder.reset();
 }
 
 std::optional<queue_partitions> message_scanner::partitions_of(const queue_ref& name) const {
   return shards.partitions_of(name);
 }
 
-std::optional<std::uint64_t> message_scanner::count(const queue_partitions& partitions) const {
+std::optional<message_counts> message_scanner::counts(const queue_partitions& partitions) const {
   std::vector<shard_read> queries;
   queries.reserve(partitions.size());
   for (std::size_t i = 0; i < partitions.size(); ++i) queries.push_back(partitions.query(i, queue::queue_stats{}));
-  std::uint64_t total = 0;
+  message_counts sum;
   const bool responded = shards.read(queries, [&](std::size_t, answer_effect& reply) {
-    if (const auto* const stats = std::get_if<queue::stats_answer>(&*reply.outcome))
-      total += stats->summary.visible + stats->summary.delayed + stats->summary.claimed;
+    const auto* const stats = std::get_if<queue::stats_answer>(&*reply.outcome);
+    if (stats == nullptr) return;
+    sum.total += stats->summary.visible + stats->summary.delayed + stats->summary.claimed;
+    sum.claimed += stats->summary.claimed;
   });
-  return responded ? std::optional{total} : std::nullopt;
+  return responded ? std::optional{sum} : std::nullopt;
+}
+
+std::optional<std::uint64_t> message_scanner::count(const queue_partitions& partitions) const {
+  const auto sum = counts(partitions);
+  return sum ? std::optional{sum->total} : std::nullopt;
 }
 
 std::optional<scan_result> message_scanner::scan(const queue_partitions& partitions, const read_options& options,

@@ -16,7 +16,7 @@ namespace burrow {
 /// What a caller may learn about the messages of a queue that it can read.
 struct message_access {
   std::vector<std::string> patterns{}; ///< of its key; none = all queues
-  bool shows_content = true;           ///< bodies, metadata, errors, reasons, progress and results
+  bool shows_content = true;           ///< bodies, metadata, errors, reasons, progress, results and workers
   bool shows_stamps = false;           ///< only once every node accepts them
 
   /// Removes what the caller may not see, so that neither a response nor a filter can reveal it.
@@ -30,6 +30,10 @@ struct scan_result {
   bool more = false; ///< messages may follow `last`
 };
 
+struct message_counts {
+  std::uint64_t total = 0, claimed = 0;
+};
+
 /// Its functions block their caller, and return nothing if a shard did not respond.
 struct message_scanner {
   const shard_client& shards;
@@ -39,6 +43,7 @@ struct message_scanner {
   using visitor = std::function<bool(const message_reader::item&)>;
 
   [[nodiscard]] std::optional<queue_partitions> partitions_of(const queue_ref& name) const;
+  [[nodiscard]] std::optional<message_counts> counts(const queue_partitions& partitions) const;
   [[nodiscard]] std::optional<std::uint64_t> count(const queue_partitions& partitions) const;
   /// Visits redacted messages until the queue ends, or a limit of `options` is reached.
   [[nodiscard]] std::optional<scan_result> scan(const queue_partitions& partitions, const read_options& options,

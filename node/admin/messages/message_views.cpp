@@ -6,6 +6,7 @@
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/health/discard_views.hpp"
 #include "node/admin/messages/job_arguments.hpp"
+#include "node/admin/messages/job_facts.hpp"
 #include "node/admin/messages/job_kind.hpp"
 #include "node/admin/messages/previewed_ids.hpp"
 #include "node/admin/messages/selection_hints.hpp"
@@ -23,13 +24,31 @@ using json = nlohmann::ordered_json;
 
 json time_or_null(instant at) { return at == no_instant ? json() : json(at_text(at)); }
 
-void put_job_facts(json& into, const queue::message& m) {
-  if (auto kind = kind_of(m); !kind.empty()) into["kind"] = std::move(kind);
-  if (!m.release_reason.empty()) into["release_reason"] = m.release_reason;
-  if (m.last_error && !m.last_error->stack.empty()) into["stack"] = m.last_error->stack;
-  if (!m.progress.empty()) into["progress_json"] = m.progress;
-  if (m.last_error) into["last_error"] = {{"text", m.last_error->text}, {"at", at_text(m.last_error->at)}};
-}
+/// The workers that hold selected jobs, for the confirmation of a retry.
+class selected_workers {
+ public:
+  void add(const queue::message& message, instant now) {
+    const auto* const holder = current_holder(message, now);
+    if (holder == nullptr) return;
+    auto& one = by_name_[holder->worker];
+    ++one.claimed;
+    one.silence = std::clamp(now - holder->heard, duration{0}, one.silence);
+  }
+
+  [[nodiscard]] json to_json() const {
+    json list = json::array();
+    for (const auto& [name, one] : by_name_)
+      list.push_back({{"name", name}, {"heard_s", one.silence.count() / 1000}, {"claimed", one.claimed}});
+    return list;
+  }
+
+ private:
+  struct share {
+    std::size_t claimed = 0;
+    duration silence = duration::max();
+  };
+  std::map<std::string, share> by_name_;
+};
 
 json dead_letter_source_json(const queue::message& message) {
   const auto& from = message.dead_letter;
@@ -105,7 +124,7 @@ json inspected_message_json(const queue::message& m, instant now) {
   if (m.first_claimed != no_instant) out["first_claimed"] = at_text(m.first_claimed);
   if (state == "delayed" && m.postponed) out["postponed"] = true;
   out["dead_letter"] = dead_letter_source_json(m);
-  put_job_facts(out, m);
+  put_job_facts(out, m, now);
   return out;
 }
 
@@ -203,8 +222,9 @@ result<message_page> message_views::messages(const message_choice& choice) const
 
 result<message_page> message_views::selection(const message_choice& choice) const {
   previewed_ids ids;
-  std::size_t claimed = 0;
+  std::size_t claimed = 0, deferred = 0;
   std::int64_t newest_ms = 0;
+  selected_workers workers;
   kind_tally kinds;
   json samples = json::array();
   std::vector<previewed_message> previews;
@@ -216,12 +236,16 @@ result<message_page> message_views::selection(const message_choice& choice) cons
       previews.push_back({choice.queue, shard, nullptr});
     }
     claimed += message_state(message, now) == "claimed" ? 1 : 0;
+    deferred += is_in_state(message, now, "deferred") ? 1 : 0;
+    if (!choice.criteria.worker.empty()) workers.add(message, now);
     newest_ms = std::max(newest_ms, message.created.ms);
   });
   if (!page) return page;
   ids.write(page->body, choice.access);
   if (!choice.criteria.group.empty()) page->body["group"] = choice.criteria.group;
   page->body["claimed"] = claimed;
+  page->body["deferred"] = deferred;
+  if (!choice.criteria.worker.empty()) page->body["workers"] = workers.to_json();
   page->body["newest"] = newest_ms;
   page->body["kinds"] = kinds.commonest(selection_kinds_max);
   for (std::size_t i = 0; i < previews.size(); ++i) previews[i].message = &samples[i];
@@ -360,9 +384,10 @@ result<json> message_views::explain_wait(const found_message& found, std::uint64
   const auto state = message_state(m, found.now);
   json reasons = json::array();
   if (state == "claimed") reasons.push_back(reason_json("claimed", time_or_null(m.hidden_until), m.claims));
-  if (is_in_state(m, found.now, "deferred")) reasons.push_back(reason_json("delayed", time_or_null(m.hidden_until)));
   if (is_in_state(m, found.now, "backoff"))
     reasons.push_back(reason_json("backoff", time_or_null(m.hidden_until), m.claims));
+  else if (state == "delayed")
+    reasons.push_back(reason_json("delayed", time_or_null(m.hidden_until)));
   if (m.rerun_at > found.now) reasons.push_back(reason_json("delayed", at_text(m.rerun_at)));
   instant due = state == "visible" ? no_instant : std::max(m.hidden_until, m.rerun_at);
   const auto group_due = add_group_waits(reasons, scanner_, found, rules);
@@ -397,7 +422,7 @@ result<json> message_views::explain_wait(const found_message& found, std::uint64
                    {"reasons", std::move(reasons)},
                    {"exact", exact},
                    {"taken_per_second", static_cast<double>(status->minute.claimed) / 60}};
-  put_job_facts(explanation, m);
+  put_job_facts(explanation, m, found.now);
   put_discards(explanation, status->whole_queue.discards, status->whole_queue.next_expiry, found.now);
   note_group_rate(explanation, m, rules);
   if (m.rerun_at != no_instant)
@@ -405,47 +430,6 @@ result<json> message_views::explain_wait(const found_message& found, std::uint64
                                    "and the new one is delivered after that claim has ended.");
   for (const auto& note : status->subscription_notes) explanation["notes"].push_back(note);
   return explanation;
-}
-
-result<json> message_views::claims(const queue_ref& queue) const {
-  struct claim {
-    std::uint64_t messages = 0;
-    instant first, last; // when the first and the last of them come back
-    claim_id id;
-    shard_id shard;
-  };
-  const auto partitions = scanner_.partitions_of(queue);
-  if (!partitions) return errc::not_leader;
-  std::map<std::pair<shard_id, claim_id>, claim> found;
-  const auto seen =
-      scanner_.scan(*partitions, {.messages_max = scanner_.limit}, {}, [&](const message_reader::item& item) {
-        const auto& m = *item.message;
-        if (!m.claimed || m.is_visible(item.now)) return true;
-        auto& one = found[{partitions->shards[item.partition], m.claim}];
-        one.first = one.messages == 0 ? m.hidden_until : std::min(one.first, m.hidden_until);
-        one.last = std::max(one.last, m.hidden_until);
-        ++one.messages;
-        return true;
-      });
-  if (!seen) return errc::not_leader;
-  std::vector<claim> all;
-  for (const auto& [id, one] : found) {
-    all.push_back(one);
-    all.back().shard = id.first;
-    all.back().id = id.second;
-  }
-  std::ranges::sort(all, {}, &claim::first);
-  json list = json::array();
-  for (const auto& one : all) {
-    if (list.size() == claims_shown_max) break;
-    list.push_back({{"messages", one.messages},
-                    {"first_ends", at_text(one.first)},
-                    {"last_ends", at_text(one.last)},
-                    {"claim", one.id.value},
-                    {"shard", one.shard.value},
-                    {"is_home", one.shard == partitions->shards.front()}});
-  }
-  return json{{"total", all.size()}, {"complete", !seen->more}, {"claims", std::move(list)}};
 }
 
 } // namespace burrow

@@ -1,4 +1,4 @@
-// Views of the messages of one queue: lists, searches, claims, and why a message waits. They read at the leader and
+// Views of the messages of one queue: lists, searches, and why a message waits. They read at the leader and
 // change nothing. An empty queue is not an error.
 #pragma once
 
@@ -32,7 +32,7 @@ struct message_page {
 /// Its functions fail with not_leader if a shard did not respond.
 class message_views {
  public:
-  static constexpr std::size_t preview_bytes = 256, claims_shown_max = 100, selection_kinds_max = 20;
+  static constexpr std::size_t preview_bytes = 256, selection_kinds_max = 20;
   /// Bodies are read whole, so larger ones have no preview, nor do those behind so many bytes in one answer.
   static constexpr std::size_t previewed_body_max = 256 * limits::kib, previewed_bytes_max = 4096 * limits::kib;
 
@@ -47,8 +47,6 @@ class message_views {
   /// Error: message_not_found, which says where it was sought and what the queue has discarded.
   [[nodiscard]] result<nlohmann::ordered_json> why(const lookup_request& request, lookup_result lookup,
                                                    std::uint64_t claimed_max) const;
-  /// What workers hold, by the number of the claim and its shard (`claim`, `shard`, `is_home`).
-  [[nodiscard]] result<nlohmann::ordered_json> claims(const queue_ref& queue) const;
 
  private:
   using match_handler = std::function<void(const queue::message&, instant now, shard_id)>;

@@ -11,8 +11,10 @@
 #include "node/admin/health/delivery_views.hpp"
 #include "node/admin/health/discard_views.hpp"
 #include "node/admin/messages/chosen_messages.hpp"
+#include "node/admin/messages/claim_scan.hpp"
 #include "node/admin/messages/ending_lookup.hpp"
 #include "node/admin/messages/failure_views.hpp"
+#include "node/admin/messages/kind_durations.hpp"
 #include "node/admin/messages/kind_view.hpp"
 #include "node/admin/messages/message_views.hpp"
 #include "node/admin/messages/task_result_lookup.hpp"
@@ -164,6 +166,9 @@ message_choice read_message_choice(query_reader& read, const queue_api::viewer& 
     choice.after = std::move(*position);
   else if (!after.empty())
     read.wrong(fmt::format("after must be the value of next from the previous page, not {}.", one_line(after, 40)));
+  const auto workers = read.criteria("worker");
+  if (workers.size() > 1) read.wrong("worker may be given only once.");
+  if (!workers.empty()) choice.criteria.worker = workers.front();
   const auto text = read.phrase("text");
   if (text.size() > text_search::text_bytes_max)
     read.wrong(fmt::format("text may have at most {} bytes.", text_search::text_bytes_max));
@@ -198,8 +203,8 @@ std::optional<std::string> newer_criterion_meant(std::string_view name) {
 /// served such requests, so this returns a warning. It refuses only those that use or misspell a newer criterion.
 std::string check_selection_query(std::string_view query, query_reader& read) {
   const std::vector<std::string> options{"account", "queue", "after", "limit", "samples", "order"};
-  const std::vector<std::string> criteria{"state",       "id",    "text", "from", "reason",
-                                          "error_group", "group", "kind", "meta", "where"};
+  const std::vector<std::string> criteria{"state", "id",   "text", "from",  "reason", "error_group",
+                                          "group", "kind", "meta", "where", "worker"};
   std::string mistake;
   bool uses_newer = false;
   for (const auto& name : query_names(query)) {
@@ -232,6 +237,7 @@ json applied_criteria(const message_criteria& criteria) {
   add("reason", criteria.reason);
   add("error_group", criteria.error_group);
   add("group", criteria.group);
+  add("worker", criteria.worker);
   for (const auto& kind : criteria.kinds) add("kind", kind);
   for (const auto& one : criteria.meta) add("meta", one.name + '=' + one.value);
   for (const auto& one : criteria.arguments) add("where", one.name + '=' + one.value);
@@ -266,10 +272,12 @@ problem absence_with_ending(const error& absence, const ending_lookup& job, cons
 }
 
 problem invalid_chosen_messages() {
-  return {problem_type::malformed,
-          "Send \"account\", \"queue\" and \"ids\" (1 to 1000), optionally with \"stamps\" (one for each id) and "
-          "\"newest\" from a selection, and \"dry_run\" (true or false).",
-          {}};
+  return {
+      problem_type::malformed,
+      "Send \"account\", \"queue\" and \"ids\" (1 to 1000), optionally with \"stamps\" (one for each id) and "
+      "\"newest\" from a selection, and \"dry_run\" (true or false). Only a retry takes either \"worker\" (a name) or "
+      "\"run_now\" (true or false).",
+      {}};
 }
 
 } // namespace
@@ -322,6 +330,7 @@ queue_api::answer queue_api::purges(std::string_view query, const viewer& of) {
 
 queue_api::answer queue_api::queues(std::string_view query, const viewer& of) {
   constexpr std::string_view ways[] = {"up", "down"}, delivery_forms[] = {"rows", "nested"};
+  constexpr std::string_view unattended_forms[] = {"rows", "folded"};
   query_reader read(query, of);
   queue_choice what;
   what.account = read.account();
@@ -330,6 +339,7 @@ queue_api::answer queue_api::queues(std::string_view query, const viewer& of) {
   what.sort = read.one_of("sort", queue_orders(), "name");
   if (const auto way = read.one_of("order", ways); !way.empty()) what.down = way == "down";
   what.nests_deliveries = read.one_of("deliveries", delivery_forms) == "nested";
+  what.folds_framework_queues = read.one_of("unattended", unattended_forms) == "folded";
   what.limit = read.number("limit", 100, 1, queues_page_max);
   what.after = read.number("after", 0, 0, 1'000'000'000);
   if (read.mistake()) return *read.mistake();
@@ -384,7 +394,9 @@ queue_api::answer queue_api::messages(std::string_view query, const viewer& of, 
   choice.newest_first = read.one_of("order", ages) == "newest";
   choice.limit = read.number("limit", 50, 1, messages_page_max);
   if (const auto& mistake = read.mistake()) return *mistake;
-  return metered_page(views_->messages(choice), choice.criteria, meter);
+  auto page = views_->messages(choice);
+  if (page) page->body["can_run_now"] = o_.version->in_force() >= queue::version_0_9;
+  return metered_page(std::move(page), choice.criteria, meter);
 }
 
 queue_api::answer queue_api::selection(std::string_view query, const viewer& of, search_meter& meter) {
@@ -426,6 +438,10 @@ queue_api::answer queue_api::kinds(std::string_view query, const viewer& of) {
   if (const auto& mistake = read.mistake()) return *mistake;
   auto found = kind_view(views_->scanner(), name, access, cursor);
   if (!found) return problem_from(found.error());
+  const bool has_durations = after.empty() && o_.version->in_force() >= queue::version_0_9;
+  auto finished = has_durations ? kind_durations(o_.shards, name) : result<json>{json()};
+  if (!finished) return problem_from(finished.error());
+  (*found)["finished"] = std::move(*finished);
   return std::move(*found);
 }
 
@@ -453,11 +469,18 @@ queue_api::answer queue_api::why(std::string_view query, const viewer& of) {
   return std::move(*found);
 }
 
-queue_api::answer queue_api::takers(std::string_view query, const viewer& of) {
+std::variant<claim_census, problem> queue_api::claims(std::string_view query, const viewer& of) {
   query_reader read(query, of);
-  const auto queue = read.queue();
-  if (read.mistake()) return *read.mistake();
-  auto found = views_->claims(queue);
+  const queue_ref scope = read.text("queue").empty() ? queue_ref{read.account(), {}} : read.queue();
+  if (scope.tenant.empty()) read.wrong("The parameter account is required.");
+  if (const auto& mistake = read.mistake()) return *mistake;
+  const auto access = message_access_of(of, o_);
+  if (scope.queue.empty()) {
+    const auto seen = seen_by(of);
+    if (!seen) return no_survey();
+    return find_account_claims(views_->scanner(), *seen, scope.tenant, access);
+  }
+  auto found = find_queue_claims(views_->scanner(), scope, access);
   if (!found) return problem_from(found.error());
   return std::move(*found);
 }
@@ -521,7 +544,7 @@ queue_api::answer queue_api::purge(const order& what) {
 
 queue_api::answer queue_api::delete_messages(const order& command) {
   const auto request = parse_chosen_messages(command.body, command.of ? command.of->account : "");
-  if (!request) return invalid_chosen_messages();
+  if (!request || !request->worker.empty() || request->runs_now) return invalid_chosen_messages();
   const auto& name = request->queue;
   if (command.of && !command.of->covers(name)) return not_theirs();
   const auto count = request->ids.size();
@@ -544,12 +567,21 @@ queue_api::answer queue_api::retry_messages(const order& command) {
   const auto request = parse_chosen_messages(command.body, command.of ? command.of->account : "");
   if (!request) return invalid_chosen_messages();
   if (command.of && !command.of->covers(request->queue)) return not_theirs();
+  if (request->runs_now && o_.version->in_force() < queue::version_0_9)
+    return problem_from(queue::upgrade_required(queue::version_0_9));
+  if (!request->worker.empty() && !message_access_of(command.of, o_).shows_content)
+    return problem{problem_type::forbidden,
+                   "Operators cannot select workers, because dashboard.bodies hides them. Use a key of the account.",
+                   {}};
   const auto jobs = retry_chosen_jobs(views_->scanner(), *request);
   if (!jobs) return problem_from(jobs.error());
   const auto count = request->ids.size();
-  return json{{"retried", jobs->count},
+  json counts{{"retried", jobs->count},
               {"refused", jobs->refused},
               {"skipped", count - std::min(count, jobs->count + jobs->refused)}};
+  if (!request->worker.empty()) counts["worker"] = request->worker;
+  if (request->runs_now) counts["run_now"] = true;
+  return counts;
 }
 
 } // namespace burrow

@@ -17,6 +17,7 @@
 
 namespace burrow {
 
+struct claim_census;
 class message_views;
 class purge_requests;
 class queue_survey;
@@ -58,7 +59,7 @@ class queue_api {
   [[nodiscard]] answer retry_errors(std::string_view query, const viewer& of);
   [[nodiscard]] answer kinds(std::string_view query, const viewer& of);
   [[nodiscard]] answer why(std::string_view query, const viewer& of);
-  [[nodiscard]] answer takers(std::string_view query, const viewer& of);
+  [[nodiscard]] std::variant<claim_census, problem> claims(std::string_view query, const viewer& of);
   [[nodiscard]] answer dead(std::string_view query, const viewer& of);
   [[nodiscard]] answer purges(std::string_view query, const viewer& of);
   /// Returns the members of a response that depend on the dialects.

@@ -134,6 +134,16 @@ bool has_text(const surveyed_queue& q, const std::string& text) {
   return (q.account + '/' + q.name()).find(text) != std::string::npos;
 }
 
+/// Users give their own queues the label workers=none too, so the name must also fit. It may have any prefix.
+bool is_healthy_framework_queue(const survey& all, const surveyed_queue& q) {
+  constexpr std::string_view names[] = {"celery.results", "celery.chords", "celery.revoked", "celery.control",
+                                        "celery.replies", "celery.events", "django.results"};
+  if (!q.settings.is_unattended) return false;
+  const bool has_framework_name = q.name().find("celery.broadcast.") != std::string::npos ||
+                                  std::ranges::any_of(names, [&](auto name) { return q.name().ends_with(name); });
+  return has_framework_name && judge_queue(all, q).is_ok();
+}
+
 struct queue_sum {
   std::uint64_t visible = 0, delayed = 0, claimed = 0, moving = 0, bytes = 0;
   std::int64_t oldest = 0;
@@ -191,11 +201,15 @@ bool is_in(std::string_view condition, const survey& all, const surveyed_queue& 
 json page_of(const survey& all, const queue_choice& what) {
   std::vector<std::pair<double, const surveyed_queue*>> found;
   std::array<std::size_t, conditions.size()> counts{};
-  std::size_t count = 0;
+  std::size_t count = 0, folded = 0;
   queue_sum sum;
   const auto wanted = bit_of(what.where);
   for (const auto& q : *all.queues) {
     if ((!what.account.empty() && q.account != what.account) || !has_text(q, what.text)) continue;
+    if (what.folds_framework_queues && is_healthy_framework_queue(all, q)) {
+      ++folded;
+      continue;
+    }
     sum.add(q, all.at);
     if (what.nests_deliveries && has_listed_source(all, q)) continue;
     count += q.is_gone() ? 0 : 1;
@@ -225,6 +239,7 @@ json page_of(const survey& all, const queue_choice& what) {
   return {{"as_of", at_text(all.at)},
           {"complete", all.complete && !all.is_old},
           {"total", found.size()},
+          {"folded", folded},
           {"counts", std::move(by_condition)},
           {"sum", sum.shown()},
           {"queues", std::move(list)},

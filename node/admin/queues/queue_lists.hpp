@@ -36,6 +36,8 @@ struct queue_choice {
   std::optional<bool> down;  ///< nothing: names up, figures down
   std::size_t limit = 100, after = 0;
   bool nests_deliveries = false; ///< delivery queues are part of the row of their source
+  /// The queues that Celery and Django keep for themselves are only counted, while they are healthy.
+  bool folds_framework_queues = false;
 };
 /// growing, old, idle (nobody takes), dead (its dead-letter queue holds something), paused, discarded, expiring,
 /// failing, problem (its verdict is not ok).

@@ -2,16 +2,22 @@
 
 #include "actors/text/json_document.hpp"
 #include "node/admin/common/cluster_names.hpp"
+#include "node/admin/messages/worker_table.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 namespace burrow {
 namespace {
 
 using json = nlohmann::ordered_json;
 using taker = recent_takers::taker;
+
+constexpr std::size_t claims_shown_max = 100;
+/// A worker without jobs that has not polled for this long has stopped.
+constexpr duration idle_worker_silence_max = std::chrono::minutes(2);
 
 /// For other nodes, of which an older one does not know the question.
 json text_of_takers(const std::vector<taker>& all) {
@@ -37,6 +43,7 @@ json text_of_takers(const std::vector<taker>& all) {
 /// Somebody who is answered by several nodes is one taker.
 void add_takers(json& to, const json& more) {
   for (auto t : more) {
+    if (t.contains("worker")) continue;
     t.emplace("claim_shards", std::vector<int>(t.at("claims").size())); // an older node sends none
     const auto known = std::ranges::find_if(
         to, [&](const json& one) { return one.at("who") == t.at("who") && one.at("client") == t.at("client"); });
@@ -52,17 +59,6 @@ void add_takers(json& to, const json& more) {
   }
 }
 
-/// The numbers of claims repeat between shards. A taker has shard 0 for a claim from before the queue had partitions.
-bool holds_claim(const json& t, const json& claim) {
-  const auto& numbers = t.at("claims");
-  const auto& shards = t.at("claim_shards");
-  for (std::size_t i = 0; i < std::min(numbers.size(), shards.size()); ++i) {
-    const bool is_there = shards[i] == claim.at("shard") || (shards[i] == 0 && claim.at("is_home") == true);
-    if (is_there && numbers[i] == claim.at("claim")) return true;
-  }
-  return false;
-}
-
 /// An account's people learn who their own are, and of operators that it was one.
 json shown_taker(const json& one, const identity_store& keys, bool for_account) {
   const std::string id = one.at("who");
@@ -73,34 +69,135 @@ json shown_taker(const json& one, const identity_store& keys, bool for_account) 
   return {{"who", key ? identity::shown_name(*key) : id}, {"client", one.at("client")}};
 }
 
+/// What the nodes remember of a queue's takers and named workers, as the caller may see it.
+class remembered_takers {
+ public:
+  remembered_takers(const std::vector<std::string>& told, const identity_store& keys, bool for_account, instant now)
+      : now_(now) {
+    for (const auto& text : told) {
+      const auto more = parse_json(text);
+      if (!more.is_array()) continue;
+      add_takers(takers_, more);
+      std::copy_if(more.begin(), more.end(), std::back_inserter(workers_),
+                   [](const json& one) { return one.contains("worker"); });
+    }
+    std::sort(takers_.begin(), takers_.end(), [](const json& a, const json& b) { return a.at("last") > b.at("last"); });
+    for (json* const list : {&takers_, &workers_})
+      for (auto& one : *list) one.update(shown_taker(one, keys, for_account));
+    for (const auto& one : takers_) {
+      const auto &numbers = one.at("claims"), &shards = one.at("claim_shards");
+      for (std::size_t i = 0; i < std::min(numbers.size(), shards.size()); ++i)
+        by_claim_.try_emplace({shards[i].get<std::uint16_t>(), numbers[i].get<std::uint64_t>()}, &one);
+    }
+  }
+  remembered_takers(const remembered_takers&) = delete;
+  remembered_takers& operator=(const remembered_takers&) = delete;
+
+  [[nodiscard]] worker_sighting taker_of(const claim_reference& claim) const {
+    auto found = by_claim_.find({claim.shard.value, claim.number.value});
+    // A taker has shard 0 for a claim from before the queue had partitions.
+    if (found == by_claim_.end() && claim.is_home) found = by_claim_.find({0, claim.number.value});
+    return found == by_claim_.end() ? worker_sighting{} : sighting_of(*found->second);
+  }
+
+  [[nodiscard]] std::vector<worker_sighting> named_workers() const {
+    std::vector<worker_sighting> all;
+    for (const auto& one : workers_) all.push_back(sighting_of(one));
+    return all;
+  }
+
+  [[nodiscard]] json takers_json() const {
+    json list = json::array();
+    for (const auto& one : takers_)
+      list.push_back({{"who", one.at("who")},
+                      {"client", one.at("client")},
+                      {"since", at_text({one.at("first").get<std::int64_t>()})},
+                      {"last", at_text({one.at("last").get<std::int64_t>()})},
+                      {"messages", one.at("messages")}});
+    return list;
+  }
+
+ private:
+  [[nodiscard]] worker_sighting sighting_of(const json& one) const {
+    const auto text = [&](const char* name) {
+      return one.contains(name) && one.at(name).is_string() ? one.at(name).get<std::string>() : std::string{};
+    };
+    return {text("worker"), text("who"), text("client"), now_ - instant{one.at("last").get<std::int64_t>()}};
+  }
+
+  instant now_;
+  json takers_ = json::array(), workers_ = json::array();
+  std::map<std::pair<std::uint16_t, std::uint64_t>, const json*> by_claim_;
+};
+
+/// Adds `total` and `claims`.
+void put_claims(json& out, const claim_census& census, const remembered_takers& remembered) {
+  struct claim {
+    claim_reference reference;
+    std::uint64_t messages = 0;
+    instant first_ends{}, last_ends{};
+  };
+  std::map<std::pair<std::string_view, claim_reference>, claim> found;
+  for (const auto& job : census.jobs) {
+    auto& one = found.try_emplace({job.queue, job.claim}, claim{job.claim, 0, job.ends, job.ends}).first->second;
+    one.first_ends = std::min(one.first_ends, job.ends);
+    one.last_ends = std::max(one.last_ends, job.ends);
+    ++one.messages;
+  }
+  out["total"] = found.size();
+  out["complete"] = census.is_complete;
+  out["claims"] = json::array();
+  if (census.scope.queue.empty()) return;
+  std::vector<claim> all;
+  all.reserve(found.size());
+  for (const auto& [key, one] : found) all.push_back(one);
+  std::ranges::sort(all, {}, &claim::first_ends);
+  for (const auto& one : std::span(all).first(std::min(all.size(), claims_shown_max))) {
+    const auto holder = remembered.taker_of(one.reference);
+    out["claims"].push_back({{"messages", one.messages},
+                             {"first_ends", at_text(one.first_ends)},
+                             {"last_ends", at_text(one.last_ends)},
+                             {"who", holder.who.empty() ? json() : json(holder.who)},
+                             {"client", holder.client.empty() ? json() : json(holder.client)}});
+  }
+}
+
+worker_table workers_of(const claim_census& census, const remembered_takers& remembered) {
+  worker_table table;
+  std::set<std::string_view> busy;
+  for (const auto& job : census.jobs) {
+    table.add_job(job, job.holder ? worker_sighting{} : remembered.taker_of(job.claim));
+    if (job.holder) busy.insert(job.holder->worker);
+  }
+  if (census.hides_names) return table;
+  for (const auto& worker : remembered.named_workers())
+    if (busy.contains(worker.name) || worker.silence < idle_worker_silence_max) table.add_sighting(worker);
+  return table;
+}
+
 } // namespace
 
 std::string takers_told(const recent_takers& known, hash128 queue) {
-  return text_of_takers(known.of(queue)).dump(-1, ' ', false, json::error_handler_t::replace);
+  json all = text_of_takers(known.of(queue));
+  // Workers have names only after the upgrade is finalized, so no older node reads these.
+  for (const auto& one : known.workers_of(queue))
+    all.push_back({{"worker", one.name}, {"who", one.who}, {"client", one.client}, {"last", one.last.ms}});
+  return all.dump(-1, ' ', false, json::error_handler_t::replace);
 }
 
-void name_takers(json& out, const std::vector<std::string>& told, const identity_store& keys, bool for_account) {
-  json all = json::array();
-  for (const auto& text : told)
-    if (const auto more = parse_json(text); more.is_array()) add_takers(all, more);
-  std::sort(all.begin(), all.end(), [](const json& a, const json& b) {
-    return a.at("last").get<std::int64_t>() > b.at("last").get<std::int64_t>();
-  });
-  for (auto& claim : out["claims"]) {
-    const auto holder = std::ranges::find_if(all, [&](const json& t) { return holds_claim(t, claim); });
-    for (const auto* const internal : {"claim", "shard", "is_home"}) claim.erase(internal);
-    claim.update(holder == all.end() ? json{{"who", nullptr}, {"client", nullptr}}
-                                     : shown_taker(*holder, keys, for_account));
-  }
-  json takers = json::array();
-  for (const auto& t : all) {
-    auto one = shown_taker(t, keys, for_account);
-    one["since"] = at_text({t.at("first").get<std::int64_t>()});
-    one["last"] = at_text({t.at("last").get<std::int64_t>()});
-    one["messages"] = t.at("messages");
-    takers.push_back(std::move(one));
-  }
-  out["takers"] = std::move(takers);
+json takers_view(const claim_census& census, const std::vector<std::string>& told, const identity_store& keys,
+                 bool for_account, instant now) {
+  const remembered_takers remembered(told, keys, for_account, now);
+  const auto workers = workers_of(census, remembered);
+  json out = json::object();
+  put_claims(out, census, remembered);
+  out["takers"] = remembered.takers_json();
+  out["claimed"] = census.claimed;
+  out["found"] = census.jobs.size();
+  out["names_hidden"] = census.hides_names;
+  out["workers_total"] = workers.size();
+  out["workers"] = workers.to_json();
+  return out;
 }
 
 } // namespace burrow

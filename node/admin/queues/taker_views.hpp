@@ -1,5 +1,5 @@
-// Who takes from a queue, and who holds which claim: what the gateways of all nodes remember (recent_takers), put
-// together.
+// Who takes from a queue, and who holds which claim: the claims that a scan has found, and what the gateways of all
+// nodes remember (recent_takers), put together.
 #pragma once
 
 #include "actors/gateway/server/recent_takers.hpp"
@@ -12,11 +12,13 @@
 
 namespace burrow {
 
+struct claim_census;
+
 /// This node's reply to a takers_query.
 [[nodiscard]] std::string takers_told(const recent_takers& known, hash128 queue);
 
-/// Completes what message_views::claims() says by what each node told: whose the claims are, and who took of late.
-void name_takers(nlohmann::ordered_json& out, const std::vector<std::string>& told, const identity_store& keys,
-                 bool for_account);
+/// The schema Takers. `told` has the reply of each node, and is empty for an account.
+[[nodiscard]] nlohmann::ordered_json takers_view(const claim_census& census, const std::vector<std::string>& told,
+                                                 const identity_store& keys, bool for_account, instant now);
 
 } // namespace burrow
