@@ -145,6 +145,7 @@ candidates words_for(const cli_command& command, const cli_context& context, con
   case argument_kind::queue:
   case argument_kind::topic:
   case argument_kind::scope:
+  case argument_kind::queue_or_account:
   case argument_kind::queue_filter: return queues_like(context, begin);
   case argument_kind::shard_or_queue:
     if (begin.find_first_not_of("0123456789") != std::string::npos) return queues_like(context, begin);

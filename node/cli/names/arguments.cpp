@@ -37,6 +37,16 @@ bool means_own_queue(const cli_context& context, const std::string& name) {
   return !is_unknown_queue(reads, {account, name}) || !is_unknown_queue(reads, {account, name + sns_topic_suffix()});
 }
 
+bool means_account(const cli_context& context, const std::string& name, retry_policy retries) {
+  const auto account = default_account(context, retries);
+  if (account.empty()) return true;
+  if (!may_use_account(context, name)) return false;
+  cli_client client(context);
+  client.retry(retry_policy::refusals);
+  optional_reads reads(client);
+  return is_unknown_queue(reads, {account, name});
+}
+
 } // namespace
 
 void resolve_target(argument_kind kind, cli_context& context, retry_policy retries) {
@@ -45,6 +55,10 @@ void resolve_target(argument_kind kind, cli_context& context, retry_policy retri
   switch (kind) {
   case argument_kind::queue:
   case argument_kind::topic: break;
+  case argument_kind::queue_or_account:
+    if (has_slash || word.empty() || !means_account(context, word, retries)) break;
+    context.target.account = word;
+    return;
   case argument_kind::shard_or_queue:
     if (has_slash) break;
     return;

@@ -9,11 +9,12 @@ enum class argument_kind : std::uint8_t {
   text,
   file,
   account,
-  tenant,       ///< an account that is registered
-  queue,        ///< ACCOUNT/QUEUE, or QUEUE in the account of the context or the key
-  topic,        ///< written like a queue
-  scope,        ///< an ACCOUNT that the key may use, or else a queue; always a queue if another argument follows
-  queue_filter, ///< the same, but an empty part matches everything
+  tenant,           ///< an account that is registered
+  queue,            ///< ACCOUNT/QUEUE, or QUEUE in the account of the context or the key
+  topic,            ///< written like a queue
+  scope,            ///< an ACCOUNT that the key may use, or else a queue; always a queue if another argument follows
+  queue_filter,     ///< the same, but an empty part matches everything
+  queue_or_account, ///< a queue, unless the default account has none of that name and the key may use such an account
   shard_or_queue,
   shard,
   subscription,
@@ -48,6 +49,7 @@ inline constexpr cli_argument queue{"ACCOUNT/QUEUE", argument_kind::queue};
 inline constexpr cli_argument topic{"ACCOUNT/TOPIC", argument_kind::topic};
 inline constexpr cli_argument scope{"ACCOUNT[/QUEUE]", argument_kind::scope};
 inline constexpr cli_argument queue_filter{"ACCOUNT[/QUEUE]", argument_kind::queue_filter};
+inline constexpr cli_argument queue_or_account{"ACCOUNT[/QUEUE]", argument_kind::queue_or_account};
 inline constexpr cli_argument shard_or_queue{"SHARD|ACCOUNT/QUEUE", argument_kind::shard_or_queue};
 inline constexpr cli_argument shard{"SHARD", argument_kind::shard};
 inline constexpr cli_argument subscription{"ID", argument_kind::subscription};

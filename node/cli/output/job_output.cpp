@@ -28,6 +28,13 @@ std::string omitted_result_text(const cli_json& job) {
   return fmt::format("not stored ({})", reason);
 }
 
+std::string running_time_text(const cli_json& from, const char* name) {
+  if (!from.contains(name) || from.at(name).is_null()) return {};
+  const auto milliseconds = count_in(from, name);
+  return milliseconds < 1000 ? fmt::format("{} ms", milliseconds)
+                             : human_time(static_cast<double>(milliseconds) / 1000);
+}
+
 void print_job(const cli_json& job) {
   const auto print_fact = [](std::string_view label, const std::string& text) {
     if (!text.empty()) fmt::print("{:12}{}\n", label, text);
@@ -37,6 +44,9 @@ void print_job(const cli_json& job) {
   print_fact("created", text_of(job, "created"));
   if (job.contains("first_claimed")) print_fact("first claim", text_of(job, "first_claimed"));
   if (!job.at("ended").is_null()) print_fact("ended", text_of(job, "ended"));
+  print_fact("kind", one_line(job.value("kind", ""), 128));
+  print_fact("task id", one_line(job.value("task_id", ""), 128));
+  print_fact("ran for", running_time_text(job, "running_ms"));
   print_fact("progress", job.value("progress_json", ""));
   print_fact("last error", job_error_text(job));
   print_fact("result", job.value("result_json", omitted_result_text(job)));

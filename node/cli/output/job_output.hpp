@@ -14,4 +14,7 @@ namespace burrow {
 /// Prints one fact per line.
 void print_job(const cli_json& job);
 
+/// For a member in milliseconds. Empty if it is absent or null.
+[[nodiscard]] std::string running_time_text(const cli_json& from, const char* name);
+
 } // namespace burrow

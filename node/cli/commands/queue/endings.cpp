@@ -7,6 +7,7 @@
 #include "node/base/control_characters.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/client/erased_endings.hpp"
+#include "node/cli/commands/queue/kinds.hpp"
 #include "node/cli/output/job_output.hpp"
 
 #include <fmt/ranges.h>
@@ -90,6 +91,23 @@ std::vector<std::string> ending_row(const cli_json& job) {
           cell(printable_prefix(job.value("result_json", omitted_result_text(job)), 60))};
 }
 
+void print_ending_table(const cli_context& context, const ending_list& list) {
+  std::vector<std::string> headers{"ID", "STATE", "ENDED", "ATTEMPTS", "LAST ERROR", "RESULT"};
+  auto jobs = cli_json::array();
+  table_rows rows;
+  for (const auto& job : list.jobs) {
+    jobs.push_back(parse_job_view(job));
+    rows.push_back(ending_row(jobs.back()));
+  }
+  for (const auto& [header, member] : {std::pair{"KIND", "kind"}, std::pair{"TASK ID", "task_id"}})
+    append_optional_column(context, headers, rows, jobs, header,
+                           [name = member](const cli_json& job) { return printable_prefix(job.value(name, ""), 60); });
+  append_optional_column(context, headers, rows, jobs, "TIME",
+                         [](const cli_json& job) { return running_time_text(job, "running_ms"); });
+  print_table(context, headers, rows,
+              "no jobs found; the endings reach back to " + text_of(list.last_page, "kept_since"));
+}
+
 int list_finished_jobs(const cli_context& context) {
   const auto list = read_endings(context);
   if (count_in(list.last_page, "keep_finished") == 0) throw endings_not_kept(context.target);
@@ -98,10 +116,7 @@ int list_finished_jobs(const cli_context& context) {
   } else if (context.output == output_format::jsonl) {
     for (const auto& job : list.jobs) fmt::print("{}\n", job);
   } else {
-    table_rows rows;
-    for (const auto& job : list.jobs) rows.push_back(ending_row(parse_job_view(job)));
-    print_table(context, {"ID", "STATE", "ENDED", "ATTEMPTS", "LAST ERROR", "RESULT"}, rows,
-                "no jobs found; the endings reach back to " + text_of(list.last_page, "kept_since"));
+    print_ending_table(context, list);
   }
   if (list.has_more() && !context.quiet)
     fmt::print(stderr, "more jobs may follow; continue with --after {}\n", text_of(list.last_page, "next"));
@@ -157,7 +172,8 @@ std::string job_cancellation_advice(const named_queue& target, const std::string
 std::vector<cli_command> ending_commands() {
   return {
       {"queue finished", "burrow queue finished ACCOUNT/QUEUE [--state STATE] [--limit N] [--after POSITION]",
-       "List finished jobs with their errors and results, newest first. The queue needs keep_finished.",
+       "List finished jobs with their errors, results, kinds and running times, newest first. The queue needs "
+       "keep_finished. With --no-headers, the columns KIND, TASK ID and TIME are omitted.",
        "  burrow queue finished demo/exports --state dead\n", finished_jobs_flags, arg::list(arg::queue),
        list_finished_jobs},
       {"queue erase", "burrow queue erase ACCOUNT/QUEUE ID [--yes]",

@@ -1,5 +1,6 @@
 #include "node/cli/commands/queue/failures.hpp"
 
+#include "actors/gateway/api/references.hpp"
 #include "node/base/control_characters.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/commands/queue/kinds.hpp"
@@ -105,6 +106,15 @@ void print_job_groups(const cli_context& context, const cli_json& page, const cl
   print_table(context, headers, rows, if_empty);
 }
 
+void note_republished_jobs(const cli_context& context, const cli_json& groups) {
+  const auto first = std::find_if(groups.begin(), groups.end(), [](const cli_json& group) {
+    return group.contains("error_group") && group.at("sample").contains("republished");
+  });
+  if (first == groups.end() || context.quiet) return;
+  fmt::print(stderr, "note: to run Celery's retries now, run: burrow queue retry {} --run-now --error-group {}\n",
+             advice_argument(context.target.shown()), advice_argument(text_of(*first, "error_group")));
+}
+
 int show_retry_errors(const cli_context& context) {
   cli_client client(context);
   const auto page = json_of(send_to_new_route(client, "GET", failure_view_target("errors", context.target)), "groups");
@@ -120,6 +130,7 @@ int show_retry_errors(const cli_context& context) {
     if (!groups.empty() && !released.empty()) fmt::print("\n");
     if (!released.empty()) print_job_groups(context, page, released, "RELEASED BECAUSE", {});
     if (!groups.empty()) note_hidden_kinds(context, {{"kinds_hidden", page.value("errors_hidden", false)}});
+    note_republished_jobs(context, groups);
   }
   optional_reads reads(client);
   if (count_in(page, "looked_at") == 0) note_unknown_queue(context, reads);

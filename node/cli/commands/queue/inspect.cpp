@@ -1,5 +1,5 @@
 // What an operator asks about one queue and its messages, and changes nothing by it: `burrow queue messages`, `queue
-// why`, `queue takers`, `queue history`.
+// why`, `queue history`.
 #include "actors/gateway/api/references.hpp"
 #include "actors/text/json_document.hpp"
 #include "actors/text/timestamp.hpp"
@@ -27,7 +27,6 @@ std::time_t time_in(const cli_json& from, const char* key) {
   return parse_timestamp(text_of(from, key)).value_or(no_instant).ms / 1000;
 }
 std::string clock_text(const cli_json& from, const char* key) { return text_of(from, key).substr(0, 19); }
-std::string name_text(const cli_json& from, const char* key) { return one_line(text_of(from, key), 40); }
 
 /// A view of /admin/v1 for the command's queue, if it has one.
 std::string view_target(const cli_context& context, const std::string& view, http_client::fields parameters = {}) {
@@ -60,6 +59,7 @@ void print_message_table(const cli_context& context, const cli_json& list) {
   });
   append_text("ARGUMENTS", "arguments", 60);
   append_text("RELEASED BECAUSE", "release_reason", 80);
+  append_text("WORKER", "worker", 64);
   if (!rows.empty()) fmt::print("{}", table_text(heads, rows, context.heads));
 }
 
@@ -193,6 +193,11 @@ http_reply request_why(const cli_context& context) {
 
 void print_job_facts(const cli_json& page) {
   if (page.contains("kind")) fmt::print("kind: {}\n", printable_prefix(text_of(page, "kind"), kind_bytes_max));
+  if (page.contains("worker"))
+    fmt::print("worker: {}{}\n", one_line(text_of(page, "worker"), 80),
+               page.contains("running_s") ? ", running for " + human_time(page.at("running_s").get<double>()) : "");
+  if (page.contains("failed_attempt"))
+    fmt::print("Celery has sent it again, after attempt {} failed\n", count_in(page, "failed_attempt"));
   if (page.contains("release_reason"))
     fmt::print("a worker released it: {}\n", one_line(text_of(page, "release_reason"), 256));
   if (page.contains("progress_json")) fmt::print("progress: {}\n", text_of(page, "progress_json"));
@@ -226,27 +231,6 @@ int why(const cli_context& context) {
   if (!is_parked && page.at("reasons").empty()) fmt::print("nothing blocks it: the next worker will receive it\n");
   print_job_facts(page);
   print_notes(page);
-  return exit_done;
-}
-
-int takers(const cli_context& context) {
-  const auto page = cli_client(context).get(view_target(context, "takers"), "takers");
-  if (print_json_list(context, page)) return exit_done;
-  std::vector<std::vector<std::string>> rows;
-  for (const auto& t : page.at("takers"))
-    rows.push_back({name_text(t, "who"), name_text(t, "client"), human_count(count_in(t, "messages")),
-                    clock_text(t, "since"), clock_text(t, "last")});
-  if (!rows.empty())
-    fmt::print("{}\n", table_text({"WORKER", "FROM", "MESSAGES", "SINCE", "LAST"}, rows, context.heads));
-  rows.clear();
-  for (const auto& c : page.at("claims"))
-    rows.push_back({human_count(count_in(c, "messages")), clock_text(c, "first_ends"), clock_text(c, "last_ends"),
-                    name_text(c, "who"), name_text(c, "client")});
-  if (!rows.empty()) fmt::print("{}", table_text({"CLAIMED", "ENDS", "LAST ENDS", "BY", "FROM"}, rows, context.heads));
-  const auto total = count_in(page, "total");
-  if (!context.quiet && total == 0) fmt::print(stderr, "no messages are claimed\n");
-  if (!context.quiet && total > rows.size())
-    fmt::print(stderr, "showing the {} of {} claims that expire first\n", rows.size(), human_count(total));
   return exit_done;
 }
 
@@ -288,7 +272,7 @@ int history(const cli_context& context) {
 constexpr cli_flag messages_flags[] = {
     {"state", "STATE",
      "List only visible, claimed or delayed messages. The columns of queue kinds are the states waiting, deferred, "
-     "claimed and retrying; backoff is retrying and not yet due. Default: all."},
+     "claimed and retrying; backoff is what queue retry frees. Default: all."},
     {"id", "PREFIX", "List only messages whose id starts with PREFIX, or whose MessageId it is. Default: all."},
     search_text_flag,
     error_group_flag,
@@ -296,6 +280,7 @@ constexpr cli_flag messages_flags[] = {
     search_kind_flag,
     search_meta_flag,
     search_where_flag,
+    {"worker", "NAME", "Only jobs that this worker holds. HOST:* covers all workers of a host. Default: all."},
     {"from", "QUEUE", "List only dead letters from this queue. Default: all."},
     {"after", "POSITION", "Continue where an earlier command with the same flags stopped. Default: the start."},
     {"newest", "", "List the newest messages first."},
@@ -310,9 +295,9 @@ std::vector<cli_command> inspect_commands() {
       {"queue messages",
        "burrow queue messages ACCOUNT/QUEUE [--state STATE] [--id PREFIX] [--text TEXT] [--error-group GROUP]\n"
        "       [--kind KIND] [--group NAME] [--meta NAME=VALUE]... [--where PATH=VALUE]...\n"
-       "       [--from QUEUE] [--newest] [--limit N] [--after POSITION]",
+       "       [--worker NAME] [--from QUEUE] [--newest] [--limit N] [--after POSITION]",
        "List or search messages, with their state, age, size, kind and arguments. This claims nothing. With "
-       "--no-headers, the columns KIND, TASK, DUE, ARGUMENTS and RELEASED BECAUSE are omitted.",
+       "--no-headers, the columns KIND, TASK, DUE, ARGUMENTS, RELEASED BECAUSE and WORKER are omitted.",
        "  burrow queue messages demo/jobs --state claimed\n  burrow queue messages demo/jobs --newest --limit 5\n"
        "  burrow queue messages demo/jobs-dead --text ann@example.org\n",
        messages_flags, arg::list(arg::queue), messages},
@@ -322,10 +307,6 @@ std::vector<cli_command> inspect_commands() {
        "follows dead-letter rules and subscriptions. If the message is gone, it exits with 3, and shows the job's "
        "ending if that was kept, or the state of a task's result.",
        "  burrow queue why demo/jobs first\n", no_flags, arg::list(arg::queue, arg::text("ID")), why},
-      {"queue takers", "burrow queue takers ACCOUNT/QUEUE",
-       "Show a queue's consumers, their addresses, and their claims with expiry times.",
-       "  burrow queue takers demo/jobs\n  burrow queue takers demo/jobs --output json\n", no_flags,
-       arg::list(arg::queue), takers},
       {"queue history", "burrow queue history [ACCOUNT/QUEUE] [--span 15m]",
        "Show a queue's recent depth and rates, as recorded by this node. Without a queue name, show the totals of all "
        "queues.",

@@ -1,9 +1,11 @@
 #include "node/cli/commands/queue/kinds.hpp"
 
+#include "actors/gateway/api/references.hpp"
 #include "node/admin/messages/kind_table.hpp"
 #include "node/base/control_characters.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/names/names.hpp"
+#include "node/cli/output/job_output.hpp"
 #include "node/cli/output/progress.hpp"
 
 #include <fmt/format.h>
@@ -35,15 +37,63 @@ cli_json read_all_kinds(const cli_context& context, cli_client& client) {
   progress_bar progress("counting", !context.quiet, "messages");
   kind_table table;
   std::uint64_t examined = 0;
-  cli_json page;
+  cli_json page, finished;
   do {
     page = read_kinds_page(context, client, page.is_null() ? "" : text_of(page, "next"));
     table.add_rows(page.at("kinds"));
+    if (finished.is_null()) finished = page.value("finished", cli_json()); // only the first page has it
     examined += sum_with_dead_letters(page, "looked_at");
     progress.show(examined, std::max(examined, sum_with_dead_letters(page, "total")));
   } while (page.at("next").is_string());
   page["kinds"] = table.to_json(kind_rows_max);
+  page["finished"] = std::move(finished);
   return page;
+}
+
+/// Adds the members of the finished jobs to the counts of their kind. Scripts take a row for jobs in the queue, so only
+/// a table with headers gets rows for kinds that have none there.
+cli_json kinds_with_durations(const cli_context& context, const cli_json& page) {
+  auto kinds = page.at("kinds");
+  const auto finished = page.value("finished", cli_json());
+  if (finished.is_null()) return kinds;
+  const bool adds_rows = context.output == output_format::table && context.heads;
+  for (const auto& done : finished.at("kinds")) {
+    const auto row = std::find_if(kinds.begin(), kinds.end(), [&](const cli_json& counts) {
+      return counts.at("kind") == done.at("kind") && !counts.contains("other_kinds");
+    });
+    if (row != kinds.end()) {
+      row->update(done);
+    } else if (adds_rows && kinds.size() < 2 * kind_rows_max) {
+      kinds.push_back(done);
+      kinds.back()["oldest_wait"] = nullptr;
+    }
+  }
+  return kinds;
+}
+
+void append_duration_columns(const cli_context& context, std::vector<std::string>& headers, table_rows& rows,
+                             const cli_json& kinds) {
+  append_optional_column(context, headers, rows, kinds, "DONE", [](const cli_json& counts) {
+    return counts.contains("done") ? human_count(count_in(counts, "done")) : "";
+  });
+  for (const auto& [header, member] : {std::pair{"MEDIAN", "median_ms"}, std::pair{"SLOWEST", "slowest_ms"}})
+    append_optional_column(context, headers, rows, kinds, header,
+                           [name = member](const cli_json& counts) { return running_time_text(counts, name); });
+}
+
+void note_durations(const cli_context& context, const cli_json& page) {
+  const auto finished = page.value("finished", cli_json());
+  if (finished.is_null() || context.quiet || !context.heads) return;
+  if (count_in(finished, "keep_finished") == 0) {
+    fmt::print(stderr, "note: to see running times, run: burrow queue settings {} keep_finished=1d\n",
+               advice_argument(context.target.shown()));
+    return;
+  }
+  const auto& kinds = finished.at("kinds");
+  if (kinds.empty()) return;
+  fmt::print(stderr, "note: DONE counts the jobs since {}\n", text_of(finished, "since").substr(0, 19));
+  if (std::any_of(kinds.begin(), kinds.end(), [](const cli_json& one) { return count_in(one, "timed") == 0; }))
+    fmt::print(stderr, "note: workers report running times from 0.9.0 on, and Celery only with task_acks_late\n");
 }
 
 std::vector<std::string> kind_row(const cli_json& counts, const cli_json& page) {
@@ -64,11 +114,15 @@ int show_kinds(const cli_context& context) {
   cli_client client(context);
   const auto page = context.has("all") ? read_all_kinds(context, client) : read_kinds_page(context, client);
   const bool is_complete = page.at("complete");
-  table_rows rows;
-  for (const auto& counts : page.at("kinds")) rows.push_back(kind_row(counts, page));
-  if (!print_json_list(context, page.at("kinds")))
-    print_table(context, {"KIND", "WAITING", "DEFERRED", "CLAIMED", "RETRYING", "DEAD", "OLDEST"}, rows,
-                is_complete ? "no jobs" : "no jobs among the messages that were examined");
+  const auto shown = kinds_with_durations(context, page);
+  if (!print_json_list(context, shown)) {
+    std::vector<std::string> headers{"KIND", "WAITING", "DEFERRED", "CLAIMED", "RETRYING", "DEAD", "OLDEST"};
+    table_rows rows;
+    for (const auto& counts : shown) rows.push_back(kind_row(counts, page));
+    append_duration_columns(context, headers, rows, shown);
+    print_table(context, headers, rows, is_complete ? "no jobs" : "no jobs among the messages that were examined");
+    note_durations(context, page);
+  }
   if (!is_complete)
     fmt::print(stderr, "warning: counts and waits are of {} examined, among {}; --all examines every one\n",
                human_count(sum_with_dead_letters(page, "looked_at"), "message"),
@@ -117,7 +171,9 @@ std::vector<cli_command> kind_commands() {
       {"queue kinds", "burrow queue kinds ACCOUNT/QUEUE [--all]",
        "Count a queue's jobs and dead letters by kind. A job's kind is its metadata task, kind, type or schedule. "
        "CLAIMED includes the jobs that workers have prefetched. "
-       "OLDEST is the longest wait of a waiting job. The command exits with 8 if it has not examined every message.",
+       "OLDEST is the longest wait of a waiting job. With keep_finished, DONE, MEDIAN and SLOWEST describe up to 1000 "
+       "recent jobs and their running times; --no-headers omits them. The command exits with 8 if it has not examined "
+       "every message.",
        "  burrow queue kinds demo/jobs\n  burrow queue kinds demo/jobs --all --output json\n", kinds_flags,
        arg::list(arg::queue), show_kinds},
   };

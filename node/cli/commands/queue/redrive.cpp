@@ -306,58 +306,6 @@ constexpr cli_flag redrive_flags[] = {
     {"idempotency-key", "K", "A retry with the same key does not start a second task. Default: none."},
 };
 
-constexpr cli_flag queue_retry_flags[] = {
-    {"group", "NAME",
-     "End only this group's hold, and its jobs' delays after a failure or release. With another flag, it only selects "
-     "jobs. Default: none."},
-    search_text_flag,
-    error_group_flag,
-    search_kind_flag,
-    search_meta_flag,
-    search_where_flag,
-    {"dry-run", "", "With a selection other than --group alone, count the jobs without retrying them."},
-};
-
-int retry_one_group(const cli_context& context) {
-  const auto group = search_option(context, "group");
-  const auto target = with_query(context.target.path() + "/~retry-group", {{"group", group}});
-  cli_client client(context);
-  client.retry(retry_policy::refusals); // the queue refuses while too many groups wait for their retry
-  const auto reply = client.send("POST", target, {.first_release = "0.7.0"});
-  const bool was_held = json_of(reply, "was_held").at("was_held");
-  optional_reads reads(client);
-  if (!was_held) note_unknown_queue(context, reads);
-  const cli_json report{{"queue", context.words[0]}, {"group", group}, {"was_held", was_held}};
-  if (print_json_list(context, report) || context.quiet) return exit_done;
-  fmt::print("the group {} {}; retrying any of its jobs that wait after a failure or release\n", one_line(group, 255),
-             was_held ? "is no longer held" : "was not held");
-  return exit_done;
-}
-
-int retry_waiting_jobs(const cli_context& context) {
-  if (has_search(context, "group")) return retry_selected(context);
-  if (context.has("dry-run") && context.has("group"))
-    throw cli_failure(exit_usage, "--group alone ends the group's hold, and has no dry run; to see its delayed jobs, "
-                                  "run queue messages with --group and --state delayed");
-  if (context.has("dry-run")) throw cli_failure(exit_usage, "--dry-run requires a flag that selects, such as --kind");
-  if (context.has("group")) return retry_one_group(context);
-  const auto path = context.target.path();
-  cli_client client(context);
-  const auto stats = read_stats(client, context.target);
-  client.send("POST", path + "/~retry");
-  const auto delayed = count_in(stats, "delayed");
-  const auto held = count_in(stats.value("held_groups", cli_json::object()), "count");
-  cli_json report{{"queue", context.words[0]}, {"delayed", delayed}};
-  if (held > 0) report["held_groups"] = held;
-  if (print_json_list(context, report) || context.quiet) return exit_done;
-  if (held > 0) fmt::print("ending the hold of {}\n", human_count(held, "group"));
-  if (delayed == 0)
-    fmt::print("no job of {} waits for a retry\n", one_line(context.words[0], 511));
-  else
-    fmt::print("retrying the jobs in back-off, among {}\n", human_count(delayed, "delayed message"));
-  return exit_done;
-}
-
 } // namespace
 
 std::vector<cli_command> redrive_commands() {
@@ -373,14 +321,6 @@ std::vector<cli_command> redrive_commands() {
        "  burrow queue redrive demo/jobs-dead --wait\n  burrow queue redrive demo/jobs-dead --to jobs-2 --limit 1000 "
        "--rate 50\n  burrow queue redrive demo/jobs-dead --from jobs --reason max_claims --dry-run\n",
        redrive_flags, arg::list(arg::queue), redrive},
-      {"queue retry",
-       "burrow queue retry ACCOUNT/QUEUE [--group NAME] [--text TEXT] [--error-group GROUP]\n"
-       "       [--kind KIND] [--meta NAME=VALUE]... [--where PATH=VALUE]... [--dry-run] [--yes]",
-       "Make the jobs that wait in back-off visible now, and end the holds of groups. Running, rescheduled and other "
-       "delayed jobs stay as they are. With a selection other than --group alone, it shows the matches, asks for "
-       "confirmation, and ends no hold.",
-       "  burrow queue retry demo/jobs\n  burrow queue retry demo/jobs --group acme\n", queue_retry_flags,
-       arg::list(arg::queue), retry_waiting_jobs},
       {"queue tasks", "burrow queue tasks ACCOUNT/QUEUE", "List the last 50 redrives of a queue, newest first.",
        "  burrow queue tasks demo/jobs-dead\n  burrow queue tasks demo/jobs-dead --output json\n", no_flags,
        arg::list(arg::queue), tasks},

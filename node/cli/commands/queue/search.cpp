@@ -19,7 +19,8 @@ namespace burrow {
 namespace {
 
 constexpr const cli_flag* search_flags[] = {&search_text_flag,  &error_group_flag, &search_kind_flag,
-                                            &search_group_flag, &search_meta_flag, &search_where_flag};
+                                            &search_group_flag, &search_meta_flag, &search_where_flag,
+                                            &retry_worker_flag};
 constexpr std::string_view search_flag_names = "--text, --error-group, --kind, --group, --meta or --where";
 
 /// The criteria that earlier releases ignore, as parameters.
@@ -37,7 +38,8 @@ http_client::fields exact_criteria_of(const cli_context& context) {
   };
   if (std::ranges::any_of(criteria, is_other_kind))
     fmt::print(stderr, "warning: every --kind must hold, but a job has only one; repeat the command for each\n");
-  if (context.has("group")) criteria.emplace_back("group", search_option(context, "group"));
+  for (const char* const name : {"group", "worker"})
+    if (context.has(name)) criteria.emplace_back(name, search_option(context, name));
   return criteria;
 }
 
@@ -72,14 +74,6 @@ class selection_digest {
   kind_tally kinds_;
   std::vector<cli_json> samples_;
 };
-
-/// The schema MessageDeletion.
-cli_json chosen_messages_body(const cli_context& context, const cli_json& page, bool dry_run) {
-  cli_json body{{"account", context.target.account}, {"queue", context.target.name}, {"dry_run", dry_run}};
-  for (const char* field : {"ids", "stamps", "newest"})
-    if (page.contains(field)) body[field] = page.at(field);
-  return body;
-}
 
 cli_json send_deletion(const cli_context& context, cli_client& client, const cli_json& page, bool dry_run) {
   const auto body = chosen_messages_body(context, page, dry_run);
@@ -118,6 +112,13 @@ selected_messages select_by_ids(const cli_context& context, cli_client& client) 
 }
 
 } // namespace
+
+cli_json chosen_messages_body(const cli_context& context, const cli_json& page, bool dry_run) {
+  cli_json body{{"account", context.target.account}, {"queue", context.target.name}, {"dry_run", dry_run}};
+  for (const char* field : {"ids", "stamps", "newest"})
+    if (page.contains(field)) body[field] = page.at(field);
+  return body;
+}
 
 std::string search_option(const cli_context& context, std::string_view name) {
   auto value = context.option(name);
@@ -295,47 +296,6 @@ int purge_selected(const cli_context& context) {
   if (skipped > 0)
     fmt::print(stderr, "warning: skipped {} (gone, changed, or in several partitions)\n", human_count(skipped, "id"));
   return selected.exit_code();
-}
-
-int retry_selected(const cli_context& context) {
-  cli_client client(context);
-  selected_messages selected;
-  try {
-    selected = select_messages(context, client, 0, "backoff");
-  } catch (const cli_failure& failure) {
-    if (failure.http_status != 400) throw;
-    throw failure.followed_by("if the node runs 0.7.0 or earlier, upgrade it");
-  }
-  if (selected.count == 0 && !context.quiet)
-    fmt::print(stderr, "note: only jobs in back-off can be retried; Celery's own retries are new delayed messages\n");
-  if (context.has("dry-run")) {
-    if (!print_json_list(context, selected.with_unreadable({{"messages", selected.count}})))
-      fmt::print("{} would be retried\n", human_count(selected.count));
-    return selected.exit_code();
-  }
-  if (selected.count > 0) confirm(context, "They will be retried now.");
-  std::uint64_t retried = 0, refused = 0, skipped = 0;
-  try {
-    for (const auto& page : selected.pages) {
-      const request_options request{.json = chosen_messages_body(context, page, false), .first_release = "0.8.0"};
-      const auto counts = json_of(client.send("POST", "/admin/v1/messages/retry", request), "retried");
-      retried += count_in(counts, "retried");
-      refused += count_in(counts, "refused");
-      skipped += count_in(counts, "skipped");
-    }
-  } catch (const cli_failure& failure) {
-    throw failure.followed_by(
-        fmt::format("at least {} retried; repeat the command for the rest", human_count(retried)));
-  }
-  if (!print_json_list(context,
-                       selected.with_unreadable({{"retried", retried}, {"refused", refused}, {"skipped", skipped}})))
-    fmt::print("{} retried\n", human_count(retried));
-  if (skipped > 0) fmt::print(stderr, "warning: skipped {} (gone, changed, or due)\n", human_count(skipped, "job"));
-  if (refused == 0) return selected.exit_code();
-  throw cli_failure(exit_refused,
-                    "could not retry {}, because the queue has require_receipt; without a selection, "
-                    "this command retries all jobs in back-off",
-                    human_count(refused, "job"));
 }
 
 } // namespace burrow

@@ -27,6 +27,11 @@ inline constexpr cli_flag search_where_flag{
     "Only jobs with this value in their JSON body, such as customer.id=42. The arguments of Celery and Django are "
     "kwargs.NAME and args.0, and a Celery task's name is headers.task. Repeat to require several. Default: all."};
 
+inline constexpr cli_flag retry_worker_flag{
+    "worker", "NAME",
+    "End the claims of this worker instead, as queue takers shows it. HOST:* covers all workers of a host. This uses "
+    "an attempt, as the expiry would. Default: none."};
+
 /// Whether one of these flags is set, other than `except`. Without any, a purge or redrive takes all messages.
 [[nodiscard]] bool has_search(const cli_context& context, std::string_view except = {});
 /// A flag that selects messages. An empty value, as from an unset variable, is an error, because it would select all.
@@ -85,8 +90,8 @@ struct selected_messages {
 
 /// `queue purge` with a search or with --id.
 int purge_selected(const cli_context& context);
-/// `queue retry` with a search.
-int retry_selected(const cli_context& context);
+/// The schema MessageDeletion, for a page of a selection.
+[[nodiscard]] cli_json chosen_messages_body(const cli_context& context, const cli_json& page, bool dry_run);
 
 /// For an id that was not found: how `queue VERB` selects a Celery task, whose id is only metadata. Nothing
 /// unless it is a UUID, as Celery's ids are by default.
