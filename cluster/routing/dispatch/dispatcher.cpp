@@ -121,7 +121,8 @@ void dispatcher::give_retry_id(request& r) {
     if (r.is_poll || r.is_undone_if_unknown) // both can stay open for long
       r.retry_id = retry_ids_.for_poll(op.queue);
     else if (op.wait == duration{0} && !op.in_steps && !is_read(op) && !std::holds_alternative<queue::unclaim>(op.what))
-      r.retry_id = retry_ids_.for_command_in_one_sequence();
+      r.retry_id = cluster_.machine_version() < queue::version_many_gateways ? retry_ids_.for_command_in_one_sequence()
+                                                                             : retry_ids_.for_command(r.queue->shard);
   }
   op.retry_id = r.retry_id;
 }

@@ -1,4 +1,5 @@
 // The dispatcher's rules for long polls. The partition simulation and test/actors/forwarding cover the others.
+#include "cluster/queue/types/machine_limits.hpp"
 #include "cluster/routing/dispatch/dispatcher.hpp"
 #include "cluster/routing/job.hpp"
 #include "cluster/routing/operation_rules.hpp"
@@ -6,6 +7,7 @@
 
 #include <deque>
 #include <doctest/doctest.h>
+#include <set>
 
 namespace burrow::test {
 namespace {
@@ -113,6 +115,58 @@ TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: a long poll does not keep the rep
   start(0s);
   CHECK(sent.back().retry_id.gateway != sent.front().retry_id.gateway);
   CHECK(sent.back().retry_id.answered_below == sent.back().retry_id.number);
+}
+
+TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: thousands of open commands fit into the replies that a shard keeps") {
+  std::deque<dispatching::request_number> open;
+  for (int n = 0; n < 12'000; ++n) {
+    open.push_back(start(0s));
+    if (open.size() <= 3000) continue;
+    respond(open[1], errc::busy); // the first one stays open
+    open.erase(open.begin() + 1);
+  }
+  std::set<std::uint64_t> gateways;
+  std::uint64_t kept_max = 0;
+  for (const auto& op : sent) {
+    gateways.insert(op.retry_id.gateway);
+    kept_max = std::max(kept_max, op.retry_id.number - op.retry_id.answered_below);
+  }
+  CHECK(kept_max < limits::gateway_replies_max / 2);
+  CHECK_FALSE(gateways.contains(0));
+  CHECK(gateways.size() <= 8);
+}
+
+TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: an open command does not keep the replies of another shard") {
+  start(0s);
+  entry.shard = {2};
+  respond(start(0s), errc::busy);
+  start(0s);
+  CHECK(sent.back().retry_id.answered_below == sent.back().retry_id.number);
+}
+
+TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: commands share one sequence while shards remember few gateways") {
+  version = queue::version_many_gateways - 1;
+  for (std::uint16_t n = 0; n < 1000; ++n) {
+    entry.shard = {static_cast<std::uint16_t>(1 + n % 2)};
+    start(0s);
+  }
+  CHECK(sent.back().retry_id.gateway == sent.front().retry_id.gateway);
+  CHECK(sent.back().retry_id.number == 1000);
+}
+
+TEST_CASE("dispatch: a shard gets a limited number of sequences, and each number once") {
+  using dispatching::retry_ids;
+  retry_ids ids(1);
+  std::set<std::uint64_t> gateways;
+  std::set<std::pair<std::uint64_t, std::uint64_t>> given;
+  const auto count = 2 * retry_ids::sequences_per_shard_max * retry_ids::span_max;
+  for (std::size_t n = 0; n < count; ++n) {
+    const auto id = ids.for_command({1});
+    gateways.insert(id.gateway);
+    given.emplace(id.gateway, id.number);
+  }
+  CHECK(gateways.size() == retry_ids::sequences_per_shard_max);
+  CHECK(given.size() == count);
 }
 
 TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: a poll whose number was closed gets a new one, unless it may have run") {
