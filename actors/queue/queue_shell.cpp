@@ -1,5 +1,7 @@
 #include "actors/queue/queue_shell.hpp"
 
+#include "actors/common/cluster_version.hpp"
+#include "cluster/queue/types/version.hpp"
 #include "cluster/replica/admission/admission.hpp"
 #include "cluster/routing/operation_traits.hpp"
 
@@ -14,7 +16,7 @@ constexpr duration contended_pause{10};
 constexpr std::uint32_t claims_again_after = 64;
 /// An account may have this many times more reads of partitions in flight than other operations.
 constexpr std::size_t partition_reads_factor = 16;
-/// Operations of one queue, without those that wait.
+/// Operations of one queue, without those that wait. An account that may have more may have them on one queue.
 constexpr std::size_t queue_inflight_least = 1000;
 
 /// One poll or list sends a small read to each partition. Those have a budget of their own, so that idle workers cannot
@@ -24,6 +26,12 @@ budget_share share_for(const operation& what, const std::shared_ptr<tenant_budge
   if (what.layout_revision != 0 && is_query && !what.want_bodies)
     return {budget, &tenant_budget::partition_reads, budget->inflight_max * partition_reads_factor};
   return {budget, &tenant_budget::inflight, places_for(rank_of(what), budget->inflight_max)};
+}
+
+/// A node of 0.8.0 numbers all commands of an HTTP thread in one sequence. With more commands on their way, a shard
+/// would have to keep more replies for it than it can, and would refuse those of other queues too (retry_ids.hpp).
+bool allows_wide_window(const queue_settings& common) {
+  return !common.version || common.version->in_force() >= queue::version_0_9;
 }
 
 bool acknowledges(const queue::action& command) {
@@ -44,6 +52,7 @@ queue_shell::queue_shell(shell<queue_shell>* self, queue_actor_options options)
   self_->set_down_handler([this](const caf::down_msg& m) { down(m); });
   o_.common->monitors->monitor(o_.replica, self_->address());
   o_.common->monitors->monitor(o_.supervisor, self_->address());
+  fill_window();
   rearm();
 }
 
@@ -96,7 +105,8 @@ errc queue_shell::refused(const operation& what) const {
   if (stopping_) return errc::draining;
   const auto rank = rank_of(what);
   const auto inflight = requests_.size() - held_ - lookups_.size();
-  return inflight < places_for(rank, queue_inflight_least) ? errc::ok : errc::busy;
+  const auto inflight_max = std::max(queue_inflight_least, window_.is_wide() ? o_.common->budget->inflight_max : 0);
+  return inflight < places_for(rank, inflight_max) ? errc::ok : errc::busy;
 }
 
 void queue_shell::take_in(submit& m) {
@@ -176,7 +186,9 @@ void queue_shell::propose(key k) {
   window_.add(r.window_bytes);
 }
 
+/// The window widens only here, so that no new command overtakes those that are lined up.
 void queue_shell::fill_window() {
+  if (allows_wide_window(*o_.common)) window_.widen();
   while (!lined_up_.empty() && window_.has_room()) {
     const auto k = lined_up_.front();
     lined_up_.pop_front();
