@@ -213,7 +213,7 @@ result<void> running_node::spawn_tree() {
   if (s.auth != "none") options.weight = weights_in(identities_);
   options.must_check = [loss = data_.loss](shard_id shard) { return loss->must_check(shard); };
   options.witness = std::move(*witness);
-  options.flights = std::make_shared<shared_flight_limit>();
+  options.flights = std::make_shared<shared_flight_limit>(s.cores);
   options.disk = health_.disk();
   options.notice = log_notice;
   options.registry = registry_;

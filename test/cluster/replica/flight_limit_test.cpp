@@ -46,6 +46,18 @@ TEST_CASE("with a slow disk more fits into the wait for it") {
   CHECK(rule.of("a", {}, 1000ms) == 16);
 }
 
+TEST_CASE("flight limit: it grows with the cores, from eight to sixteen") {
+  const auto limit_with = [](std::size_t cores) {
+    flight_rule rule(16, cores);
+    (void)rule.of("a", {}, 1000ms);
+    return rule.of("b", {}, 1000ms);
+  };
+  for (std::size_t cores = 1; cores <= 7; ++cores) CHECK(limit_with(cores) == 16);
+  CHECK(limit_with(8) == 32);
+  CHECK(limit_with(16) == 64);
+  CHECK(limit_with(128) == 64);
+}
+
 TEST_CASE("flight limit: a tenant with many busy shards gets less on each, but only beside another tenant") {
   flight_rule rule(16);
   for (std::uint16_t n = 1; n <= 8; ++n) CHECK_FALSE(rule.of("flood", {{n}, 100}, 1000ms));
