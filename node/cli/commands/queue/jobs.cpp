@@ -1,10 +1,9 @@
 // `burrow queue run, result, job`: a job's state, progress and result, from ~jobs.
 #include "actors/gateway/api/references.hpp"
 #include "actors/text/json_scan.hpp"
-#include "actors/text/uuid.hpp"
 #include "node/admin/messages/job_view.hpp"
-#include "node/base/files/data_directory.hpp"
 #include "node/base/text.hpp"
+#include "node/cli/client/idempotency_key.hpp"
 #include "node/cli/commands/queue/endings.hpp"
 #include "node/cli/commands/queue/messages.hpp"
 #include "node/cli/commands/queue/search.hpp"
@@ -194,8 +193,7 @@ class job_waiter {
 };
 
 int send_job_and_wait(cli_context context) {
-  if (context.option("idempotency-key").empty())
-    context.options.emplace_back("idempotency-key", hash_uuid(hash_of("run", random_bytes(16))));
+  if (context.option("idempotency-key").empty()) context.options.emplace_back("idempotency-key", new_idempotency_key());
   const put_request request(context);
   job_waiter waiter(context);
   return waiter.wait_for(waiter.send(request));

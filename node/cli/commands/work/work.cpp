@@ -1,11 +1,10 @@
 // `burrow work`: turns a command or a URL into a worker.
 #include "node/base/files/data_directory.hpp"
 #include "node/cli/client/endpoints.hpp"
+#include "node/cli/client/idempotency_key.hpp"
 #include "node/cli/client/keys.hpp"
 #include "node/cli/commands/work/worker_process.hpp"
 #include "node/cli/commands/command.hpp"
-
-#include <fmt/format.h>
 
 #include <limits>
 
@@ -28,7 +27,7 @@ work::loop_options read_work_options(const cli_context& context) {
     options.max_jobs = context.number("max-jobs", 0, 1, std::numeric_limits<std::int64_t>::max());
   options.exit_when_empty = context.has("exit-when-empty");
   options.queue = context.words[0];
-  options.key_prefix = fmt::format("{:016x}{:016x}", random_number(), random_number());
+  options.key_prefix = new_idempotency_key();
   options.seed = random_number();
   return options;
 }
