@@ -78,6 +78,34 @@ TEST_CASE_FIXTURE(driven_loop, "worker loop: a claim lasts from the sending of i
   CHECK(ended.requests.empty());
 }
 
+TEST_CASE("worker loop: a named claim is extended every 30 s, and only a job that runs has a running time") {
+  auto options = driven_loop::options();
+  options.concurrency = 2;
+  options.hide = duration{600'000};
+  options.name = "web1";
+  driven_loop driven{worker_loop{options}, {}};
+  const auto poll = driven.only_request(1000);
+  CHECK(poll.worker == "web1");
+  auto reply = reply_to(poll, {"running", "waiting"});
+  bool is_named = true, keeps_reports = true;
+  SUBCASE("the queue keeps endings") {}
+  SUBCASE("the queue keeps none") { keeps_reports = false; }
+  SUBCASE("the node ignores the name") { is_named = false; }
+  for (auto& message : reply.messages) {
+    message.is_named = is_named;
+    message.keeps_reports = keeps_reports;
+  }
+  REQUIRE(driven.respond(poll, reply, 2000).starts.size() == 1);
+  const std::int64_t due = is_named ? 31'000 : 201'000;
+  CHECK(driven.at(due - 1).requests.empty());
+  const auto extension = driven.only_request(due);
+  CHECK(extension.entries.at(0).running == (is_named ? std::optional{duration{29'000}} : std::nullopt));
+  CHECK(!extension.entries.at(1).running);
+  driven.loop.on_result(1, {}, instant{due + 500});
+  const auto ran = driven.only_request(due + 900).entries.at(0).running;
+  CHECK(ran == (is_named && keeps_reports ? std::optional{duration{29'500}} : std::nullopt));
+}
+
 TEST_CASE_FIXTURE(driven_loop, "worker loop: an old claim is extended before its job starts") {
   const auto late = claim({"a", "b", "c"}, 60'000);
   CHECK(late.starts.empty());

@@ -31,6 +31,7 @@ std::string with_raw_member(const cli_json& object, std::string_view name, std::
 
 std::string entry_body(const request_entry& entry, lane via) {
   cli_json item{{"id", entry.id}, {"receipt", entry.receipt}};
+  if (entry.running) item["running_ms"] = entry.running->count();
   if (via == lane::extend) return with_raw_member(item, "progress", entry.progress);
   const auto& ended = entry.result;
   item["outcome"] = name_of(ended.kind);
@@ -148,6 +149,7 @@ response exchange(http_client& client, const std::string& path, const request& o
   http_client::fields headers{{"Content-Type", "application/json"}};
   if (outgoing.limit > 0) headers.emplace_back("Prefer", "one-per-group, outlive-ttl");
   if (!outgoing.key.empty()) headers.emplace_back("Idempotency-Key", outgoing.key);
+  if (!outgoing.worker.empty()) headers.emplace_back("Burrow-Worker", outgoing.worker);
   const auto reply = client.call("POST", request_target(path, outgoing), request_body(outgoing), headers,
                                  std::chrono::duration<double>(outgoing.timeout).count());
   response out;
@@ -167,7 +169,10 @@ response exchange(http_client& client, const std::string& path, const request& o
     out.status.code = reply->status;
     out.is_fifo = reply->field("burrow-groups") == "fifo";
     out.max_claims = parse_number(reply->field("burrow-max-claims")).value_or(0);
-    for (auto& message : out.messages) message.keeps_reports = !reply->field("burrow-keep-finished").empty();
+    for (auto& message : out.messages) {
+      message.keeps_reports = !reply->field("burrow-keep-finished").empty();
+      message.is_named = !reply->field("burrow-worker").empty();
+    }
   } else {
     out.status.text = fmt::format("the response from {} is not that of a Burrow node", client.url());
   }

@@ -26,6 +26,7 @@ struct claimed_message {
   std::uint64_t expired_claims = 0;
   std::string last_progress{}; ///< JSON, or empty
   bool keeps_reports = false;  ///< its queue keeps results and progress, which older nodes refuse
+  bool is_named = false;       ///< the node has stored the worker's name, and so accepts running times
 };
 
 enum class outcome : std::uint8_t { done, retry, reject, release };
@@ -60,6 +61,7 @@ struct request_entry {
   std::string id, receipt;
   job_result result;      ///< not used by lane::extend
   std::string progress{}; ///< only for lane::extend
+  std::optional<duration> running{};
 };
 
 /// `~extend` on lane::extend, and otherwise `~settle`.
@@ -68,7 +70,8 @@ struct request {
   std::vector<request_entry> entries;
   std::size_t limit = 0; ///< messages to claim
   duration hide{}, wait{}, timeout{};
-  std::string key; ///< Idempotency-Key; may be empty
+  std::string key;    ///< Idempotency-Key; may be empty
+  std::string worker; ///< Burrow-Worker; may be empty
   std::size_t endpoint = 0;
 };
 

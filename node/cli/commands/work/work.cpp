@@ -3,6 +3,7 @@
 #include "node/cli/client/endpoints.hpp"
 #include "node/cli/client/idempotency_key.hpp"
 #include "node/cli/client/keys.hpp"
+#include "node/cli/commands/work/worker_name.hpp"
 #include "node/cli/commands/work/worker_process.hpp"
 #include "node/cli/commands/command.hpp"
 
@@ -27,6 +28,8 @@ work::loop_options read_work_options(const cli_context& context) {
     options.max_jobs = context.number("max-jobs", 0, 1, std::numeric_limits<std::int64_t>::max());
   options.exit_when_empty = context.has("exit-when-empty");
   options.queue = context.words[0];
+  options.name =
+      context.has("worker-name") ? work::valid_worker_name(context.option("worker-name")) : work::default_worker_name();
   options.key_prefix = new_idempotency_key();
   options.seed = random_number();
   return options;
@@ -64,6 +67,7 @@ constexpr cli_flag work_flags[] = {
     {"job-timeout", "SECONDS", "Cancel and retry a job that takes longer. Default: no limit."},
     {"max-jobs", "N", "Exit after N jobs, whatever their outcomes. Default: no limit."},
     {"exit-when-empty", "", "Exit when no job is running and no message can be claimed."},
+    {"worker-name", "NAME", "Name in the lists of workers, or '' for none. Default: HOST:PID:RANDOM."},
 };
 
 } // namespace
@@ -71,7 +75,7 @@ constexpr cli_flag work_flags[] = {
 std::vector<cli_command> work_commands() {
   return {{"work",
            "burrow work ACCOUNT/QUEUE [--concurrency N] [--hide SECONDS] [--grace SECONDS] [--job-timeout SECONDS] "
-           "[--max-jobs N] [--exit-when-empty] [--url URL] [-- COMMAND...]",
+           "[--max-jobs N] [--exit-when-empty] [--worker-name NAME] [--url URL] [-- COMMAND...]",
            "Run a command for each message, or post it to a URL. The command reads the body from standard input. Exit "
            "status 0 or a 2xx response finishes the job, 65 or 422 rejects it, and 75 or 429 postpones it. After "
            "anything else it is retried with back-off. --endpoint may list several nodes, separated by commas.",

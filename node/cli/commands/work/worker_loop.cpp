@@ -31,6 +31,8 @@ constexpr duration final_settle_time = 5s;
 /// For other workers to take the declined jobs.
 constexpr duration declined_pause = 1s;
 constexpr duration progress_interval = 1s;
+/// Between the extensions of a named claim, which show that its worker is alive.
+constexpr duration silence_max = 30s;
 /// In one request, which must stay below the 1 MiB that proxies allow.
 constexpr std::size_t settled_results_bytes_max = std::size_t{256} << 10;
 constexpr duration keyless_time = 1min;
@@ -442,6 +444,7 @@ void worker_loop::open_request(request next, instant now) {
   const duration timeout_min = next.via == lane::extend ? 1s : 3s;
   next.timeout = next.wait + std::min(options_.request_timeout, std::max(options_.hide / 3, timeout_min));
   if (next.limit > 0 && keyless_until_ <= now) next.key = fmt::format("{}-{}", options_.key_prefix, next_key_++);
+  if (next.limit > 0) next.worker = options_.name;
   state.open = std::move(next);
   state.first_sent = now;
   state.was_idle = unfinished() == 0;
@@ -457,6 +460,7 @@ void worker_loop::plan_extension(instant now) {
     if (job.cancelled == cancel_reason::lost) continue;
     held.emplace_back(job.confirmed, number);
     auto interval = options_.hide / 3;
+    if (job.message->is_named) interval = std::min(interval, silence_max);
     if (!job.progress.empty()) interval = job.state == phase::finished ? 0ms : std::min(interval, progress_interval);
     is_due = is_due || await_time(job.confirmed + interval, now);
   }
@@ -468,6 +472,7 @@ void worker_loop::plan_extension(instant now) {
   for (const auto& [confirmed, number] : held) {
     const auto& job = jobs_.at(number);
     next.entries.push_back({number, job.message->id, job.message->receipt, {}, job.progress});
+    if (job.message->is_named && job.state == phase::running) next.entries.back().running = now - job.started;
   }
   open_request(std::move(next), now);
 }
@@ -484,6 +489,8 @@ void worker_loop::plan_settlement(instant now) {
     // An outcome waits for the job's last progress, which the next attempt may need.
     if (!job.progress.empty() && !await_time(job.confirmed + options_.hide, now)) continue;
     next.entries.push_back({number, job.message->id, job.message->receipt, job.result});
+    if (job.message->is_named && job.message->keeps_reports && job.result.kind == outcome::done)
+      next.entries.back().running = job.elapsed;
     results_bytes += job.result.value.json.size();
     if (job.ends_batch || next.entries.size() == entries_max || results_bytes >= settled_results_bytes_max) break;
   }

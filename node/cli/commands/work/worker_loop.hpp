@@ -25,6 +25,7 @@ struct loop_options {
   std::optional<std::uint64_t> max_jobs;
   bool exit_when_empty = false;
   std::string queue;      ///< ACCOUNT/QUEUE, for warnings
+  std::string name;       ///< of the worker; empty for none
   std::string key_prefix; ///< unique to this process
   std::uint64_t seed = 0;
 };
