@@ -51,7 +51,7 @@ void write_retry_members(json_writer& json, const queue::message& message, insta
   if (!message.claimed && message.hidden_until > now) json.member("due", message.hidden_until);
   if (message.rerun_at != no_instant) json.member("replacement_hide", seconds_left(message.rerun_at, now));
   if (message.expired_claims > 0) json.member("expired_claims", message.expired_claims);
-  if (message.runs_now) json.member("run_now", true);
+  if (message.notes.runs_now) json.member("run_now", true);
   if (message.last_error) write_job_error(json.key("last_error"), message.last_error);
   if (!message.progress.empty()) json.key("progress").raw(message.progress);
 }

@@ -129,7 +129,8 @@ void write(proto::message_view& out, const queue::message& in) {
   const auto& [id, position, name, body, attributes, created, expires, hidden_until, claim, claimed, claims,
                claims_total, revision, in_ttl_order, dead_letter, ttl_from, ttl_restarted, first_claimed, last_error,
                rerun_at, rejected, due_date, expired_claims, lateness, outlives_ttl, postponed, overrun_from, redriven,
-               progress, release_reason, holder, runs_now, republished] = in;
+               progress, notes] = in;
+  const auto& [release_reason, holder, runs_now, republished] = notes;
   stays_local(rejected, due_date, lateness, outlives_ttl, overrun_from); // only the machine uses them
   out.set_id_high(id.high);
   out.set_id_low(id.low);
@@ -191,10 +192,10 @@ queue::message read(reader& r, const proto::message_view& in) {
   out.postponed = in.postponed();
   if (!in.progress().empty()) out.progress = read_name(r, in.progress(), queue::job_progress_bytes_max);
   if (!in.release_reason().empty())
-    out.release_reason = read_name(r, in.release_reason(), queue::release_reason_bytes_max);
-  if (in.has_holder()) out.holder = read_holder(r, in.holder());
-  out.runs_now = in.runs_now();
-  out.republished = in.republished();
+    out.notes.release_reason = read_name(r, in.release_reason(), queue::release_reason_bytes_max);
+  if (in.has_holder()) out.notes.holder = read_holder(r, in.holder());
+  out.notes.runs_now = in.runs_now();
+  out.notes.republished = in.republished();
   if (!within_limits(out)) r.ok = false;
   return out;
 }

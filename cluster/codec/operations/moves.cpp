@@ -38,10 +38,10 @@ void write(proto::moved_message& out, const queue::moved_message& in) {
   const auto& [id, position, name, body, attributes, created, expires, hidden_until, claim, claimed, claims,
                claims_total, revision, in_ttl_order, dead_letter, ttl_from, ttl_restarted, first_claimed, last_error,
                rerun_at, rejected, due_date, expired_claims, lateness, outlives_ttl, postponed, overrun_from, redriven,
-               progress, release_reason, holder, runs_now, republished] = item;
+               progress, notes] = item;
   // The target places the message, which arrives without a claim.
   stays_local(position, hidden_until, claim, claimed, in_ttl_order, rerun_at, rejected, expired_claims, lateness,
-              outlives_ttl, postponed, overrun_from, progress, release_reason, holder, runs_now, republished);
+              outlives_ttl, postponed, overrun_from, progress, notes);
   out.set_id_high(id.high);
   out.set_id_low(id.low);
   out.set_name(name);

@@ -45,7 +45,7 @@ errc run_now(work& txn, queue_state& queue, held& loaded, const ttl_choice& ttl)
   message& item = loaded.item();
   if (loaded.now.lined || (item.claimed && item.hidden_until > txn.now())) return errc::message_claimed;
   if (item.claimed) return errc::busy; // as above
-  item.runs_now = true;
+  item.notes.runs_now = true;
   const auto move = change_attributes(txn, queue, loaded, ttl, duration{0});
   BURROW_ASSERT(!move); // only the release of a claim sends a message away
   return errc::ok;

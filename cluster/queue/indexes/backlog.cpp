@@ -142,7 +142,7 @@ std::uint64_t& counter_of(queue_record& record, const message& item) {
 
 /// Adds the message to the counters of jobs that wait to retry, or subtracts it if `sign` is -1.
 void count_retrying(queue_record& record, const message& item, int sign) {
-  if (item.hidden_until == no_instant || item.claimed || !(item.last_error || item.republished)) return;
+  if (item.hidden_until == no_instant || item.claimed || !(item.last_error || item.notes.republished)) return;
   (item.last_error ? record.retrying : record.republished) += static_cast<std::uint64_t>(sign); // modulo 2^64
 }
 
@@ -287,9 +287,9 @@ void replace_contents(message& item, message& incoming) {
   item.ttl_restarted = incoming.ttl_restarted;
   item.last_error = std::move(incoming.last_error);
   item.progress.clear();
-  item.release_reason.clear();
-  item.rejected = item.runs_now = false;
-  item.republished = incoming.republished;
+  item.notes.release_reason.clear();
+  item.rejected = item.notes.runs_now = false;
+  item.notes.republished = incoming.notes.republished;
   item.rerun_at = incoming.rerun_at;
   if (!is_replaced(item)) reset_claims(item);
   ++item.revision;
@@ -402,7 +402,7 @@ void set_hide(work& txn, queue_state& queue, held& loaded, instant until, bool b
   item.claimed = claimed;
   count_retrying(queue.record, item, 1);
   item.rejected = item.postponed = false;
-  if (until != no_instant && !claimed) item.runs_now = false;
+  if (until != no_instant && !claimed) item.notes.runs_now = false;
   if (item.lateness == late_retry::given_up) item.lateness = late_retry::none;
   index_state(txn, queue, loaded.now);
   if (item.outlives_ttl) set_expiry(txn, queue, loaded, item.ttl_end());
@@ -459,7 +459,7 @@ void set_progress(queue_state& queue, held& loaded, const std::string& progress)
 }
 
 void set_release_reason(queue_state& queue, held& loaded, const std::string& reason) {
-  set_counted_text(queue.record, loaded.now, loaded.item().release_reason, reason);
+  set_counted_text(queue.record, loaded.now, loaded.item().notes.release_reason, reason);
 }
 
 void save(work& txn, queue_state& queue, held& loaded) {
@@ -476,7 +476,7 @@ void replace_message(work& txn, queue_state& queue, held& loaded, message&& inco
     remove_message(txn, queue, loaded, removal_reason::replaced);
     replace_contents(item, incoming);
     forget_attempts(item);
-    item.republished = incoming.republished;
+    item.notes.republished = incoming.notes.republished;
     item.expires = incoming.expires;
     item.hidden_until = incoming.hidden_until;
     item.due_date = incoming.due_date;

@@ -143,7 +143,7 @@ dead_letter_origin read_origin(byte_reader& in) {
 std::uint64_t job_flags_of(const message& m) {
   return (m.last_error ? last_error_flag : 0) | (m.rerun_at == no_instant ? 0 : rerun_flag) |
          (m.rejected ? rejected_flag : 0) | (m.last_error && !m.last_error->stack.empty() ? stack_flag : 0) |
-         (m.release_reason.empty() ? 0 : release_reason_flag);
+         (m.notes.release_reason.empty() ? 0 : release_reason_flag);
 }
 void write_job_fields(byte_writer& out, const message& m) {
   if (m.last_error) {
@@ -152,7 +152,7 @@ void write_job_fields(byte_writer& out, const message& m) {
     if (!m.last_error->stack.empty()) out.sized(m.last_error->stack);
   }
   if (m.rerun_at != no_instant) out.varint(ms(m.rerun_at));
-  if (!m.release_reason.empty()) out.sized(m.release_reason);
+  if (!m.notes.release_reason.empty()) out.sized(m.notes.release_reason);
 }
 void read_job_fields(byte_reader& in, message& m, std::uint64_t flags) {
   if (flags & last_error_flag) {
@@ -162,7 +162,7 @@ void read_job_fields(byte_reader& in, message& m, std::uint64_t flags) {
     if (flags & stack_flag) last.stack = in.sized();
   }
   if (flags & rerun_flag) m.rerun_at = read_instant(in);
-  if (flags & release_reason_flag) m.release_reason = in.sized();
+  if (flags & release_reason_flag) m.notes.release_reason = in.sized();
   m.rejected = (flags & rejected_flag) != 0;
 }
 
@@ -187,8 +187,8 @@ void read_progress_fields(byte_reader& in, stored_message& stored, std::uint64_t
 }
 
 std::uint64_t worker_flags_of(const message& item) {
-  return (item.holder ? holder_flag : 0) | (item.runs_now ? runs_now_flag : 0) |
-         (item.republished ? republished_flag : 0);
+  return (item.notes.holder ? holder_flag : 0) | (item.notes.runs_now ? runs_now_flag : 0) |
+         (item.notes.republished ? republished_flag : 0);
 }
 /// The later times are stored as distances from the claim, which are short.
 void write_holder(byte_writer& out, const claim_holder& holder) {
@@ -232,7 +232,7 @@ std::string encode(const stored_message& x) {
   const message& m = x.item;
   const std::uint32_t flags = flags_of(x);
   std::string bytes;
-  bytes.reserve(80 + m.name.size() + m.attributes.content_type.size() + (m.holder ? worker_name_bytes_max : 0));
+  bytes.reserve(80 + m.name.size() + m.attributes.content_type.size() + (m.notes.holder ? worker_name_bytes_max : 0));
   byte_writer out(bytes);
   const bool is_copied = m.attributes.copy_hops > 0 || !m.attributes.original_id.empty();
   out.varint(flags | job_flags_of(m) | (is_copied ? copied_flag : 0) |
@@ -280,7 +280,7 @@ std::string encode(const stored_message& x) {
     out.u8(m.redriven.count);
   }
   if (!m.progress.empty()) out.sized(m.progress);
-  if (m.holder) write_holder(out, *m.holder);
+  if (m.notes.holder) write_holder(out, *m.notes.holder);
   return bytes;
 }
 
@@ -341,9 +341,9 @@ bool decode_message(place at, std::string_view bytes, stored_message& x) {
   read_progress_fields(in, x, all_flags);
   if (all_flags & redriven_flag) m.redriven = {read_instant(in), in.u8()};
   if (all_flags & progress_text_flag) m.progress = in.sized();
-  if (all_flags & holder_flag) read_holder(in, m.holder.emplace());
-  m.runs_now = (all_flags & runs_now_flag) != 0;
-  m.republished = (all_flags & republished_flag) != 0;
+  if (all_flags & holder_flag) read_holder(in, m.notes.holder.emplace());
+  m.notes.runs_now = (all_flags & runs_now_flag) != 0;
+  m.notes.republished = (all_flags & republished_flag) != 0;
   x.reprieved = (flags & reprieved) != 0;
   return in.done() && m.attributes.trailer_bytes <= m.body.size;
 }

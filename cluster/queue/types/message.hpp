@@ -120,6 +120,19 @@ struct redrive_stamp {
   [[nodiscard]] redrive_stamp next(instant now) const { return {now, static_cast<std::uint8_t>(count % 255 + 1)}; }
 };
 
+/// What workers and users have said about the attempts of a message. A move or a replacement resets it, but a
+/// replacement that waits for the claim keeps `holder`.
+struct attempt_notes {
+  /// Why a worker released it (version_0_8). The next claim clears it. It is not a `last_error`, with which a delayed
+  /// job counts as retrying.
+  std::string release_reason{};
+  // From version_0_9.
+  std::optional<claim_holder> holder{}; ///< of the claim, also after that has expired, since an extension revives it
+  bool runs_now = false;                ///< a user has ended its delay, and its worker must not wait either
+  bool republished = false;             ///< it was inserted with retry_error_meta
+  bool operator==(const attempt_notes&) const = default;
+};
+
 struct message {
   message_id id;
   burrow::place place; ///< its position; shard-wide ascending, kept when replaced
@@ -152,19 +165,13 @@ struct message {
   instant overrun_from{};    ///< the end of its ttl if `expires` is postponed; otherwise no_instant
   redrive_stamp redriven{};  ///< kept through moves and replacements, like the id
   std::string progress{};    ///< the last that a worker reported (jobs/status.hpp); a move or a replacement clears it
-  /// Why a worker released it (version_0_8). The next claim, a move or a replacement clears it. It is not a
-  /// `last_error`, with which a delayed job counts as retrying.
-  std::string release_reason{};
-  // From version_0_9. A move or a replacement resets them, but a replacement that waits for the claim keeps `holder`.
-  std::optional<claim_holder> holder{}; ///< of `claim`, also after that has expired, since an extension revives it
-  bool runs_now = false;                ///< a user has ended its delay, and its worker must not wait either
-  bool republished = false;             ///< it was inserted with retry_error_meta
+  attempt_notes notes{};
   bool operator==(const message&) const = default;
 
   /// Makes earlier receipts stale.
   void set_claim(claim_id next) {
     claim = next;
-    holder.reset();
+    notes.holder.reset();
   }
   [[nodiscard]] bool is_gone(instant now) const { return expires != no_instant && expires <= now; }
   [[nodiscard]] bool is_visible(instant now) const { return !is_gone(now) && hidden_until <= now; }

@@ -45,9 +45,7 @@ void set_ttl_end(message& item, instant end) {
 
 void forget_attempts(message& item) {
   item.progress.clear();
-  item.release_reason.clear();
-  item.holder.reset();
-  item.runs_now = item.republished = false;
+  item.notes = {};
   item.expired_claims = 0;
   item.lateness = late_retry::unknown;
   item.outlives_ttl = false;

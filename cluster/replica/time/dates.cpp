@@ -24,7 +24,7 @@ class time_shift {
 
   void operator()(queue::message& item) const {
     all(item.created, item.expires, item.hidden_until, item.ttl_restarted, item.first_claimed, item.rerun_at);
-    all(item.dead_letter, item.last_error, item.redriven.at, item.holder);
+    all(item.dead_letter, item.last_error, item.redriven.at, item.notes.holder);
   }
   void operator()(queue::claim_holder& holder) const { all(holder.claimed, holder.heard, holder.started); }
   void

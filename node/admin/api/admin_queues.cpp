@@ -6,7 +6,6 @@
 #include "node/admin/api/admin_request.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_names.hpp"
-#include "node/admin/messages/claim_scan.hpp"
 #include "node/admin/queues/previews.hpp"
 #include "node/admin/queues/taker_views.hpp"
 #include "node/base/node_process.hpp"
@@ -127,20 +126,16 @@ http_response serve_why(admin_context& admin, const admin_request& request) {
 }
 
 http_response serve_takers(admin_context& admin, const admin_request& request) {
-  const auto outcome = admin.queues->claims(request.query, request.viewer);
-  if (const auto* const refusal = std::get_if<problem>(&outcome))
-    return admin_response(request, queue_api::answer{*refusal});
-  const auto& census = std::get<claim_census>(outcome);
-  std::vector<std::string> replies;
-  if (!census.scope.queue.empty()) {
-    const auto queue = recent_takers::name_hash(census.scope);
-    replies = admin.others->ask_all(codec::takers_query{queue});
+  const auto ask_nodes = [&](const queue_ref& name) {
+    const auto queue = recent_takers::name_hash(name);
+    auto replies = admin.others->ask_all(codec::takers_query{queue});
     replies.push_back(takers_told(*admin.facts.takers, queue));
-  }
-  const auto has_content = [](const claimed_job& job) { return job.holder || !job.kind.empty(); };
-  if (std::ranges::any_of(census.jobs, has_content)) note_reading(admin, request);
-  return admin_response(request, queue_api::answer{takers_view(census, replies, *admin.facts.identities,
-                                                               request.viewer.has_value(), read_clocks().wall)});
+    return replies;
+  };
+  const auto outcome = admin.queues->takers(request.query, request.viewer, ask_nodes, *admin.facts.identities);
+  if (const auto* const page = std::get_if<json>(&outcome); page != nullptr && !page->at("workers").empty())
+    note_reading(admin, request);
+  return admin_response(request, outcome);
 }
 
 http_response serve_dead_letters(admin_context& admin, const admin_request& request) {

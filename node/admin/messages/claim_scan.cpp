@@ -20,8 +20,8 @@ claimed_job claimed_job_of(const queue_partitions& partitions, const message_rea
           .task_id = task_id_of(message),
           .claim = {partitions.shards[item.partition], message.claim, item.partition == 0},
           .ends = message.hidden_until,
-          .claimed = message.holder ? message.holder->claimed : only_claim,
-          .holder = message.holder,
+          .claimed = message.notes.holder ? message.notes.holder->claimed : only_claim,
+          .holder = message.notes.holder,
           .now = item.now};
 }
 

@@ -202,8 +202,8 @@ result<json> retry_error_view(const message_scanner& scanner, const queue_ref& n
   std::size_t waiting = 0;
   const auto visit = [&](const message_reader::item& item) {
     const auto& message = *item.message;
-    if (!message.release_reason.empty())
-      released[release_group_id(message)].add(item, *partitions, message.created, message.release_reason);
+    if (!message.notes.release_reason.empty())
+      released[release_group_id(message)].add(item, *partitions, message.created, message.notes.release_reason);
     if (!waits_to_retry(message, item.now)) return true;
     ++waiting;
     groups[retry_group_id(message)].add(item, *partitions,

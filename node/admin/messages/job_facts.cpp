@@ -9,7 +9,7 @@ namespace burrow {
 
 void put_job_facts(nlohmann::ordered_json& into, const queue::message& job, instant now) {
   if (auto kind = kind_of(job); !kind.empty()) into["kind"] = std::move(kind);
-  if (!job.release_reason.empty()) into["release_reason"] = job.release_reason;
+  if (!job.notes.release_reason.empty()) into["release_reason"] = job.notes.release_reason;
   const auto failure = last_error_of(job);
   if (failure && !failure->stack.empty()) into["stack"] = failure->stack;
   if (!job.progress.empty()) into["progress_json"] = job.progress;
@@ -19,8 +19,8 @@ void put_job_facts(nlohmann::ordered_json& into, const queue::message& job, inst
     into["worker"] = holder->worker;
     if (const auto running = time_since(holder->started, now)) into["running_s"] = running->count() / 1000;
   }
-  if (job.runs_now) into["run_now"] = true;
-  if (!job.republished) return;
+  if (job.notes.runs_now) into["run_now"] = true;
+  if (!job.notes.republished) return;
   into["republished"] = true;
   if (const auto attempt = parse_number(meta_value(job, queue::retry_attempt_meta).value_or("")))
     into["failed_attempt"] = *attempt;

@@ -49,7 +49,7 @@ std::string task_id_of(const queue::message& message) {
 }
 
 std::optional<queue::job_error> last_error_of(const queue::message& message) {
-  if (message.last_error || !message.republished) return message.last_error;
+  if (message.last_error || !message.notes.republished) return message.last_error;
   auto text = meta_value(message, queue::retry_error_meta);
   if (!text) return std::nullopt;
   return queue::job_error{.text = std::move(*text), .at = message.created};

@@ -34,7 +34,7 @@ bool is_in_back_off(const queue::message& message, instant now) {
 
 bool is_in_error_group(const queue::message& message, instant now, std::string_view id) {
   return id == dead_letter_group_id(message) || (waits_to_retry(message, now) && id == retry_group_id(message)) ||
-         (!message.release_reason.empty() && id == release_group_id(message));
+         (!message.notes.release_reason.empty() && id == release_group_id(message));
 }
 
 match_result match_meta(const std::vector<named_value>& conditions, const queue::message& message) {
@@ -70,7 +70,7 @@ std::string_view message_state(const queue::message& message, instant now) {
 }
 
 bool waits_to_retry(const queue::message& message, instant now) {
-  if (message.republished) return message_state(message, now) != "claimed";
+  if (message.notes.republished) return message_state(message, now) != "claimed";
   if (!message.is_visible(now)) return is_in_back_off(message, now);
   // A dead letter may keep the count of its source.
   return message.claims > 0 && (!message.dead_letter || message.dead_letter->claims != message.claims);
@@ -92,7 +92,7 @@ bool is_in_state(const queue::message& message, instant now, std::string_view st
 }
 
 const queue::claim_holder* current_holder(const queue::message& message, instant now) {
-  return message.holder && message_state(message, now) == "claimed" ? &*message.holder : nullptr;
+  return message.notes.holder && message_state(message, now) == "claimed" ? &*message.notes.holder : nullptr;
 }
 
 bool is_held_by(const queue::message& message, instant now, std::string_view worker) {
@@ -110,7 +110,7 @@ std::string dead_letter_group_id(const queue::message& message) {
 std::string retry_group_id(const queue::message& message) { return error_group_id("retry", message); }
 
 std::string release_group_id(const queue::message& message) {
-  return pattern_group_id("release", error_pattern(message.release_reason));
+  return pattern_group_id("release", error_pattern(message.notes.release_reason));
 }
 
 sought_id::sought_id(std::string_view id)

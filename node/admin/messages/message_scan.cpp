@@ -27,8 +27,8 @@ void message_access::redact(queue::message& message) const {
   message.attributes.meta.clear();
   message.last_error.reset();
   message.progress.clear();
-  message.release_reason.clear();
-  message.holder.reset();
+  message.notes.release_reason.clear();
+  message.notes.holder.reset();
 }
 
 std::optional<queue_partitions> message_scanner::partitions_of(const queue_ref& name) const {

@@ -20,6 +20,7 @@
 #include "node/admin/messages/task_result_lookup.hpp"
 #include "node/admin/queues/purge_requests.hpp"
 #include "node/admin/queues/queue_survey.hpp"
+#include "node/admin/queues/taker_views.hpp"
 #include "node/admin/survey/queue_details.hpp"
 #include "node/admin/queues/queue_lists.hpp"
 #include "node/base/text.hpp"
@@ -469,7 +470,8 @@ queue_api::answer queue_api::why(std::string_view query, const viewer& of) {
   return std::move(*found);
 }
 
-std::variant<claim_census, problem> queue_api::claims(std::string_view query, const viewer& of) {
+queue_api::answer queue_api::takers(std::string_view query, const viewer& of, const taker_source& ask_nodes,
+                                    const identity_store& keys) {
   query_reader read(query, of);
   const queue_ref scope = read.text("queue").empty() ? queue_ref{read.account(), {}} : read.queue();
   if (scope.tenant.empty()) read.wrong("The parameter account is required.");
@@ -478,11 +480,13 @@ std::variant<claim_census, problem> queue_api::claims(std::string_view query, co
   if (scope.queue.empty()) {
     const auto seen = seen_by(of);
     if (!seen) return no_survey();
-    return find_account_claims(views_->scanner(), *seen, scope.tenant, access);
+    const auto found = find_account_claims(views_->scanner(), *seen, scope.tenant, access);
+    return takers_view(found, {}, keys, of.has_value(), o_.clock().wall);
   }
-  auto found = find_queue_claims(views_->scanner(), scope, access);
+  const auto found = find_queue_claims(views_->scanner(), scope, access);
   if (!found) return problem_from(found.error());
-  return std::move(*found);
+  const auto told = ask_nodes(scope);
+  return takers_view(*found, told, keys, of.has_value(), o_.clock().wall);
 }
 
 queue_api::answer queue_api::dead(std::string_view query, const viewer& of) {

@@ -17,7 +17,7 @@
 
 namespace burrow {
 
-struct claim_census;
+class identity_store;
 class message_views;
 class purge_requests;
 class queue_survey;
@@ -59,7 +59,10 @@ class queue_api {
   [[nodiscard]] answer retry_errors(std::string_view query, const viewer& of);
   [[nodiscard]] answer kinds(std::string_view query, const viewer& of);
   [[nodiscard]] answer why(std::string_view query, const viewer& of);
-  [[nodiscard]] std::variant<claim_census, problem> claims(std::string_view query, const viewer& of);
+  /// Returns each node's takers_told() for a queue.
+  using taker_source = std::function<std::vector<std::string>(const queue_ref&)>;
+  [[nodiscard]] answer takers(std::string_view query, const viewer& of, const taker_source& ask_nodes,
+                              const identity_store& keys);
   [[nodiscard]] answer dead(std::string_view query, const viewer& of);
   [[nodiscard]] answer purges(std::string_view query, const viewer& of);
   /// Returns the members of a response that depend on the dialects.

@@ -61,8 +61,11 @@ struct drawing {
     out.first_claimed = time();
     out.redriven = {time(), digit()};
     out.progress = text();
-    out.release_reason = text();
+    out.notes.release_reason = text();
     out.postponed = yes();
+    if (yes()) out.notes.holder = claim_holder{"web1:7:ab", time(), time(), time()};
+    out.notes.runs_now = yes();
+    out.notes.republished = yes();
     if (yes()) out.dead_letter = dead_letter_origin{text(), shard(), text(), text(), small(), time(), digit()};
     return out;
   }
@@ -140,19 +143,21 @@ struct drawing {
   }
   stats_answer stats() {
     const activity minute{number(), number(), number(), number(), number(), number(),
-                          number(), number(), number(), number(), digit()};
+                          number(), number(), number(), number(), digit(),  number()};
     const setback_counts setbacks{number(), number(), number(), duration{small()}};
     group_waits groups{{number(), time()}, {number(), time()}};
     if (yes()) groups.backlog_since = time();
     if (yes()) groups.first_holds = {{time(), text()}, {time(), text()}};
     if (yes()) groups.last_hold = group_hold{time(), text()};
-    return {summary(), minute, yes(), time(), number(), duration{small()}, setbacks, groups};
+    return {summary(), minute, yes(), time(), number(), duration{small()}, setbacks, groups, number()};
   }
   job_status a_job() {
     job_status out{static_cast<job_state>(chance.below(8)), {number(), number()}, small()};
     for (instant* field : {&out.created, &out.ended, &out.due, &out.first_claimed}) *field = time();
     out.lacks_result = yes();
-    for (auto* field : {&out.progress, &out.result, &out.dead_queue, &out.dead_reason}) *field = text();
+    for (auto* field : {&out.progress, &out.result, &out.dead_queue, &out.dead_reason, &out.kind, &out.task_id})
+      *field = text();
+    if (yes()) out.running = duration{small()};
     out.result_omitted = static_cast<result_omission>(chance.below(5));
     if (yes()) out.last_error = job_error{"failed " + text(), time()};
     return out;

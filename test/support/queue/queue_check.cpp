@@ -133,7 +133,7 @@ struct checker {
     expect(names.empty(), name + "names missing");
     for (const auto& [group, members] : places) expect(members.empty(), name + "places missing in a group");
     expect(r.visible == sum.visible && r.delayed == sum.delayed && r.claimed == sum.claimed, name + "counters");
-    expect(r.retrying == sum.retrying, name + "messages that wait for a retry");
+    expect(r.retrying == sum.retrying && r.republished == sum.republished, name + "messages that wait for a retry");
     expect(r.bytes == sum.bytes + r.moves.moving_bytes, name + "bytes");
     expect(r.surcharge.messages == sum.surcharge.messages, name + "surcharge");
     expect(r.moves.lined == sum.moves.lined, name + "messages in line");
@@ -186,10 +186,12 @@ struct checker {
     } else {
       ++(m.claimed ? sum.claimed : sum.delayed);
       sum.retrying += m.last_error && !m.claimed ? 1 : 0;
+      sum.republished += m.notes.republished && !m.last_error && !m.claimed ? 1 : 0;
       if (!x->lined) places[key::group(r.number, m.hidden_until, x->hide_group)].insert(at.value);
       expect(!x->lined || x->hide_group == 0, name + "in line with a deadline");
     }
     expect(!m.claimed || m.claim.value != 0, name + "claimed by nobody");
+    expect(!m.notes.holder || m.claim.value != 0, name + "a worker without a claim");
     if (has_mode(r, m) && !x->lined) grouped.push_back(m);
     const bool is_unordered = at >= r.retention.next && at < r.retention.end; // until that change reaches it
     if (m.in_ttl_order && !is_unordered) {

@@ -167,7 +167,7 @@ constexpr openapi_schema schemas[] = {
       "first_claimed": {"$ref": "#/components/schemas/Time"},
       "kind": {"type": "string", "description": "Of a job that has ended: its metadata task, kind, type or schedule"},
       "task_id": {"type": "string", "description": "Likewise its metadata task-id"},
-      "running_ms": {"type": "integer", "minimum": 0, "description": "Of a job that is done, if its worker reported it"},
+      "running_ms": {"type": "integer", "minimum": 0, "description": "Of a done job, if its worker reported it"},
       "result": {"description": "In a lookup of several ids, only if result_included is true"},
       "result_included": {"type": "boolean", "description": "Only in a lookup of several ids with detail=full"},
       "result_omitted": {"type": "string", "description": "too_large, invalid, quota or low_disk"}}})"},

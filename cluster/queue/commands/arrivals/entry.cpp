@@ -48,7 +48,7 @@ class queue_entry {
       delivery_queues_ = open_arrival_queues(txn_, queue_);
       in_.item.body.shared = was_shared || !delivery_queues_.empty();
     }
-    const bool is_republished = in_.item.republished = reports_failure();
+    const bool is_republished = in_.item.notes.republished = reports_failure();
     if (const errc problem = store(); problem != errc::ok) return problem;
     ++queue_.did.inserted;
     if (is_republished) note_republished(queue_);

@@ -66,7 +66,7 @@ move_key depart(work& txn, queue_state& source, moved_message moved, const messa
     leaving.original = *original;
     leaving.original.attributes = {};
     leaving.original.postponed = false;
-    leaving.original.holder.reset();
+    leaving.original.notes.holder.reset();
   }
   return open_move(txn, std::move(leaving), route);
 }

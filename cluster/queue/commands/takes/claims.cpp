@@ -105,9 +105,9 @@ void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide, cons
     if (m.claim.value != 0 && m.expired_claims < UINT8_MAX) ++m.expired_claims;
     if (q.record.rules.has_back_off() && m.lateness == late_retry::unknown) m.lateness = late_retry::none;
   }
-  if (!m.release_reason.empty()) set_release_reason(q, h, {});
+  if (!m.notes.release_reason.empty()) set_release_reason(q, h, {});
   m.set_claim(claim);
-  if (!worker.empty() && w.version() >= version_0_9) m.holder = claim_holder{worker, w.now(), w.now()};
+  if (!worker.empty() && w.version() >= version_0_9) m.notes.holder = claim_holder{worker, w.now(), w.now()};
   if (m.first_claimed == no_instant && w.version() >= version_first_claim) m.first_claimed = w.now();
   ++m.claims;
   ++m.claims_total;
@@ -118,9 +118,9 @@ void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide, cons
 }
 
 void note_heartbeat(message& item, std::optional<duration> running, instant now) {
-  if (!item.holder) return;
-  item.holder->heard = now;
-  if (running) item.holder->started = std::max(item.holder->claimed, now - *running);
+  if (!item.notes.holder) return;
+  item.notes.holder->heard = now;
+  if (running) item.notes.holder->started = std::max(item.notes.holder->claimed, now - *running);
 }
 
 std::optional<move_key> change_attributes(work& w, queue_state& q, held& h, const ttl_choice& ttl,

@@ -84,9 +84,9 @@ TEST_CASE("a golden shard has stacks, and a reason until the next claim") {
     return std::get<queue::message_answer>(shard.ask({holder, queue::get_message{name}}).first).item.value();
   };
   CHECK(stored({"acme", "dead"}, "rejected").last_error.value().stack == "bill.py:7 in charge");
-  CHECK(stored(diagnosed_queue, "released").release_reason == "unknown task");
+  CHECK(stored(diagnosed_queue, "released").notes.release_reason == "unknown task");
   const auto job = claim_diagnosed_job(shard);
-  CHECK(job.release_reason.empty());
+  CHECK(job.notes.release_reason.empty());
   CHECK(job.last_error.value().stack == "bill.py:7 in charge");
 }
 
