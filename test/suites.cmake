@@ -307,6 +307,7 @@ burrow_test(cli_failover PART scenarios COST 100 COMMAND test/python test/node/c
 burrow_test(job_repairs PART scenarios COST 40 COMMAND test/node/job_repairs_test.py --full)
 burrow_test(orderly_stop PART scenarios COST 15 COMMAND test/node/orderly_stop_test.py --full)
 burrow_test(kinds PART scenarios COST 60 COMMAND test/node/kinds_test.py --full)
+burrow_test(takers PART scenarios COST 60 COMMAND test/node/takers_test.py --full)
 burrow_test(find_jobs PART scenarios COST 90 COMMAND test/python test/node/find_jobs_test.py --full)
 burrow_test(progress PART scenarios COST 200 ALONE COMMAND test/python test/node/combinations_test.py --progress 2 5)
 burrow_test(job_endings PART scenarios COST 60 COMMAND test/python test/node/job_endings_test.py --full)

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 using namespace burrow;
 
 TEST_CASE("who takes from many queues pushes out no other account's takers") {
@@ -31,4 +33,18 @@ TEST_CASE("a taker is told with what it was given, and the claims that end last"
   CHECK(told[0].first.ms == 1);
   CHECK(told[0].last.ms == 40);
   for (const auto& one : told[0].claims) CHECK(one.until.ms > 1024);
+}
+
+TEST_CASE("an empty poll shows a named worker, and the longest silent one makes room") {
+  recent_takers all;
+  const queue_ref jobs{"acme", "jobs"};
+  for (std::int64_t i = 0; i < 100; ++i) {
+    all.note(jobs, {"key", "127.0.0.1", {}, 0, {2 * i + 1}, "steady"});
+    all.note(jobs, {"key", "127.0.0.1", {}, 0, {2 * i + 2}, "brief-" + std::to_string(i)});
+  }
+  const auto workers = all.workers_of(recent_takers::name_hash(jobs));
+  CHECK(workers.size() == recent_takers::workers_max);
+  CHECK(std::ranges::count(workers, "steady", &recent_takers::worker::name) == 1);
+  CHECK(std::ranges::count(workers, "brief-0", &recent_takers::worker::name) == 0);
+  CHECK(all.of(recent_takers::name_hash(jobs)).empty());
 }

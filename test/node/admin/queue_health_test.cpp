@@ -54,6 +54,19 @@ TEST_CASE("health: the share of failed attempts decides") {
   CHECK(with_attempts(0, 0, 1) == "retrying");
 }
 
+TEST_CASE("health: the retries that Celery sends cause at most a warning") {
+  const auto with_retries = [](std::uint64_t others_finished, std::uint64_t sent, std::uint64_t waiting) {
+    auto one = neglected_queue();
+    one.stats.summary.claimed = 1;
+    one.stats.last_minute = {.finished = others_finished + sent, .failed = sent, .republished = sent};
+    one.stats.republished = waiting;
+    return verdict_on(one);
+  };
+  CHECK(with_retries(0, 250, 250) == "retrying");
+  CHECK(with_retries(0, 0, 12) == "retrying"); // hourly ones
+  CHECK(with_retries(500, 1, 12) == "working");
+}
+
 TEST_CASE("health: a long job and the mark both explain why nothing is taken") {
   auto one = neglected_queue();
   CHECK(verdict_on(one) == "no_workers");

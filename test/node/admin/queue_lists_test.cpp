@@ -213,3 +213,23 @@ not JSON
   CHECK(audit_entries(text, {{}, {}, 1}).size() == 1);
   CHECK(audit_entries({}, {}).empty());
 }
+
+TEST_CASE("only the healthy queues of a framework are folded") {
+  queue_list all;
+  for (const char* const name : {"celery.results", "eu-celery.control", "celery.broadcast.news", "celery.chords",
+                                 "celery.events", "archive", "celery"}) {
+    all.push_back(queue_of("shop", name, 5, std::chrono::hours(1)));
+    all.back().settings.is_unattended = true;
+  }
+  all[3].settings.max_messages = 5;
+  all[4].settings.is_unattended = false;
+  const auto seen = survey_of(all);
+  queue_choice what;
+  CHECK(page_of(seen, what)["total"] == 7);
+  what.folds_framework_queues = true;
+  const auto page = page_of(seen, what);
+  CHECK(names_in(page) == queue_names{"archive", "celery", "celery.chords", "celery.events"});
+  CHECK(page["folded"] == 3);
+  CHECK(page["counts"]["old"] == 4);
+  CHECK(page["sum"]["visible"] == 20);
+}
