@@ -39,6 +39,7 @@ TIMED_OUT = 'The operation timed out.'
 Meta = dict[str, Any]
 
 _unfinished_parents: contextvars.ContextVar[Container[str]] = contextvars.ContextVar('unfinished_parents', default=())
+_known_record: contextvars.ContextVar[Record | None] = contextvars.ContextVar('known_record', default=None)
 _may_skip = contextvars.ContextVar('may_skip', default=False)
 
 log = logging.getLogger('burrow')
@@ -103,7 +104,7 @@ class Backend(BaseBackend):  # type: ignore[misc]
                     if name not in waiting:
                         continue
                     has_ended = name not in watch.unfinished
-                    meta = self._read_while_waiting(waiting[name], give_up_at)
+                    meta = self._read_while_waiting(waiting[name], watch.records.get(name), give_up_at)
                     if not meta:
                         break
                     if on_message:
@@ -155,8 +156,9 @@ class Backend(BaseBackend):  # type: ignore[misc]
                 on_interval()
             time.sleep(max(min(DEFAULT_INTERVAL if interval is None else interval, give_up_at - real_time()), 0))
 
-    def _read_while_waiting(self, task_id: str, give_up_at: float) -> Any:
+    def _read_while_waiting(self, task_id: str, known_record: Record | None, give_up_at: float) -> Any:
         """Returns None during an outage."""
+        previous = _known_record.set(known_record)
         try:
             return self.get_task_meta(task_id)
         except exceptions.OperationalError as error:
@@ -165,6 +167,8 @@ class Backend(BaseBackend):  # type: ignore[misc]
             if real_time() >= give_up_at:
                 raise exceptions.TimeoutError(TIMED_OUT) from error
             return None
+        finally:
+            _known_record.reset(previous)
 
     def _send_callback(self, request: Any, outcomes: list[Any]) -> None:
         callback = maybe_signature(request.chord, app=self.app)
@@ -203,7 +207,9 @@ class Backend(BaseBackend):  # type: ignore[misc]
     @celery_errors()
     def _get_task_meta_for(self, task_id: str) -> Any:
         name = record_name(task_id)
-        record = None if name in _unfinished_parents.get() else Records(self._results()).read(name)
+        record = _known_record.get()
+        if not record or record.id != name:
+            record = None if name in _unfinished_parents.get() else Records(self._results()).read(name)
         return self.decode_result(record.body) if record else {'status': states.PENDING, 'result': None}
 
     @celery_errors()

@@ -31,6 +31,7 @@ class Record(ReceivedMessage):
     def __init__(self, message: Mapping[str, Any]) -> None:
         super().__init__(message)
         self.etag: str = message['etag']
+        self.is_hidden = bool(message['hide'])
 
 
 class Records:
