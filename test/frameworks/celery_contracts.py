@@ -2,11 +2,13 @@
 import concurrent.futures
 import contextlib
 import pickle
+import re
 import signal
 import sys
 import threading
 import time
 import weakref
+from unittest import mock
 
 from celery import Celery
 
@@ -56,6 +58,69 @@ def limited_lookups(checks):
         checks.equal('each of which looks again', list(dict(found)), ['ended', 'started'])
         error = error_of(lambda: list(backend.get_many(ids, 0.05, max_iterations=1000)))
         checks.check('unless the timeout is earlier', error.startswith('TimeoutError'), error)
+
+
+def lone_waiter(checks):
+    with CeleryDeployment() as site, contextlib.closing(RecordingProxy(site.node.http)) as proxy:
+        app = site.configure(proxy.celery_url)
+        for number in range(20):
+            app.backend.mark_as_done(f'ended-{number}', number)
+        app.backend.mark_as_failure('failed', KeyError('k'))
+        app.backend.mark_as_started('started')
+        proxy.requests.clear()
+        checks.equal('get() returns each result', [app.AsyncResult(f'ended-{n}').get(TIMEOUT) for n in range(20)], list(range(20)))
+        checks.equal('with one request', len(proxy.requests), 20)
+        checks.check('it raises a failure', error_of(lambda: app.AsyncResult('failed').get(TIMEOUT)).startswith('KeyError'))
+        for id in 'started', 'unknown':
+            proxy.requests.clear()
+            checks.check(f'it waits for a task that is {id}', error_of(lambda: app.AsyncResult(id).get(0.3)).startswith('TimeoutError'))
+            checks.check('and reads its record at most twice', sum('~jobs' not in each for each in proxy.requests) <= 2, proxy.requests)
+
+
+def many_waiters(checks):
+    """The limits are those of 0.8.0. Quick results come first, because they shorten the pause of a lone waiter."""
+    waiters, seconds = 200, 2
+    with CeleryDeployment() as site, contextlib.closing(RecordingProxy(site.node.http)) as proxy:
+        direct, app = site.configure().backend, site.configure(proxy.celery_url)
+        direct.mark_as_done('quick', 0)
+        for _ in range(100):
+            dict(app.backend.get_many(['quick'], TIMEOUT))
+        proxy.requests.clear()
+        with concurrent.futures.ThreadPoolExecutor(waiters) as threads:
+            results = threads.map(lambda number: app.AsyncResult(f'w{number}').get(TIMEOUT), range(waiters))
+            wait(lambda: len(set(re.findall(r'id=(w\d+)', ' '.join(proxy.requests)))) == waiters, 'a lookup for each waiter')
+            time.sleep(seconds)
+            started, before = time.monotonic(), len(proxy.requests)
+            time.sleep(seconds)
+            count, elapsed = len(proxy.requests) - before, time.monotonic() - started
+            # Each pause is now over a fifth of `seconds`, and a waiter comes along after half of it. A round has two requests.
+            checks.check('waiters share their lookups', count <= 2 * (elapsed / (seconds / 10) + 1), proxy.requests[before:])
+            before = len(proxy.requests)
+            for number in range(waiters):
+                direct.mark_as_done(f'w{number}', number)
+            checks.equal('each gets its result', list(results), list(range(waiters)))
+        checks.equal('and reads it once', sum('~jobs' not in each for each in proxy.requests[before:]), waiters)
+
+
+def shared_claims(checks):
+    """The time limit of a refill is raised, so that only the number of free slots decides."""
+    tasks, received = 40, []
+    with CeleryDeployment() as site, contextlib.closing(RecordingProxy(site.node.http)) as proxy:
+        app = site.configure(proxy.celery_url)
+        sent = [app.send_task('add', [number, 1]).id for number in range(tasks)]
+        with mock.patch('burrow.celery.prefetch.REFILL_WAIT', TIMEOUT), app.connection() as connection:
+            def on_message(message):
+                received.append(message.headers['id'])
+                message.ack()
+                time.sleep(0.005)  # the task
+
+            with connection.Consumer([app.amqp.queues['celery']], on_message=on_message, prefetch_count=8):
+                for _ in range(tasks):
+                    if len(received) < tasks:
+                        connection.drain_events(timeout=TIMEOUT)
+        checks.equal('a consumer gets a backlog in order', received, sent)
+        limits = [int(re.search(r'limit=(\d+)', each)[1]) for each in proxy.requests if 'take=true' in each]
+        checks.check('and each claim fills at least half of its slots', all(4 <= limit <= 8 for limit in limits[:tasks // 8]), limits)
 
 
 def shared_sets(checks):

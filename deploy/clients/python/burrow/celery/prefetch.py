@@ -12,6 +12,7 @@ from ..values import MAX_BATCH_ENTRIES
 from .claims import Claim
 
 POOL_CHECK_INTERVAL = 0.1  # a pool does not report that it has become idle
+REFILL_WAIT = 0.02
 
 
 class Prefetch:
@@ -32,9 +33,14 @@ class Prefetch:
 
     def reserve(self, stopping: threading.Event) -> int:
         """Waits for free slots, and takes them. Readers take turns, so that a busy queue starves no other."""
+        def may_proceed() -> bool:
+            return stopping.is_set() or (self._turns[0] is stopping and self._free() > 0)
+
         with self._changed:
             self._turns.append(stopping)
-            self._changed.wait_for(lambda: stopping.is_set() or (self._turns[0] is stopping and self._free() > 0))
+            self._changed.wait_for(may_proceed)
+            self._wait_for_more_slots(stopping)
+            self._changed.wait_for(may_proceed)  # a poll of another queue may have taken them
             self._turns.remove(stopping)
             slots = 0 if stopping.is_set() else min(self._free(), MAX_BATCH_ENTRIES)
             self._reserved += slots
@@ -87,6 +93,14 @@ class Prefetch:
             if claim := self._claims.get(tag):
                 claim.settle(outcome)
                 self._forget(tag)
+
+    def _wait_for_more_slots(self, stopping: threading.Event) -> None:
+        """While the pool is busy and the tasks in over half of the slots have not started, one claim can fill several."""
+        spare = sum(claim.started_at is None for claim in self._claims.values()) - (self._limit + 1) // 2
+        if self._limit and spare > 0:
+            wanted = min(self._free() + spare, MAX_BATCH_ENTRIES)
+            self._changed.wait_for(lambda: stopping.is_set() or self._free() >= wanted or self.count_idle() > 0,
+                                   REFILL_WAIT)
 
     def _forget(self, tag: str) -> None:
         with self._changed:
