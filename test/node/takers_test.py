@@ -80,7 +80,7 @@ def table(checks, node):
     checks.equal("a key's patterns limit the account", [one['queues'] for one in limited.view('takers', '').json()['workers']], [['mail']])
     hidden = cli(node, 'queue', 'takers', 'table/jobs', '--output', 'json').stdout
     checks.check('operators see no names without dashboard.bodies', json.loads(hidden)['names_hidden'] and 'web1' not in hidden and
-                 'idle' not in hidden and 'sync' not in hidden, hidden)
+                 'idle' not in hidden and '"kind"' not in hidden, hidden)
     checks.check('nor can they select by them', cli(node, 'queue', 'retry', 'table/jobs', '--worker', 'web1:*', '--yes').returncode != 0)
 
 
@@ -90,9 +90,6 @@ def names(checks, node):
     for name, echo, warning in ('x' * 64, 'x' * 64, ''), ('x' * 65, None, 'worker-ignored'), ('é', None, 'worker-ignored'):
         response = shop.request_as(name, 'jobs')
         checks.equal(f'a claim by {name}', (len(response.json()), response.headers.get('burrow-worker'), warning_of(response)), (1, echo, warning))
-    response = Client(node.http, token=operator_token(node.data)).call('POST', '/v1.0/names/jobs?hide=600', headers={'Burrow-Worker': 'secret'})
-    checks.equal("an operator's name is dropped", (warning_of(response), 'secret' in shop.queue('takers jobs --output json').stdout),
-                 ('worker-ignored', False))
     checks.check('the native API shows no names', b'xxxx' not in shop.client.call('GET', '/v1.0/names/jobs?match_hidden=true&detail=full').body)
 
 
@@ -203,6 +200,16 @@ def one_node(checks):
             part(checks, node)
 
 
+def operators_name(checks):
+    with Node(arguments=['--shards=1', '--auth=keys']) as node:
+        node.start()
+        shop = Workshop(node, 'shop')
+        shop.send('jobs', jobs('sync', 1))
+        operator = Client(node.http, token=operator_token(node.data))
+        response = operator.call('POST', '/v1.0/shop/jobs?hide=600', headers={'Burrow-Worker': 'secret'})
+        checks.equal("an operator's name is dropped", (warning_of(response), shop.workers('jobs')), ('worker-ignored', [(None, 1, 0)]))
+
+
 def three_nodes(checks):
     with Cluster(3, FLAGS) as cluster:
         cluster.form()
@@ -252,4 +259,4 @@ def upgrade(checks):
 
 
 if __name__ == '__main__':
-    sys.exit(run_cases([one_node], [three_nodes, upgrade]))
+    sys.exit(run_cases([one_node, operators_name], [three_nodes, upgrade]))
