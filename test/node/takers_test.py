@@ -205,7 +205,7 @@ def operators_name(checks):
         node.start()
         shop = Workshop(node, 'shop')
         shop.send('jobs', jobs('sync', 1))
-        operator = Client(node.http, token=operator_token(node.data))
+        operator = Client(node.admin, token=operator_token(node.data))
         response = operator.call('POST', '/v1.0/shop/jobs?hide=600', headers={'Burrow-Worker': 'secret'})
         checks.equal("an operator's name is dropped", (warning_of(response), shop.workers('jobs')), ('worker-ignored', [(None, 1, 0)]))
 

@@ -16,7 +16,7 @@ namespace {
 /// What a retry with a selection ends.
 struct retry_mode {
   std::string state;    ///< of the jobs that it selects
-  cli_json members;     ///< of the request, which the node must echo
+  cli_json members;     ///< of the request
   std::string question; ///< of the confirmation
   std::string if_none;  ///< a note for an empty selection
 };
@@ -69,12 +69,12 @@ cli_json send_retry(const cli_context& context, cli_client& client, const cli_js
   auto body = chosen_messages_body(context, page, dry_run);
   body.update(mode.members);
   const request_options request{.json = std::move(body), .first_release = "0.8.0"};
-  auto counts = json_of(client.send("POST", "/admin/v1/messages/retry", request), "retried");
-  for (const auto& member : mode.members.items())
-    if (counts.value(member.key(), cli_json()) != member.value())
-      throw cli_failure(exit_failed, "the node has not applied {}; if it runs 0.8.0 or earlier, upgrade it",
-                        context.has("worker") ? "--worker" : "--run-now");
-  return counts;
+  try {
+    return json_of(client.send("POST", "/admin/v1/messages/retry", request), "retried");
+  } catch (const cli_failure& failure) {
+    if (failure.http_status != 400 || mode.members.empty()) throw;
+    throw failure.followed_by("if the node runs 0.8.0 or earlier, upgrade it");
+  }
 }
 
 selected_messages select_retried_jobs(const cli_context& context, cli_client& client, const retry_mode& mode) {
@@ -87,7 +87,7 @@ selected_messages select_retried_jobs(const cli_context& context, cli_client& cl
   }
   if (selected.count == 0 && !context.quiet) fmt::print(stderr, "note: {}\n", mode.if_none);
   if (!context.quiet) describe_retried_jobs(selected);
-  // An earlier release would retry the jobs in back-off among them.
+  // If the upgrade is not finalized, the user learns that before the confirmation.
   if (selected.count > 0 && context.has("run-now")) send_retry(context, client, selected.pages.front(), mode, true);
   return selected;
 }
