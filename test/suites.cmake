@@ -183,8 +183,8 @@ burrow_test(mutations_apply PART suites COMMAND python3 test/mutations/run.py --
 set(default_suites cluster documents)
 set(timing_suites fairness rates weights)
 set(slow_suites account_limits addresses cluster_damage cluster_operate deep_backlog floods foreign_cluster job_failover
-  key_restarts keys_after_removal layout_repair many_threads openstack pinned_leader shards_per_account shipped tasks
-  turning_on zone_bodies)
+  key_restarts keys_after_removal layout_repair many_senders many_threads openstack pinned_leader shards_per_account shipped
+  tasks turning_on zone_bodies)
 set(other_suites horizon keystone large_cluster lost_leader_keys oidc package prometheus schedule_cluster sqs_move
   unsaved_map upgrade upgrade_from zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
