@@ -102,6 +102,27 @@ def ends(self, way):
         raise {'raise': ValueError('é' * 5000), 'ignore': Ignore(), 'reject': Reject('no', requeue=False)}[way]
 
 
+@shared_task(name='retries', bind=True, autoretry_for=(TimeoutError,), default_retry_delay=3600)
+def retries(self, way):
+    """Ends up waiting for a retry in an hour. The second attempt of `given` fails."""
+    record_run(way)
+    is_first = not self.request.retries
+    if way == 'autoretry':
+        raise TimeoutError('the bank is slow')
+    if way == 'given' and not is_first:
+        raise ValueError(way)
+    if text := {'given': 'first\nsecond', 'long': '🙂' * 5000, 'firewall': 'SELECT 1'}.get(way):
+        raise self.retry(exc=ValueError(text))
+    try:
+        {}['cocoa']
+    except KeyError:
+        if way == 'parent':
+            add.apply_async([1, 2], task_id='child', countdown=3600)
+        if way == 'handled' or (way == 'recovered' and is_first):
+            raise self.retry(countdown=0 if is_first else 3600)
+    raise self.retry()
+
+
 def use_database(*_):
     raise ConnectionError('the database is down')
 

@@ -12,6 +12,7 @@ from frameworks import celery_incidents as incidents
 from frameworks import celery_kept as kept
 from frameworks import celery_patches as patches
 from frameworks import celery_settings as settings
+from frameworks import celery_workers as workers
 from support.cases import run_cases
 from support.pypi_environment import continue_with_newest
 
@@ -19,7 +20,7 @@ QUICK = (features.features, features.foreign_messages, settings.schemes, setting
          settings.warnings, contracts.results_cross_processes, contracts.limited_lookups, patches.declarations, patches.hidden_keys,
          contracts.lowered_priorities, patches.sender_in_outage, patches.prompt_acknowledgements, patches.acknowledged_in_outage,
          patches.removed_tasks, contracts.lone_waiter, contracts.many_waiters, contracts.shared_claims,
-         incidents.kept_failures)
+         incidents.kept_failures, workers.running_times, workers.retries_and_run_now)
 FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_account, features.large_chord,
         failures.longer_than_hide, failures.sigterm, failures.body_without_callbacks,
         failures.node_killed, failures.chord_faults, failures.outage,
@@ -32,6 +33,7 @@ FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_
         incidents.kept_failures_elsewhere, incidents.rerun_with_worker_key,
         kept.failing_hooks, kept.failing_hooks_elsewhere, kept.memory_errors, kept.result_backend_down, kept.uncounted_parts,
         kept.automatic_rule, kept.rule_beyond_limits, kept.fifo_with_worker_key,
+        workers.running_times_elsewhere, workers.early_acknowledgement, workers.unnamed_worker, workers.names_on_previous_release,
         incidents.failures_on_previous_release, incidents.incidents)
 
 if __name__ == '__main__':

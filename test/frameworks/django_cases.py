@@ -22,6 +22,7 @@ from support.cli_run import cli
 from support.manual_pages import block_with, pasted
 from support.ports import free_ports
 from support.waiting import eventually, wait
+from workers.name_cases import NameProxy
 
 
 def use_backend(options):
@@ -86,6 +87,19 @@ def features(checks):
         checks.check('so does a result that is too large', 'too-large' in oversized.errors[0].traceback and eventually(lambda: site.messages('mail-dead')))
         for id in ('unknown', '~settings', ''):
             checks.check(f'the result {id!r} does not exist', error_of(lambda: run.get_result(id)).startswith('TaskResultDoesNotExist'))
+
+
+def named_worker(checks):
+    with Project() as site, contextlib.closing(NameProxy(site.node.http)) as proxy:
+        site.configure(URL=proxy.url + '/v1.0/shop')
+        result = run.using(run_after=timezone.now() + datetime.timedelta(days=1)).enqueue()
+        site.call('PUT', 'default/~settings', {'keep_finished': 600})
+        site.call('POST', f'default/{result.id}?hide=0&run_now=true')
+        site.work_until_empty('--queue', 'default', '--worker-name', 'billing')
+        ending = site.call('GET', f'default/~jobs/{result.id}').json()
+        checks.equal('run_now overrides run_after, and the ending has a kind and a time', (ending['state'], ending.get('kind'), 'running_ms' in ending),
+                     ('done', 'frameworks.django_tasks.run', True))
+        checks.equal('--worker-name names the worker', proxy.echoes, {'billing'})
 
 
 def other_senders(checks):
@@ -292,5 +306,5 @@ def incidents(checks):
             renamed_text='InvalidTask: cannot import shop.tasks.old_name', renamed_page='#queue/shop/default'))
 
 
-CASES = (incidents, features, other_senders, failed_tasks, scheduled_id, moved_task, settings_as_text, pooled_connections,
+CASES = (incidents, features, named_worker, other_senders, failed_tasks, scheduled_id, moved_task, settings_as_text, pooled_connections,
          new_pooled_connections_break, wrong_settings, settings_return, wrong_access, production)

@@ -12,6 +12,7 @@ from workers import command_cases
 from workers import connection_cases
 from workers import fault_cases
 from workers import manual_cases
+from workers import name_cases
 from workers import progress_cases
 from workers import result_cases
 from workers import scenario_cases
@@ -42,6 +43,7 @@ def on_one_node():
             run(service, (*shared_cases.QUICK, *progress_cases.QUICK, scenario_cases.late_key, scenario_cases.replaced_key), command_cases.QUICK,
                 (*scenario_cases.QUICK, *client_cases.QUICK, *connection_cases.QUICK), sharing_cases.QUICK, at_once=6)
             run(service, result_cases.SHARED, result_cases.COMMAND, result_cases.CLIENTS, [fault_cases.fault_script], at_once=6)
+            run(service, name_cases.QUICK, clients=[name_cases.wrong_name], at_once=6)
 
 
 def on_three_nodes():
@@ -62,6 +64,7 @@ def on_three_nodes():
             (result_cases.job_lookups, result_cases.thousands_of_waiters, result_cases.listed_results, result_cases.unlisted_results,
              result_cases.paced_rounds, result_cases.rounds_near_rate_limit, result_cases.first_look,
              result_cases.successive_results), at_once=3)
+        run(service, name_cases.FULL, at_once=3)
         run(service, [shared_cases.leader_killed], clients=[application_cases.web_application, result_cases.result_programs])
 
 

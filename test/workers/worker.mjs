@@ -40,6 +40,6 @@ async function handle(job) {
   return job.lastProgress;
 }
 
-const { exit_when_empty: exitWhenEmpty, ...options } = JSON.parse(process.argv[3]);
+const { exit_when_empty: exitWhenEmpty, worker_name: workerName, ...options } = JSON.parse(process.argv[3]);
 const queues = process.argv[2].split(' ').map((urls) => new Queue(urls.split(','), { keyFile: BURROW_KEY_FILE }));
-await work(queues.map((queue) => [queue, EMPTY_HANDLER ? () => {} : handle]), { exitWhenEmpty, ...options });
+await work(queues.map((queue) => [queue, EMPTY_HANDLER ? () => {} : handle]), { exitWhenEmpty, workerName, ...options });
