@@ -133,7 +133,6 @@ class Workers:
         self.odd += [f'{key}: wrong body {m["body"][:40]!r}' for m in found if m['body'] != m['body'].split(' ')[0] + PADDING]
         event = {'op': 'claim', 'queue': self.queue, 'who': key, 'begin': begin, 'end': end, 'hide': self.hide,
                  'status': status, 'outcome': 'done' if outcome == 'done' else last,
-                 'cut_short': outcome == 'done' and not found and end - begin < 0.9,
                  'messages': [{'body': m['body'].split(' ')[0], 'id': m['id'], 'claims': m['claims']} for m in found]}
         self.claimed += len(found)
         return self.history.add(**event), found

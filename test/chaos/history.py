@@ -59,19 +59,29 @@ def stored(history):
     return [(e['queue'], m) for e in history.of('stored') for m in e['messages']]
 
 
+def possible_removals(history):
+    """The acknowledgements that may have removed their message. One with an unknown outcome has not if a later claim
+    got the message, because that made its receipt stale (native-messages.md, section 7)."""
+    last_claim = collections.defaultdict(float)
+    for e in history.of('claim'):
+        for m in e['messages']:
+            last_claim[m['body']] = max(last_claim[m['body']], e['begin'])
+    return [e for e in history.of('ack')
+            if e['outcome'] == 'done' or e['outcome'] == 'unknown' and last_claim[e['body']] <= e['begin']]
+
+
 def nothing_lost(history):
-    """Each acknowledged insert is there at the end, or somebody tried to remove it and was not told no."""
+    """Each acknowledged insert is there at the end, or a worker may have removed it."""
     kept = {m['body'] for _, m in stored(history)}
-    removed = {e['body'] for e in history.of('ack') if e['outcome'] in ('done', 'unknown')}
+    removed = {e['body'] for e in possible_removals(history)}
     return [f'{body} was acknowledged and is nowhere' for body in sorted(acknowledged(history) - kept - removed)]
 
 
 def nothing_gone(history, moved=()):
     """404 to a receipt needs somebody who removed the message. Not where messages move to other queues meanwhile."""
     tried = collections.defaultdict(list)
-    for e in history.of('ack'):
-        if e['outcome'] in ('done', 'unknown'):
-            tried[e['body']].append(e['begin'])
+    for e in possible_removals(history):
+        tried[e['body']].append(e['begin'])
     return [f'{e["body"]} was 404 to its holder, and nobody had removed it' for e in history.of('ack')
             if e['outcome'] == 'gone' and e['queue'] not in moved and
             not any(begin < e['end'] for begin in tried[e['body']])]
@@ -178,8 +188,8 @@ def overtaken(history, moved):
     """Messages whose first delivery began after a later one of the same writer had been delivered."""
     first, lost_claims, wrong = {}, collections.defaultdict(list), []
     for e in sorted(history.of('claim'), key=lambda e: e['begin']):
-        # A node that stops ends its long polls early with no messages, and undoes what the leader had claimed for them.
-        if e['outcome'] == 'unknown' or e.get('cut_short'):
+        # A node undoes a claim whose outcome it does not know (native-messages.md, section 6).
+        if e['outcome'] == 'unknown':
             lost_claims[e['queue']].append(e)
         for m in e['messages']:
             # claims > 1: somebody had it before, whose answer was lost.

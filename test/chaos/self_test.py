@@ -50,6 +50,8 @@ GOOD = [
 # (checker, what must be caught, history)
 BAD = [
     ('nothing acknowledged is lost', 'an acknowledged insert that is nowhere', [put('w-0', 0), kept()]),
+    ('nothing acknowledged is lost', 'a loss after an unknown acknowledgement that had no effect',
+     [put('w-0', 0), claim(1, 'w-0'), finish('ack', 1, 'w-0', 2, 'unknown'), claim(20, 'w-0', claims=2), kept()]),
     ('nothing acknowledged is lost', 'one whose acknowledgement was refused',
      [put('w-0', 0), claim(1, 'w-0'), finish('ack', 1, 'w-0', 2, 'no'), kept()]),
     ('nothing acknowledged is lost', 'one whose holder found it stale',
@@ -101,10 +103,8 @@ def checkers():
               kept('w-0', 'w-1')]
     checks.check('a claim whose answer was lost may hold the first one', not history.first_in_first_out(
         history.History(hidden)), 'overtaken')
-    for cut_short in (True, False):
-        hidden[2] = {**claim(1.5), 'cut_short': cut_short}
-        checks.check(f'an empty long poll explains the order only if it was cut short: {cut_short}',
-                     cut_short != bool(history.first_in_first_out(history.History(hidden))))
+    hidden[2] = claim(1.5)
+    checks.check('an empty long poll explains no order', history.first_in_first_out(history.History(hidden)))
     mixed = history.History([put('w-0', 0), put('w-1', 1), put('f-0', 0), put('f-1', 1), claim(2, 'f-1', 'f-0'),
                              finish('ack', 4, 'f-1', 3), kept('w-1', 'w-0')])
     found = dict(history.check(mixed, unordered=('f',)))

@@ -58,7 +58,7 @@ class SqsWorkers(Workers):
         self.claimed += len(found)
         return self.history.add(
             op='claim', queue=self.queue, who=key, begin=begin, end=end, hide=self.hide, status=status,
-            outcome='done' if status == 200 else 'unknown', cut_short=not found and end - begin < 0.9,
+            outcome='done' if status == 200 else 'unknown',
             messages=[{'body': m['Body'].split(' ')[0], 'id': m['MessageId'], 'claims': int(m['Attributes']['ApproximateReceiveCount'])}
                       for m in found]), found
 
