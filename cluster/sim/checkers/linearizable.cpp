@@ -57,6 +57,8 @@ class search {
   explicit search(const std::vector<step>& steps)
       : steps_(steps)
       , done_(steps.size()) {}
+  /// Too many operations were under way at once, so the history proves nothing.
+  [[nodiscard]] bool gave_up() const { return seen_.size() > states_max; }
   [[nodiscard]] bool finds_order(const items& now) {
     micros first_return = linearizable::never;
     for (std::size_t i = 0; i < steps_.size(); ++i) {
@@ -64,7 +66,7 @@ class search {
     }
     if (first_return == linearizable::never) return true; // all that were answered stand in the order
     if (!seen_.insert(place_of(now)).second) return false;
-    if (seen_.size() > states_max) return true; // given up: too many were under way at once
+    if (gave_up()) return true;
     for (std::size_t i = 0; i < steps_.size(); ++i) {
       if (done_[i] || steps_[i].invoked > first_return) continue;
       const auto next = after(steps_[i], now);
@@ -134,8 +136,10 @@ void linearizable::add(const operation& op) {
 
 void linearizable::check(const queue_ref& queue, const std::vector<step>& steps, findings& found) {
   if (steps.size() >= steps_max) return;
-  ++checked_;
-  if (search(steps).finds_order({})) return;
+  search orders(steps);
+  const bool is_explained = orders.finds_order({});
+  if (!orders.gave_up()) ++checked_;
+  if (is_explained) return;
   std::string what = "no order explains what clients saw of " + queue.queue + ":";
   for (const auto& s : steps) {
     what += "\n    operation " + std::to_string(s.number) + " kind " + std::to_string(static_cast<int>(s.what)) +
