@@ -139,9 +139,7 @@ export async function order(path: string, what: Order, done: string) {
 /** Id and secret of a key, which browsers keep like name and password. Over the page, which keeps what is typed. */
 export function signIn(enter: (id: string, secret: string) => Promise<void>): Promise<void> {
   return new Promise(done => {
-    const id = (
-        <input name="username" autocomplete="username" required={!brand.keystone} spellcheck={false} />
-      ) as HTMLInputElement,
+    const id = (<input name="username" autocomplete="username" spellcheck={false} />) as HTMLInputElement,
       secret = (
         <input name="password" type="password" autocomplete="current-password" required={true} />
       ) as HTMLInputElement;
@@ -151,8 +149,9 @@ export function signIn(enter: (id: string, secret: string) => Promise<void>): Pr
         <form
           onSubmit={async e => {
             e.preventDefault();
+            const isKey = !!id.value.trim() || secret.value.trim().startsWith("brw_");
             try {
-              await enter(id.value.trim(), secret.value);
+              await enter(id.value.trim(), secret.value.trim());
               dialog.close();
               dialog.remove();
               done();
@@ -160,9 +159,9 @@ export function signIn(enter: (id: string, secret: string) => Promise<void>): Pr
               if (!(why instanceof Refusal)) throw why;
               say(
                 wrong,
-                why.status === 401 && id.value.trim()
+                why.status === 401 && isKey
                   ? "The key id or secret is incorrect, or the key is no longer valid."
-                  : why.status === 403 && brand.accounts && id.value.trim()
+                  : why.status === 403 && brand.accounts && isKey
                     ? "This key does not belong to an account. Operators sign in at the admin address."
                     : why.text,
               );
@@ -177,11 +176,8 @@ export function signIn(enter: (id: string, secret: string) => Promise<void>): Pr
             say(wrong, text);
             wrong.hidden = false;
           })}
-          <label>Key id{id}</label>
-          <label>
-            {brand.keystone ? "Secret or Keystone token" : "Secret"}
-            {secret}
-          </label>
+          <label>Key id (optional){id}</label>
+          <label>Secret or token{secret}</label>
           {wrong}
           <footer>
             <button type="submit" class="main">
@@ -192,8 +188,9 @@ export function signIn(enter: (id: string, secret: string) => Promise<void>): Pr
             {brand.accounts
               ? "Sign in with a key for your account to see its data. The operator of this service issues keys."
               : "Create a key with burrow key create. On the node's host, you can also use the key in operator.key " +
-                "in the data directory. Its format is brw_ID_SECRET."}
-            {brand.keystone ? " To use a token from openstack token issue, leave the key id empty." : ""}
+                "in the data directory."}
+            {" The token in a key's file, brw_ID_SECRET, needs no key id."}
+            {brand.keystone ? " Nor does a Keystone token from openstack token issue." : ""}
           </p>
         </form>
       </dialog>
