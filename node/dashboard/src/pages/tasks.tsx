@@ -5,7 +5,7 @@ import { order } from "../dialog";
 import { h, Rows, say } from "../dom";
 import { may } from "../me";
 import { Part, type Place } from "../place";
-import { age, count, many } from "../text";
+import { age, count, many, when } from "../text";
 
 interface Task {
   task: string;
@@ -13,6 +13,7 @@ interface Task {
   done: number;
   all: number;
   text: string;
+  finished: string | null;
   stop: [string, { method: "POST" | "DELETE"; body?: unknown }];
 }
 const left = (t: native.Task) =>
@@ -22,6 +23,7 @@ const left = (t: native.Task) =>
 export const redriveTask = (account: string, queue: string, t: native.Task): Task => ({
   task: t.task,
   state: t.state,
+  finished: t.finished,
   done: t.moved + t.skipped,
   all: t.moved + t.skipped + t.remaining,
   text:
@@ -36,6 +38,7 @@ export const redriveTask = (account: string, queue: string, t: native.Task): Tas
 export const purgeTask = (t: api.PurgeTask): Task => ({
   task: t.task,
   state: t.state,
+  finished: t.finished,
   done: t.remaining === undefined ? 0 : t.removed,
   all: t.remaining === undefined ? 0 : t.removed + t.remaining,
   text:
@@ -52,6 +55,7 @@ export const taskList = (): Rows<Task> =>
     t => t.stop[0] + t.task,
     t => {
       const bar = (<progress aria-label={`Progress of ${t.task}`} />) as HTMLProgressElement,
+        time = <time class="soft" />,
         text = <span />;
       const stop = (
         <button type="button" onClick={() => order(t.stop[0], t.stop[1], `Stopping ${t.task}`).then(again)}>
@@ -62,6 +66,7 @@ export const taskList = (): Rows<Task> =>
         element: (
           <li>
             {bar}
+            {time}
             {text}
             {stop}
           </li>
@@ -70,6 +75,9 @@ export const taskList = (): Rows<Task> =>
           bar.max = Math.max(1, now.all);
           bar.value = now.done;
           say(text, now.text);
+          time.hidden = !now.finished;
+          if (now.finished)
+            say(time, `${when(now.finished)}, ${age((Date.now() - Date.parse(now.finished)) / 1000)} ago`);
           stop.hidden = bar.hidden = now.state !== "running";
         },
       };
