@@ -1,3 +1,4 @@
+import { columnWidths } from "./column_widths";
 import { h, printable, say, tone } from "./dom";
 
 export interface Column<T> {
@@ -7,6 +8,7 @@ export interface Column<T> {
   show: (row: T) => string;
   title?: (row: T) => string; // the tooltip, if `show` shortens the text
   link?: (row: T) => string; // empty for a row that leads nowhere
+  action?: (row: T) => void; // the text is a button
   optional?: boolean; // left out while it is empty in all rows
   tone?: (row: T) => string; // bad, warn, soft
   text?: boolean; // left; figures stand right, one digit below the other
@@ -30,17 +32,24 @@ interface Line {
   key?: string;
 }
 const height = 36,
-  spare = 6;
+  spare = 6,
+  headScale = 0.93; // of the font, as in app.css
+/** Where room is lacking, a short column stays whole for as long as the long ones keep this much of their width. */
+const shortMax = 130,
+  pixelsPerPart = 30;
+
+const ruler = h("canvas").getContext("2d")!;
 
 /** A table of any length that scrolls with the page. Only the rows in sight are elements, and these are used again. */
 export class Table<T> {
   rows: (T | undefined)[] = [];
   readonly chosen = new Set<string>();
   private lines: Line[] = [];
+  private textWidths = this.columns.map(() => 0); // they only grow, so that updates seldom move a column
   private above = (<td />);
   private below = (<td />);
   private heads = this.columns.map(c => (
-    <th scope="col" class={(c.text ? "text" : "") + (c.wide ? " wide" : "")} style={`width: ${(c.part ?? 1) * 10}%`}>
+    <th scope="col" class={(c.text ? "text" : "") + (c.wide ? " wide" : "")}>
       {c.sort ? (
         <button type="button" onClick={() => this.order(c.sort!)}>
           {c.name}
@@ -91,6 +100,10 @@ export class Table<T> {
     const draw = () => this.draw();
     addEventListener("scroll", draw, { passive: true, signal: end });
     addEventListener("resize", draw, { signal: end });
+    // Also when the table is first shown, or a panel opens beside it.
+    const observer = new ResizeObserver(() => requestAnimationFrame(() => this.fit()));
+    observer.observe(this.root);
+    end.addEventListener("abort", () => observer.disconnect());
     this.heads.forEach((th, i) => this.columns[i].sort && th.setAttribute("aria-sort", this.sorting(i)));
   }
 
@@ -134,10 +147,36 @@ export class Table<T> {
       lines = this.linesFor(shown, first);
     lines.forEach((line, i) => this.fill(line, shown[i]));
     this.arrange(lines);
+    this.fit();
     this.above.style.height = `${first * height}px`;
     this.below.style.height = `${(this.rows.length - last) * height}px`;
     const missing = shown.findIndex(row => row === undefined);
     if (missing >= 0) this.o.need?.(first + missing);
+  }
+
+  /** Sets the columns' widths from the texts that have been in sight. */
+  private fit(): void {
+    const shown = this.heads.flatMap((th, i) => (th.offsetParent ? [i] : []));
+    if (!shown.length) return;
+    const { fontSize, fontFamily } = getComputedStyle(this.root),
+      padding = 1.6 * parseFloat(fontSize),
+      tableWidth = this.root.clientWidth;
+    ruler.font = `${fontSize} ${fontFamily}`;
+    const demands = shown.map(i => {
+      const { name, part = 1 } = this.columns[i];
+      const texts = this.lines.map(line => line.cells[i].textContent!),
+        head = headScale * ruler.measureText(name + (this.sorting(i) === "none" ? "" : " ↓")).width;
+      // The page's digits are all as wide as a zero.
+      const widths = texts.map(text => ruler.measureText(text.slice(0, 300).replace(/\d/g, "0")).width);
+      this.textWidths[i] = Math.max(this.textWidths[i], head, ...widths);
+      return { needed: this.textWidths[i] + padding, part };
+    });
+    const available = tableWidth - (this.all.parentElement?.offsetWidth ?? 0);
+    if (demands.reduce((sum, one) => sum + one.needed, 0) > available)
+      for (const one of demands) one.part = one.needed <= shortMax ? one.needed : one.part * pixelsPerPart;
+    columnWidths(demands, available).forEach((width, n) => {
+      this.heads[shown[n]].style.width = `${(100 * width) / tableWidth}%`;
+    });
   }
 
   /** A row keeps its element while it is in sight, so the focus stays on it when the list scrolls or changes. */
@@ -184,6 +223,7 @@ export class Table<T> {
       say(cells[i], text);
       if (c.text) cells[i].title = printable((row && c.title?.(row)) || text);
       cells[i].parentElement!.hidden = this.heads[i].hidden;
+      if (c.action) cells[i].hidden = !text;
       const href = row && c.link?.(row);
       href ? cells[i].setAttribute("href", href) : cells[i].removeAttribute("href");
       if (c.tone) tone(cells[i], row ? c.tone(row) : "");
@@ -194,8 +234,8 @@ export class Table<T> {
     const cells = this.columns.map((c, i) =>
       c.link ? (
         <a />
-      ) : this.o.open && !i ? (
-        <button type="button" class="link" onClick={() => this.open(line)} />
+      ) : c.action || (this.o.open && !i) ? (
+        <button type="button" class="link" onClick={() => this.act(line, c.action ?? this.o.open!)} />
       ) : (
         <span />
       ),
@@ -214,8 +254,8 @@ export class Table<T> {
     const line: Line = { tr, cells, box, at: -1 };
     return line;
   }
-  private open(line: Line) {
+  private act(line: Line, action: (row: T) => void) {
     const row = this.rows[line.at];
-    if (row) this.o.open!(row);
+    if (row) action(row);
   }
 }
