@@ -34,4 +34,12 @@ numbers = [0, 1, 59, 60, 90, 1024, 3600, 86_401, 345_600, 10 ** 6, 3 << 29]
 checks.equal('a form reads back the durations and sizes that it shows',
              evaluate('quantities.ts', 'n => [parseSeconds(formatSeconds(n)), parseSize(formatSize(n))]', numbers),
              [[n, n] for n in numbers])
+
+columns = [[[[50, 1], [50, 3]], 400], [[[150, 1], [50, 3]], 400], [[[70, 1], [900, 1], [900, 2]], 400]]
+checks.equal('a column is cut only if no other has room to spare',
+             evaluate('column_widths.ts', '([all, width]) => columnWidths(all.map(([needed, part]) => ({needed, part})), width)', columns),
+             [[100, 300], [150, 250], [70, 110, 220]])
+
+steps = {1: 1, 50: 20, 70: 60, 290: 120, 3000: 1200, 5000: 3600, 80_000: 28_800, 100_000: 86_400, 1_000_000: 432_000}
+checks.equal('an axis of time has round steps', evaluate('axis.ts', 'most => axisStep(most, "seconds")', list(steps)), list(steps.values()))
 sys.exit(checks.finish())

@@ -1,4 +1,5 @@
 import type { admin as api } from "./api";
+import { axisStep, type Unit } from "./axis";
 import { h, say } from "./dom";
 import type { Place } from "./place";
 import { clock, when } from "./text";
@@ -9,7 +10,7 @@ export interface Series {
   colour: "s1" | "s2" | "s3";
   show: (n: number | null) => string;
   whole?: boolean;
-  bytes?: boolean;
+  unit?: Unit;
 }
 export interface Data {
   from: string;
@@ -25,14 +26,6 @@ const left = 52,
   right = 10,
   top = 8,
   bottom = 22;
-
-/** 1, 2 or 5 times a power of ten, or a power of two, so that three or four lines reach `most`. */
-function step(most: number, bytes = false): number {
-  if (bytes) return 2 ** Math.ceil(Math.log2(most / 3));
-  const rough = most / 3,
-    ten = 10 ** Math.floor(Math.log10(rough));
-  return [1, 2, 5, 10].map(n => n * ten).find(n => n >= rough)!;
-}
 
 /** Lines over time, with gaps where nothing is known. A pointer or the arrow keys read values off; the legend says
  *  them. */
@@ -193,7 +186,7 @@ export class Chart {
       pen.stroke();
     };
     const most = Math.max(0, ...series.flatMap(s => data.series[s.key].map(n => n ?? 0))),
-      by = Math.max(series[0].whole ? 1 : 0, step(Math.max(1, most), series[0].bytes)),
+      by = Math.max(series[0].whole ? 1 : 0, axisStep(Math.max(1, most), series[0].unit)),
       end = by * Math.max(2, Math.ceil(most / by));
     const y = (v: number) => top + (tall - top - bottom) * (1 - v / end);
     pen.fillStyle = pen.strokeStyle = ink;

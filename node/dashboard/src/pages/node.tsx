@@ -71,8 +71,8 @@ export function node(at: Place) {
       { name: "Failed", key: "failed", colour: "s3", show: rate },
     ]),
     chart("CPU (% of one core)", [{ name: "Used", key: "cpu", colour: "s1", show: cores }]),
-    chart("Memory", [{ name: "Used", key: "memory", colour: "s1", show: size, bytes: true }]),
-    chart("Disk", [{ name: "Used", key: "disk", colour: "s1", show: size, bytes: true }]),
+    chart("Memory", [{ name: "Used", key: "memory", colour: "s1", show: size, unit: "bytes" }]),
+    chart("Disk", [{ name: "Used", key: "disk", colour: "s1", show: size, unit: "bytes" }]),
   ];
   let marks: Mark[] = [];
   const read = async () => {

@@ -235,7 +235,7 @@ function overview(at: Place, account: string, queue: string, figures: HTMLElemen
   );
   const old = new Chart(
     "Oldest message age",
-    [{ name: "Oldest", key: "oldest", colour: "s1", show: n => age(n), whole: true }],
+    [{ name: "Oldest", key: "oldest", colour: "s1", show: n => age(n, true), unit: "seconds" }],
     at.end,
     range.mark,
   );
