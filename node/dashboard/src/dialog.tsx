@@ -136,6 +136,9 @@ export async function order(path: string, what: Order, done: string) {
   }
 }
 
+/** Finds the id and secret in a token, also in the whole text of a key's file. */
+export const keyToken = /(?:^|[\s=])brw_([^_\s]+)_(\S+)/;
+
 /** Id and secret of a key, which browsers keep like name and password. Over the page, which keeps what is typed. */
 export function signIn(enter: (id: string, secret: string) => Promise<void>): Promise<void> {
   return new Promise(done => {
@@ -149,7 +152,7 @@ export function signIn(enter: (id: string, secret: string) => Promise<void>): Pr
         <form
           onSubmit={async e => {
             e.preventDefault();
-            const isKey = !!id.value.trim() || secret.value.trim().startsWith("brw_");
+            const isKey = !!id.value.trim() || keyToken.test(secret.value);
             try {
               await enter(id.value.trim(), secret.value.trim());
               dialog.close();

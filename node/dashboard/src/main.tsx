@@ -1,6 +1,6 @@
 import { admin, again, answer, ask, identity, pulse, Refusal } from "./ask";
 import type { admin as api } from "./api";
-import { signIn, tell } from "./dialog";
+import { keyToken, signIn, tell } from "./dialog";
 import { h, say, tone } from "./dom";
 import { brand, may, me } from "./me";
 import { link, Place } from "./place";
@@ -130,6 +130,7 @@ const fit = () => {
 };
 new ResizeObserver(fit).observe(head);
 
+let entering: Promise<void> | undefined; // while the sign-in form is open
 const pause = () => {
   pulse.paused = !pulse.paused;
   if (!pulse.paused) again();
@@ -140,12 +141,13 @@ const pause = () => {
 let members: api.Members["members"] = [];
 const watch = () => {
   const old = (Date.now() - pulse.at) / 1000,
-    late = !!pulse.trouble || old > 30;
+    late = !entering && (!!pulse.trouble || old > 30);
   const text = pulse.paused
     ? "paused"
     : late && old > 6
       ? `${age(old)} old: ${pulse.trouble || "no response"}`
       : "live";
+  live.hidden = !!entering;
   say(live, text);
   tone(live, pulse.paused ? "warn" : text === "live" ? "ok" : "bad");
   document.body.classList.toggle("old", text !== "live" && !pulse.paused);
@@ -208,11 +210,9 @@ async function meet() {
     tone(who, "soft");
   }
 }
-let entering: Promise<void> | undefined;
 identity.signIn = () =>
   (entering ??= signIn(async (id, secret) => {
-    // A whole token may be pasted as it was shown.
-    const whole = /^brw_([^_]+)_(.+)$/.exec(secret) ?? /^brw_([^_]+)_(.+)$/.exec(id),
+    const whole = keyToken.exec(secret) ?? keyToken.exec(id),
       pair = whole ? `${whole[1]}:${whole[2]}` : `${id}:${secret}`;
     const authorization =
       id || whole ? `Basic ${btoa(unescape(encodeURIComponent(pair)))}` : `Bearer ${secret.replace(/[^!-~]/g, "")}`; // a Keystone token, which a terminal may have wrapped
