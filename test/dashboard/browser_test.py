@@ -28,6 +28,7 @@ from repair_pages import repair
 from schedule_pages import schedules
 from subscription_pages import subscriptions
 from typed_input import typed_input
+from worker_pages import workers
 from working_day import readme
 
 MERGE = {'Content-Type': 'application/merge-patch+json'}
@@ -269,6 +270,7 @@ def dead_letters(b, client):
     b.until(lambda: client.call('GET', '/v1.0/shop/mail/~stats').json()['visible'], 'the first message to be back')
     b.click('Stop', '.tasks')
     b.shows('Move cancelled', '.tasks')
+    check('the notice of a finished move has its time', re.search(r'\d\d:\d\d.* ago', b.text('.tasks')), b.text('.tasks'))
     left = client.call('GET', '/v1.0/shop/mail-dead/~stats').json()['visible'] - 1
     check('a redrive is stopped', 0 < left < 300, left)
     b.until(lambda: f'{left}' in b.text('tbody'), 'what is left')
@@ -489,6 +491,7 @@ def main():
             part(schedules, b, check, client)
             part(job_results, b, check, client)
             part(job_kinds, b, check, client)
+            part(workers, b, check, client)
             part(partitions, b, check, client)
             if 'large_flow' in wanted:
                 part(large_flow, b, check, client)

@@ -31,7 +31,7 @@ const pages: Record<string, Page> = !operator
     };
 const parts: Record<string, [string, (at: Place) => HTMLElement]> = {
   queue: ["queues", queue],
-  account: [brand.accounts ? "account" : "accounts", account],
+  account: [brand.accounts ? "account" : "accounts", at => account(at, operator)],
   flow: [brand.accounts ? "flow" : "accounts", flow],
   ...(operator && { node: ["cluster", operator.node] }),
 };

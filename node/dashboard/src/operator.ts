@@ -2,6 +2,8 @@
 export { accounts } from "./pages/accounts";
 export { cluster } from "./pages/cluster";
 export { events } from "./pages/events";
+export { keyList } from "./pages/keys";
 export { node } from "./pages/node";
 export { nodeSettings } from "./pages/node_settings";
 export { overview } from "./pages/overview";
+export { tenantActions } from "./pages/tenant_actions";

@@ -57,6 +57,10 @@ export function age(seconds: Maybe, fine = false): string {
   return `${Math.floor(left / n)} ${unit}${fine && left >= 60 && rest ? ` ${rest} ${units[at + 1][1]}` : ""}`;
 }
 
+/** A running time: 12 ms, 1.5 s, 4 m 12 s. */
+export const duration = (ms: Maybe): string =>
+  ms == null ? none : ms < 1000 ? `${ms} ms` : ms < 59_950 ? `${(ms / 1000).toFixed(1)} s` : age(ms / 1000, true);
+
 // ---- times: UTC, or as this machine has them; one switch for all of them
 export const zone = { local: localStorage.getItem("zone") === "local" };
 const format = (how: Intl.DateTimeFormatOptions) => (at: number | string) =>

@@ -1,16 +1,14 @@
-import { admin, again, ask } from "../ask";
+import { admin, ask } from "../ask";
 import type { admin as api, native } from "../api";
-import { confirm, tell } from "../dialog";
 import { h, Rows, say, tone } from "../dom";
-import { quantityIn } from "../fields";
 import { brand, me } from "../me";
 import { burrow, command, link, Part, type Place } from "../place";
-import { shortList } from "./short_list";
+import { reasons, refusals } from "../refusals";
+import { largestQueues, shortList } from "./short_list";
 import { count, share, size } from "../text";
-import { late, orderTenant, reasons, refusals } from "./accounts";
 import { problemNotice } from "./health";
-import { keyList } from "./keys";
 import { traffic } from "./traffic";
+import { workerTable } from "./workers";
 
 const limits: [string, string, (n: number | null) => string][] = [
   ["requests", "Requests per second", count],
@@ -20,9 +18,9 @@ const limits: [string, string, (n: number | null) => string][] = [
   ["waiters", "Long polls", count],
 ];
 
-export function account(at: Place) {
+export function account(at: Place, operator?: typeof import("../operator")) {
   const [, name = me.account] = at.path,
-    keys = me.auth !== "none" && !brand.accounts;
+    keys = me.auth !== "none" && operator;
   const bars = new Rows<[string, string, native.Limit | undefined, (n: number | null) => string]>(
     <ul class="limits" />,
     ([id]) => id,
@@ -116,13 +114,7 @@ export function account(at: Place) {
   });
   const largest = shortList(),
     queues = new Part(<div>{largest.root}</div>);
-  at.keep(5, queues, async () =>
-    largest.set(
-      "Largest queues",
-      (await ask<api.Queues>(admin("queues", { account: name, sort: "visible", deliveries: "nested", limit: 8 })))
-        .queues,
-    ),
-  );
+  at.keep(5, queues, async () => largest.set("Largest queues", (await largestQueues(name)).queues));
   return (
     <div>
       <div class="title">
@@ -135,127 +127,21 @@ export function account(at: Place) {
           <a class="button" href={link(["flow", name])}>
             Flow
           </a>
-          {keys && tenantActions(at, name)}
+          {keys && operator.tenantActions(at, name)}
         </div>
       </div>
       {problemNotice(at, name)}
       {now.root}
+      {workerTable(at, name)}
       {traffic(at, name)}
       <div class="two">
         {queues.root}
         {use.root}
       </div>
       {keys
-        ? keyList(at, name)
+        ? operator.keyList(at, name)
         : !brand.accounts && <p class="soft">Keys and per-account limits require auth = keys.</p>}
       {!brand.accounts && <p class="as soft">CLI equivalent: {command(burrow("tenant", "usage", name))}</p>}
     </div>
   );
-}
-
-/** What may be ordered about a tenant; an account that is none has no buttons. */
-function tenantActions(at: Place, name: string) {
-  let mine: api.Tenant | undefined;
-  const limits = (
-    <button type="button" onClick={() => mine && changeLimits(mine)}>
-      Change limits…
-    </button>
-  );
-  const suspend = (
-    <button
-      type="button"
-      class="danger"
-      onClick={() =>
-        mine?.suspended
-          ? orderTenant({ action: "resume", tenant: name }).then(
-              done => {
-                again();
-                tell(`Resumed ${name}${late(done.missing)}`);
-              },
-              (e: Error) => tell(e.message),
-            )
-          : confirm({
-              title: `Suspend ${name}`,
-              button: `Suspend ${name}`,
-              danger: true,
-              name,
-              text: `All requests for ${name} will be rejected. Its messages are kept.`,
-              line: () => burrow("tenant", "suspend", name),
-              order: async () => {
-                const done = await orderTenant({ action: "suspend", tenant: name });
-                again();
-                return `Suspended ${name}${late(done.missing)}`;
-              },
-            })
-      }
-    >
-      Suspend…
-    </button>
-  );
-  const all = (
-    <span class="actions" hidden={true}>
-      {limits}
-      <i class="apart" />
-      {suspend}
-    </span>
-  );
-  at.keep(10, new Part(<i />), async () => {
-    mine = (await ask<api.Tenants>(admin("tenants"))).tenants.find(t => t.tenant === name);
-    all.hidden = !mine || mine.deleted;
-    say(suspend, mine?.suspended ? "Resume" : "Suspend…");
-  });
-  return all;
-}
-
-function changeLimits(now: api.Tenant) {
-  const figures: [keyof api.Tenant & keyof api.TenantOrder, string, boolean][] = [
-    ["requests", "Requests per second", false],
-    ["bytes", "Bytes per second", true],
-    ["queues", "Queues", false],
-    ["stored_bytes", "Storage", true],
-  ];
-  const fields = figures.map(([id, , sized]) => (
-    <input
-      type="text"
-      name={id}
-      placeholder={sized ? "default, or a size such as 64MiB" : "default"}
-      value={now[id] ? (sized ? size(now[id] as number).replace(/\.0 /, " ") : String(now[id])) : ""}
-    />
-  )) as HTMLInputElement[];
-  const before = fields.map(f => f.value);
-  return confirm({
-    title: `Limits for ${now.tenant}`,
-    button: `Change limits for ${now.tenant}`,
-    text: "Limits apply to the cluster as a whole. The defaults come from the node's settings.",
-    line: () =>
-      burrow(
-        "tenant",
-        "set",
-        now.tenant,
-        ...figures.flatMap(([id], i) =>
-          fields[i].value === before[i] ? [] : [`--${id.replace("_", "-")}`, fields[i].value || "0"],
-        ),
-      ),
-    form: (
-      <div class="form">
-        {figures.map(([, text], i) => (
-          <label>
-            {text}
-            {fields[i]}
-          </label>
-        ))}
-      </div>
-    ),
-    order: async () => {
-      const body: api.TenantOrder = { action: "set", tenant: now.tenant };
-      figures.forEach(([id, text, sized], i) => {
-        if (fields[i].value === before[i]) return; // a size is shown rounded
-        const value = fields[i].value.trim() ? quantityIn(fields[i], sized ? "bytes" : "count", text) : 0;
-        Object.assign(body, { [id]: value });
-      });
-      const done = await orderTenant(body);
-      again();
-      return `Changed limits for ${now.tenant}${late(done.missing)}`;
-    },
-  });
 }

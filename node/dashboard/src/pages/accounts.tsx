@@ -4,16 +4,11 @@ import { confirm } from "../dialog";
 import { h, say } from "../dom";
 import { me } from "../me";
 import { burrow, command, empty, link, Part, type Place } from "../place";
+import { refusals } from "../refusals";
 import { Table } from "../table";
 import { count, many, size, when } from "../text";
 
 type Row = api.Accounts["accounts"][0];
-export const reasons: [keyof Row["refused"], string][] = [
-  ["rate", "over a rate limit"],
-  ["limit", "over another limit"],
-  ["rights", "denied access"],
-];
-export const refusals = (a: Row) => reasons.reduce((n, [why]) => n + a.refused[why], 0);
 export const orderTenant = (body: api.TenantOrder) =>
   ask<api.TenantChanged>(admin("tenants"), { method: "POST", body });
 export const late = (missing: string[]) =>

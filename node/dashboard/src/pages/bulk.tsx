@@ -1,4 +1,4 @@
-// Redrives, retries or deletes many messages, after a preview of them. The preview collects the ids and their
+// Redrives, retries, releases or deletes many messages, after a preview of them. The preview collects the ids and their
 // stamps, so a message that arrives or is replaced afterwards is left alone.
 import { admin, again, ask, askWithinRate, queuePath, Refusal, sleep } from "../ask";
 import type { admin as api, native } from "../api";
@@ -7,7 +7,7 @@ import { h, say } from "../dom";
 import { quantityIn, textField } from "../fields";
 import { checkReference, resolveName } from "../forms/references";
 import { inQueueOrder, messageKey, refsOf, stampedIds, type MessageRef } from "../queue_order";
-import { count, many } from "../text";
+import { age, count, many } from "../text";
 import { kindsText } from "./kinds";
 import { checkCriteria, unreadableText, type Filter } from "./message_search";
 
@@ -25,6 +25,7 @@ export interface Selection {
 }
 /** What one request handles. */
 type Batch = Selection & { size: number; newest?: number };
+type RetryMode = { worker?: string; run_now?: true };
 type Collected = { batches: Batch[]; isCutShort?: boolean };
 
 const batchMax = 100, // the longest ids fit into a request with their stamps
@@ -64,15 +65,17 @@ class BulkAction {
   private batches: Batch[] = [];
   private total = 0;
   private claimed = 0;
+  private deferred = 0;
   private unreadable = 0;
   private kinds = new Map<string, number>();
+  private workers = new Map<string, number>(); // the seconds since each was last heard
   private samples: api.MessageSeen[] = [];
   private isComplete = true;
   private done = 0;
   private skipped = 0;
 
   /** Returns the text of the button. */
-  async preview(verb: "Move" | "Retry" | "Delete", selections: Selection[]): Promise<string> {
+  async preview(verb: "Move" | "Retry" | "Release" | "Run" | "Delete", selections: Selection[]): Promise<string> {
     if (verb === "Move" && selections[0].taskSize) return this.previewTask(selections[0]);
     for (const parts of byQueue(selections)) {
       const needsSorting = verb === "Move" && (parts.length > 1 || parts[0].isUnsorted);
@@ -82,7 +85,8 @@ class BulkAction {
     say(
       this.status,
       `${many(this.total, "message")} selected.` +
-        (this.claimed ? ` Workers have claimed ${count(this.claimed)} of them.` : "") +
+        (this.claimed && verb !== "Release" ? ` Workers have claimed ${count(this.claimed)} of them.` : "") +
+        (this.deferred && verb === "Run" ? ` Scheduled for later, without a failure: ${count(this.deferred)}.` : "") +
         unreadableText(this.unreadable) +
         (this.isComplete ? "" : " There may be more; repeat this for the rest."),
     );
@@ -100,16 +104,18 @@ class BulkAction {
     return this.summary("Deleted", "gone or replaced");
   }
 
-  async retry(): Promise<string> {
+  async retry(verb: string, skipReasons: string, mode: RetryMode = {}): Promise<string> {
     let refused = 0;
-    await this.eachBatch("Retried", async ({ account, queue, ids, stamps, newest }) => {
-      const request = { method: "POST", body: { account, queue, ids, stamps, newest } } as const;
+    await this.eachBatch(verb, async ({ account, queue, ids, stamps, newest }) => {
+      const request = { method: "POST", body: { account, queue, ids, stamps, newest, ...mode } } as const;
       const result = await askWithinRate<api.MessagesRetried>(admin("messages/retry"), request);
+      if (result.worker !== mode.worker || !result.run_now !== !mode.run_now)
+        throw new Refusal(0, "The node is too old for this action", "");
       this.done += result.retried;
       this.skipped += result.skipped + result.refused;
       refused += result.refused;
     });
-    return this.summary("Retried", refused ? "the queue has require_receipt" : "gone, changed or not in back-off");
+    return this.summary(verb, refused ? "the queue has require_receipt" : skipReasons);
   }
 
   async move(target: string, max_per_second: number): Promise<string> {
@@ -135,6 +141,8 @@ class BulkAction {
       others = this.total - shown.reduce((sum, one) => sum + one.count, 0),
       rest = others > 0 ? `, and ${count(others)} of another or no kind` : "";
     if (shown.length) this.digest.append(<p>{`Kinds: ${kindsText(shown)}${rest}`}</p>);
+    for (const [name, heard] of this.workers)
+      this.digest.append(<p>{`${name} was last heard ${age(heard, true)} ago.`}</p>);
     const lines = this.samples.map(m => <li>{`${m.kind ?? m.task ?? m.id}: ${m.arguments ?? m.preview ?? m.id}`}</li>);
     this.digest.append(<ul class="samples mono">{lines}</ul>);
   }
@@ -184,10 +192,13 @@ class BulkAction {
       checkCriteria(filter, page);
       // A node of an earlier release sends none of these.
       for (const one of page.kinds ?? []) this.kinds.set(one.kind, (this.kinds.get(one.kind) ?? 0) + one.count);
+      for (const { name, heard_s } of page.workers ?? [])
+        this.workers.set(name, Math.min(heard_s, this.workers.get(name) ?? heard_s));
       this.samples.push(...(page.samples ?? []));
       this.unreadable += page.unreadable ?? 0;
       batches.push({ account, queue, ...page, size: page.ids.length });
       this.claimed += page.claimed;
+      this.deferred += page.deferred ?? 0;
       total += page.ids.length;
       examined += page.looked_at;
       say(this.status, `Counting: ${count(total)} in ${count(examined)} of ${many(page.total, "message")}…`);
@@ -264,7 +275,42 @@ export function retryDialog(subject: string, selections: Selection[]): Promise<b
     button: "Retry messages",
     text: [action.status, action.digest, <p>Only the jobs that wait in back-off are retried.</p>],
     preview: action.preview("Retry", inBackOff),
-    order: () => action.retry(),
+    order: () => action.retry("Retried", "gone, changed or not in back-off"),
+  }).finally(() => action.closed.abort());
+}
+
+/** Each selection's filter names the same worker. The node releases only the jobs that this worker still holds. */
+export function releaseDialog(subject: string, selections: Selection[]): Promise<boolean> {
+  const action = new BulkAction(),
+    worker = String(selections[0].filter!.worker);
+  const warning =
+    "Other workers will receive these jobs at once. If this worker is alive, they run twice. " +
+    "A release uses an attempt, so a job on its last attempt becomes a dead letter.";
+  return confirm({
+    title: `Release ${subject}`,
+    button: "Release messages",
+    danger: true,
+    text: [action.status, action.digest, <p>{warning}</p>],
+    preview: action.preview("Release", selections),
+    order: () => action.retry("Released", "no longer held by this worker", { worker }),
+  }).finally(() => action.closed.abort());
+}
+
+/** A filter keeps a state of its own. The node then skips the messages that are not delayed. */
+function onlyDelayed(selection: Selection): Selection {
+  return { ...selection, filter: { state: "delayed", ...selection.filter } };
+}
+
+export function runNowDialog(subject: string, selections: Selection[]): Promise<boolean> {
+  const action = new BulkAction();
+  const note =
+    "Delayed jobs run now, whenever they were due. A Celery worker of 0.8.0 or earlier postpones them again.";
+  return confirm({
+    title: `Run ${subject} now`,
+    button: "Run messages",
+    text: [action.status, action.digest, <p>{note}</p>],
+    preview: action.preview("Run", selections.map(onlyDelayed)),
+    order: () => action.retry("Ended the delay of", "gone, changed or not delayed", { run_now: true }),
   }).finally(() => action.closed.abort());
 }
 

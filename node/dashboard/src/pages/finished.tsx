@@ -6,10 +6,10 @@ import { h, say } from "../dom";
 import { parseExactly, type JsonNode } from "../exact_json";
 import { flag } from "../fields";
 import { me } from "../me";
-import { burrow, command, empty, Part, type Place } from "../place";
+import { burrow, command, empty, link, Part, type Place } from "../place";
 import { idShortener } from "../short_ids";
 import { Table, type Column } from "../table";
-import { age, count, full, many, when } from "../text";
+import { age, count, duration, full, many, when } from "../text";
 import { endingStates, jobEnding, omissionText } from "./job_ending";
 import { chips, Pager } from "./list_controls";
 import { hiddenWhy } from "./message_detail";
@@ -27,6 +27,7 @@ const resultPreview = (job: Ending): string =>
     : (job.result_json ?? "").slice(0, previewMax);
 
 const columns: Column<Ending>[] = [
+  { name: "Kind", text: true, part: 3, show: job => job.kind ?? "", optional: true },
   {
     name: "State",
     text: true,
@@ -35,9 +36,18 @@ const columns: Column<Ending>[] = [
     tone: job => (job.state === "done" ? "ok" : job.state === "deleted" ? "soft" : "bad"),
   },
   { name: "Ended", part: 1.8, show: job => when(job.ended) },
+  { name: "Ran for", show: job => (job.running_ms == null ? "" : duration(job.running_ms)), optional: true },
   { name: "Attempts", part: 1.2, show: job => count(job.attempts), wide: true },
-  { name: "Result", text: true, part: 3.5, show: resultPreview, wide: true },
-  { name: "Last error", text: true, part: 3, show: job => job.last_error?.text ?? "", tone: () => "bad", wide: true },
+  { name: "Result", text: true, part: 3.5, show: resultPreview, wide: true, optional: true },
+  {
+    name: "Last error",
+    text: true,
+    part: 3,
+    show: job => job.last_error?.text ?? "",
+    tone: () => "bad",
+    wide: true,
+    optional: true,
+  },
 ];
 
 const member = (object: JsonNode, name: string): JsonNode | undefined =>
@@ -53,15 +63,15 @@ function parsePage(source: string): Page {
   return page;
 }
 
-/** A request examines a limited number of endings, so a rare state needs several to fill a page. */
-async function readPage(path: string, state: string, cursor: string): Promise<Page> {
+/** A request examines a limited number of endings, so a rare state or kind needs several to fill a page. */
+async function readPage(path: string, state: string, kind: string, cursor: string): Promise<Page> {
   const jobs: Ending[] = [];
   for (let requests = 1; ; requests++) {
     const query = new URLSearchParams({ limit: String(pageSize - jobs.length) });
     if (state) query.set("state", state);
     if (cursor) query.set("cursor", cursor);
     const page = parsePage(await (await answer(`${path}/~finished?${query}`)).text());
-    jobs.push(...page.jobs);
+    jobs.push(...page.jobs.filter(job => !kind || job.kind === kind));
     if (!page.next || jobs.length >= pageSize || requests === requestsMax) return { ...page, jobs };
     cursor = page.next;
   }
@@ -80,7 +90,16 @@ class FinishedTab {
   private shortId = idShortener([]);
   private table: Table<Ending> = new Table<Ending>(
     "Finished jobs",
-    [{ name: "Id", text: true, part: 2.5, show: job => this.shortId(job.id), title: job => job.id }, ...columns],
+    [
+      {
+        name: "Id",
+        text: true,
+        part: 2.5,
+        show: job => job.task_id ?? this.shortId(job.id),
+        title: job => job.task_id ?? job.id,
+      },
+      ...columns,
+    ],
     { key: job => `${job.id} ${job.ended}`, open: job => this.open(job), whole: true },
     this.at.end,
   );
@@ -103,7 +122,14 @@ class FinishedTab {
     const states = Object.fromEntries(["", ...endingStates].map(state => [state, state || "all"]));
     this.root = (
       <div>
-        <div class="filters">{chips(at, "state", "State", states, state => this.choose(state))}</div>
+        <div class="filters">
+          {chips(at, "state", "State", states, state => this.choose(state))}
+          {at.get("kind") && (
+            <a class="chip" href={link(at.path)} title="Show all kinds">
+              kind: {at.get("kind")} ×
+            </a>
+          )}
+        </div>
         <div class="beside">{[this.part.root, this.side]}</div>
         <p class="as soft">CLI equivalent: {this.line}</p>
       </div>
@@ -130,7 +156,7 @@ class FinishedTab {
     const state = this.at.get("state"),
       number = ++this.loads;
     this.line.to(burrow("queue", "finished", this.name, ...flag("state", state)));
-    const page = await readPage(queuePath(this.account, this.queue), state, this.at.get("after"));
+    const page = await readPage(queuePath(this.account, this.queue), state, this.at.get("kind"), this.at.get("after"));
     if (number !== this.loads) return;
     this.turnedOff.hidden = page.keep_finished > 0;
     say(this.summary, page.keep_finished ? summaryOf(page) : "");

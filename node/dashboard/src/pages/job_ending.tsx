@@ -5,9 +5,9 @@ import { confirm } from "../dialog";
 import { h } from "../dom";
 import { may } from "../me";
 import { burrow, command } from "../place";
-import { count, full, when } from "../text";
+import { count, duration, full } from "../text";
 import { button } from "./list_controls";
-import { detailTitle, factList, hiddenWhy } from "./message_detail";
+import { detailTitle, errorFact, factList, hiddenWhy } from "./message_detail";
 
 const stateTexts: Record<api.JobEnding["state"], string> = {
   done: "A worker has finished this job.",
@@ -55,10 +55,18 @@ export function jobEnding(
   }
   return (
     <div>
-      {detailTitle(job.id, close)}
+      {detailTitle(job.kind ?? job.id, close)}
+      {factList([
+        ["Id", job.task_id ?? (job.kind && job.id)],
+        ["Ran for", job.running_ms != null && duration(job.running_ms)],
+        errorFact(failure),
+      ])}
       <div class="why">
         <b>Ended as {job.state}</b>
         <p>{stateTexts[job.state]}</p>
+        {job.task_id && job.state === "done" && job.running_ms == null && (
+          <p>It has no running time. Without task_acks_late, Celery reports a task as done when it starts.</p>
+        )}
         {omission && <p>Its result was not stored: {omissionText(omission)}.</p>}
       </div>
       {job.content_hidden && <p>{hiddenWhy(account)}</p>}
@@ -70,11 +78,11 @@ export function jobEnding(
       ]}
       {may("manage") && <div class="actions">{button("Erase…", erase, "danger")}</div>}
       {factList([
+        ["Message id", job.task_id && job.id],
         ["Created", full(job.created)],
         ["Ended", full(job.ended)],
         ["Attempts", count(job.attempts)],
         ["Progress", job.progress_json],
-        ["Last error", failure && `${failure.text} (${when(failure.at)})`],
         ["Dead letter", letter && `sent to ${letter.queue}, ${letter.reason}`],
       ])}
       {!job.content_hidden && command(burrow("queue", "job", `${account}/${queue}`, job.id))}

@@ -5,9 +5,10 @@ import { h, say } from "../dom";
 import { me } from "../me";
 import { burrow, command, link, Part, type Place } from "../place";
 import { Table, type Column } from "../table";
-import { age, count, many } from "../text";
+import { age, count, duration, many, when } from "../text";
 
-type Row = api.KindCounts;
+type Times = NonNullable<api.Kinds["finished"]>["kinds"][0];
+type Row = api.KindCounts & { times?: Times };
 type Phase = "waiting" | "delayed" | "running" | "retrying" | "dead";
 
 /** A node before 0.8.0 sends no kinds. */
@@ -16,6 +17,36 @@ export const kindsText = (kinds: api.CommonKinds = []): string =>
 
 const nameOf = (row: Row): string =>
   row.kind ?? (row.other_kinds ? `(${many(row.other_kinds, "other kind")})` : "(no kind)");
+
+/** A kind that keeps up has finished jobs, but none in the queue. */
+function rowsOf({ kinds, finished }: api.Kinds): Row[] {
+  const rows: Row[] = kinds.map(row => ({ ...row }));
+  for (const times of finished?.kinds ?? []) {
+    const row = rows.find(other => other.kind === times.kind && !other.other_kinds);
+    if (row) row.times = times;
+    else
+      rows.push({
+        kind: times.kind,
+        waiting: 0,
+        delayed: 0,
+        running: 0,
+        retrying: 0,
+        dead: 0,
+        oldest_wait: null,
+        times,
+      });
+  }
+  return rows;
+}
+
+function periodText({ finished }: api.Kinds): string {
+  if (!finished?.kinds.length) return "";
+  const lacksTimes = finished.kinds.some(times => !times.timed);
+  return (
+    `Done, Median and Slowest cover the jobs that have finished since ${when(finished.since)}.` +
+    (lacksTimes ? " Workers report these times; Celery's do so only with task_acks_late." : "")
+  );
+}
 
 export function kindTable(at: Place, account: string, queue: string): HTMLElement {
   if (!me.bodies) return <p class="soft">Kinds of jobs are hidden by dashboard.bodies.</p>;
@@ -31,8 +62,16 @@ export function kindTable(at: Place, account: string, queue: string): HTMLElemen
   });
   const inState = (state: string) => (row: Row) => listLink(row, queue, { state });
   const deadLink = (row: Row): string => listLink(row, view.dead_letters!.queue, { from: queue });
-  const isOnlyDead = (row: Row): boolean => row.dead > 0 && row.waiting + row.delayed + row.running + row.retrying === 0;
+  const isOnlyDead = (row: Row): boolean =>
+    row.dead > 0 && row.waiting + row.delayed + row.running + row.retrying === 0;
   const kindLink = (row: Row): string => (isOnlyDead(row) ? deadLink(row) : listLink(row, queue));
+  const timesColumn = (name: string, text: (times: Times) => string): Column<Row> => ({
+    name,
+    show: row => (row.times ? text(row.times) : ""),
+    optional: true,
+  });
+  const doneLink = ({ kind, times }: Row): string =>
+    kind && times ? link(["queue", account, queue, "finished"], { kind }) : "";
   const table = new Table<Row>(
     "Jobs by kind",
     [
@@ -48,6 +87,9 @@ export function kindTable(at: Place, account: string, queue: string): HTMLElemen
         show: row => (view.complete || row.oldest_wait === null ? "" : "≥ ") + age(row.oldest_wait, true),
         wide: true,
       },
+      { ...timesColumn("Done", times => count(times.done)), link: doneLink, wide: true },
+      timesColumn("Median", times => duration(times.median_ms)),
+      { ...timesColumn("Slowest", times => duration(times.slowest_ms)), wide: true },
     ],
     { key: row => row.kind ?? `\n${nameOf(row)}`, whole: true },
     at.end,
@@ -60,9 +102,15 @@ export function kindTable(at: Place, account: string, queue: string): HTMLElemen
       messages shows their names, and the argument headers.task=NAME selects them.
     </p>
   );
+  const period = <p class="soft" />;
+  const keepFinished = (
+    <p class="soft">
+      To see running times: {command(burrow("queue", "settings", `${account}/${queue}`, "keep_finished=1h"))}
+    </p>
+  );
   const root = (
     <div class="kinds" hidden={true}>
-      {[title, table.root, noKind, advice]}
+      {[title, table.root, period, noKind, advice, keepFinished]}
     </div>
   );
   at.keep(10, new Part(<i />), async () => {
@@ -72,16 +120,20 @@ export function kindTable(at: Place, account: string, queue: string): HTMLElemen
       root.hidden = (error as Refusal).status === 404; // a node before 0.8.0
       if (root.hidden) return;
       say(title, `The kinds of jobs could not be read. ${(error as Refusal).message}`);
-      table.root.hidden = noKind.hidden = advice.hidden = true;
+      table.root.hidden = noKind.hidden = advice.hidden = period.hidden = keepFinished.hidden = true;
       throw error;
     }
     const sum = (name: "looked_at" | "total"): string => count(view[name] + (view.dead_letters?.[name] ?? 0));
     say(title, `Jobs by kind${view.complete ? "" : `, of ${sum("looked_at")} examined, among ${sum("total")}`}`);
-    table.set(view.kinds);
-    table.root.hidden = !view.kinds.some(row => row.kind);
+    const rows = rowsOf(view);
+    table.set(rows);
+    table.root.hidden = !rows.some(row => row.kind || row.times?.timed);
+    say(period, periodText(view));
+    period.hidden = table.root.hidden;
+    keepFinished.hidden = table.root.hidden || view.finished?.keep_finished !== 0;
     advice.hidden = view.complete;
     noKind.hidden = view.kinds[0]?.kind !== null;
-    root.hidden = !view.kinds.length;
+    root.hidden = !view.kinds.length && table.root.hidden;
   });
   return root;
 }

@@ -7,7 +7,7 @@ import { may, me } from "../me";
 import { command, link } from "../place";
 import { stampedIds } from "../queue_order";
 import { age, count, full, many, size, when, word } from "../text";
-import { redriveDialog } from "./bulk";
+import { redriveDialog, runNowDialog } from "./bulk";
 import { retryGroup } from "./held_groups";
 import { button } from "./list_controls";
 import { body } from "./message_body";
@@ -20,9 +20,9 @@ export const hiddenWhy = (account: string) =>
 export const messageLink = (account: string, { queue, id }: { queue: string; id: string }): string =>
   link(["queue", account, queue, "messages"], { open: id });
 
-export const detailTitle = (id: string, close: () => void): HTMLElement => (
+export const detailTitle = (title: string, close: () => void): HTMLElement => (
   <div class="title">
-    <h2 class="mono">{id}</h2>
+    <h2 class="mono">{title}</h2>
     <button type="button" class="quiet" aria-label="Close" onClick={close}>
       ×
     </button>
@@ -33,6 +33,11 @@ type Fact = [term: string, text: string | false | null | undefined];
 export const factList = (facts: Fact[]): HTMLElement => (
   <dl>{facts.map(([term, text]) => text && [<dt>{term}</dt>, <dd>{text}</dd>])}</dl>
 );
+
+export const errorFact = (error?: api.LastError | null): Fact => [
+  "Last error",
+  error && `${error.text} (${when(error.at)})`,
+];
 
 /** In words, what keeps a message back; the first is what hides it. */
 function reasons({ reasons: all, exact, taken_per_second: pace, dead_letter, dead_because }: api.Why): string[] {
@@ -120,18 +125,26 @@ export async function detail(
   const from = why.dead_letter,
     failure = why.last_error,
     claims = seen ?? m;
+  const kind = why.kind ?? seen?.task;
+  const leadingFacts: Fact[] = [
+    ["Id", why.task_id ?? (kind && id)],
+    ["Arguments", seen?.arguments],
+    errorFact(failure),
+    ["Failed attempt", !!why.failed_attempt && count(why.failed_attempt)],
+    ["Worker", why.worker],
+    ["Running for", why.running_s != null && age(why.running_s, true)],
+  ];
   const facts: Fact[] = [
+    ["Message id", why.task_id && id],
     ["Type", seen?.type ?? m.content_type],
     ["Created", full(claims.created)],
     ["Expires", claims.expires === null ? "never" : full(claims.expires)],
     ["Claims", count(claims.claims) + (claims.claims_total > claims.claims ? `, ${claims.claims_total} in total` : "")],
     ["First claimed", seen?.first_claimed && full(seen.first_claimed)],
     ["Hidden for", !!m.hide && age(m.hide, true)],
-    ["Task", seen?.task],
-    ["Arguments", seen?.arguments],
+    ["Task", seen?.task !== kind && seen?.task],
     ["Released because", why.release_reason],
     ["Progress", why.progress_json],
-    ["Last error", failure && `${failure.text} (${when(failure.at)})`],
     ["Group", m.group],
     ...Object.entries(m.meta ?? {}),
     ["Trace", m.trace?.traceparent],
@@ -152,16 +165,21 @@ export async function detail(
       },
     });
   const release = () => makeVisible(account, why, one, etag).catch((error: Error) => tell(error.message));
-  const redrive = async (): Promise<void> => {
-    if (!(await redriveDialog(name, [{ account, queue, ...stampedIds([{ id, stamp: seen?.stamp }]) }]))) return;
+  const act = (dialog: typeof redriveDialog) => async (): Promise<void> => {
+    if (!(await dialog(name, [{ account, queue, ...stampedIds([{ id, stamp: seen?.stamp }]) }]))) return;
     deleted();
     close();
   };
+  // If Celery's task is only made visible, its worker postpones it again.
+  const isDelayedTask = !!why.task_id && why.state === "delayed";
+  const canRunNow =
+    isDelayedTask && (await ask<api.Messages>(admin("messages", { account, queue, limit: 1 }))).can_run_now;
   const heldGroup = why.reasons.find(r => r.reason === "group_held")?.group;
   const retry = () => retryGroup(account, queue, heldGroup!).then(isDone => isDone && close());
   return (
     <div>
-      {detailTitle(id, close)}
+      {detailTitle(kind ?? id, close)}
+      {factList(leadingFacts)}
       <div class="why">
         <b>Delivery status</b>
         {[...reasons(why), ...why.notes].map(text => (
@@ -172,6 +190,27 @@ export async function detail(
             Another copy is {copy.state} in <a href={messageLink(account, copy)}>{copy.queue}</a>.
           </p>
         ))}
+      </div>
+      <div class="actions">
+        {me.bodies && (
+          <a class="button" download={id} href={`../${one}?detail=body`}>
+            Download
+          </a>
+        )}
+        {may("manage") && canRunNow && button("Run now…", act(runNowDialog))}
+        {may("take") && m.hide > 0 && !isDelayedTask && (
+          <button type="button" onClick={release}>
+            Make visible
+          </button>
+        )}
+        {may("manage") && from && button("Redrive…", act(redriveDialog))}
+        {may("manage") && heldGroup && button("Retry group…", retry)}
+        {may("take") && [
+          (me.bodies || m.hide > 0) && <i class="apart" />,
+          <button type="button" class="danger" onClick={remove}>
+            Delete…
+          </button>,
+        ]}
       </div>
       {why.stack && (
         <div class="body stack" tabIndex={0}>
@@ -184,26 +223,6 @@ export async function detail(
       ) : (
         <p>{me.bodies ? `The body is too large to display (${size(seen!.size)}).` : hiddenWhy(account)}</p>
       )}
-      <div class="actions">
-        {me.bodies && (
-          <a class="button" download={id} href={`../${one}?detail=body`}>
-            Download
-          </a>
-        )}
-        {may("take") && m.hide > 0 && (
-          <button type="button" onClick={release}>
-            Make visible
-          </button>
-        )}
-        {may("manage") && from && button("Redrive…", redrive)}
-        {may("manage") && heldGroup && button("Retry group…", retry)}
-        {may("take") && [
-          (me.bodies || m.hide > 0) && <i class="apart" />,
-          <button type="button" class="danger" onClick={remove}>
-            Delete…
-          </button>,
-        ]}
-      </div>
       {factList(facts)}
       {me.bodies && command(curl(`${one}?detail=body`))}
     </div>

@@ -6,8 +6,18 @@ import type { Place } from "../place";
 import { button } from "./list_controls";
 import type { Filter } from "./message_search";
 
-const labels: Record<string, string> = { where: "Argument", kind: "Kind", meta: "Metadata", group: "Group" };
-const examples: Record<string, string> = { where: "kwargs.customer_id=42", meta: "name=value" };
+const labels: Record<string, string> = {
+  where: "Argument",
+  kind: "Kind",
+  meta: "Metadata",
+  group: "Group",
+  worker: "Worker",
+};
+const examples: Record<string, string> = {
+  where: "kwargs.customer_id=42",
+  meta: "name=value",
+  worker: "NAME or HOST:*",
+};
 /** The other states have buttons of their own. */
 const linkedStates = ["waiting", "deferred", "retrying", "backoff"];
 
@@ -48,8 +58,8 @@ export function exactFilterBar(at: Place, changed: () => void): { root: HTMLElem
   };
   const onSubmit = (event: Event): void => {
     event.preventDefault();
-    // A job has one kind and one group.
-    at.set(name.value, ...(name.value in examples ? at.query.getAll(name.value) : []), value.value);
+    // A job has one kind, one group and one worker.
+    at.set(name.value, ...(["where", "meta"].includes(name.value) ? at.query.getAll(name.value) : []), value.value);
     value.value = "";
     changed();
   };

@@ -10,7 +10,7 @@ import { messageKey, stampedIds, type StampedIds } from "../queue_order";
 import { idShortener } from "../short_ids";
 import { Table, type Column } from "../table";
 import { age, count, many, size, when } from "../text";
-import { deleteDialog, redriveDialog, retryDialog } from "./bulk";
+import { deleteDialog, redriveDialog, releaseDialog, retryDialog, runNowDialog } from "./bulk";
 import { jobEnding } from "./job_ending";
 import { button, chips, Pager } from "./list_controls";
 import { detail, hiddenWhy, messageLink } from "./message_detail";
@@ -36,11 +36,14 @@ export const preview = (m: Seen) =>
 const pageSize = 100,
   generatedIdLength = 26;
 
+/** The id that the application knows. */
+const usersId = (m: Seen): string => m.task_id ?? m.id;
 const runningProgress = (m: Seen): string | undefined => (m.state === "claimed" ? m.progress_json : undefined);
 
 /** The end of a module's path tells tasks apart. */
-const shortName = (name = ""): string => (name.length > 24 ? `…${name.slice(-22)}` : name);
+const shortName = (name = ""): string => (name.length > 36 ? `…${name.slice(-34)}` : name);
 const isInBackOff = (m: Seen): boolean => m.state === "delayed" && m.claims > 0 && !m.postponed;
+const isDueLater = (m: Seen): boolean => m.state === "delayed" && !isInBackOff(m);
 
 const columns: Column<Seen>[] = [
   { name: "Kind", text: true, part: 3.8, show: m => shortName(m.kind), title: m => m.kind ?? "", optional: true },
@@ -54,8 +57,10 @@ const columns: Column<Seen>[] = [
   },
   { name: "Age", part: 1.2, show: m => age((Date.now() - Date.parse(m.created)) / 1000) },
   { name: "Due", part: 1.6, show: m => (m.state === "delayed" ? when(m.until) : ""), wide: true, optional: true },
+  { name: "Worker", text: true, part: 3, show: m => m.worker ?? "", wide: true, optional: true },
+  { name: "Running", show: m => (m.running_s == null ? "" : age(m.running_s, true)), wide: true, optional: true },
   { name: "Claims", show: m => count(m.claims), tone: m => (m.claims > 2 ? "warn" : ""), wide: true },
-  { name: "Type", text: true, show: m => format(m.type), wide: true },
+  { name: "Type", text: true, show: m => (m.task_id ? "" : format(m.type)), wide: true, optional: true },
   { name: "Size", show: m => size(m.size), wide: true },
   { name: "Body", text: true, part: 3.5, show: preview, wide: true },
   {
@@ -65,6 +70,7 @@ const columns: Column<Seen>[] = [
     show: m => runningProgress(m) ?? m.release_reason ?? m.last_error?.text ?? "",
     tone: m => (runningProgress(m) ? "" : "bad"),
     wide: true,
+    optional: true,
   },
 ];
 
@@ -72,21 +78,24 @@ class MessagesTab {
   private list: Seen[] = [];
   private ticked: Seen[] = []; // also on other pages
   private total = 0;
+  private canRunNow = false;
   private shortId = idShortener([]);
 
   private table: Table<Seen> = new Table<Seen>(
     "Messages",
-    [{ name: "Id", text: true, part: 2.8, show: m => this.shortId(m.id), title: m => m.id }, ...columns],
+    [{ name: "Id", text: true, part: 2.8, show: m => this.shortId(usersId(m)), title: usersId }, ...columns],
     { key: messageKey, open: m => this.open(m.id), pick: may("take") ? () => this.updateActions() : undefined },
     this.at.end,
   );
-  private search = new MessageSearch(matches => this.show(matches));
+  private search = new MessageSearch((matches, canRunNow) => this.show(matches, canRunNow));
   private side = (<aside class="detail" hidden={true} aria-label="Message" />);
   private summary = (<span class="soft" />);
   private nothing = empty("No messages.", burrow("queue", "put", `${this.account}/${this.queue}`, "a message"));
   private line = command("");
   private redrive = button("", () => this.act(redriveDialog));
   private retry = button("", () => this.act(retryDialog));
+  private runNow = button("", () => this.act(runNowDialog));
+  private release = button("", () => this.act(releaseDialog));
   private exact = exactFilterBar(this.at, () => this.change("after", ""));
   private remove = button("", () => this.act(deleteDialog), "danger");
   private pager = new Pager(this.at, again);
@@ -103,7 +112,7 @@ class MessagesTab {
         {[this.filterBar(), this.exact.root]}
         <div class="title">
           {[this.search.root, this.summary]}
-          <div class="actions bulk">{[this.retry, this.redrive, this.remove]}</div>
+          <div class="actions bulk">{[this.release, this.runNow, this.retry, this.redrive, this.remove]}</div>
         </div>
         {redriveProgress(at, () => [{ account, queue }])}
         <div class="beside">{[part.root, this.side]}</div>
@@ -192,7 +201,7 @@ class MessagesTab {
     if (this.isSearch()) return;
     this.pager.set(page.next);
     this.total = page.total;
-    this.show(page.messages);
+    this.show(page.messages, page.can_run_now);
     const earlier = this.pager.earlierPages.length;
     say(
       this.summary,
@@ -202,9 +211,10 @@ class MessagesTab {
     );
   }
 
-  private show(list: Seen[]): void {
+  private show(list: Seen[], canRunNow = false): void {
+    this.canRunNow = canRunNow;
     this.list = list;
-    this.shortId = idShortener(list.map(m => m.id));
+    this.shortId = idShortener(list.map(usersId));
     this.table.root.hidden = !list.length;
     this.table.set(list);
     this.nothing.hidden = this.isSearch() || this.total > 0;
@@ -222,9 +232,16 @@ class MessagesTab {
     say(this.redrive, `Redrive ${scope}…`);
     say(this.retry, `Retry ${scope}…`);
     say(this.remove, `Delete ${scope}…`);
+    say(this.runNow, `Run ${scope} now…`);
+    say(this.release, `Release ${scope}…`);
+    // Only a release checks again that the worker still holds each job.
+    const isByWorker = this.at.query.has("worker"),
+      onlyReleases = isByWorker && scope === "matching";
+    this.release.hidden = !may("manage") || !isByWorker || !this.list.length;
+    this.runNow.hidden = !may("manage") || scope === "all" || !this.canRunNow || !this.list.some(isDueLater);
     this.retry.hidden = !may("manage") || scope === "all" || !this.list.some(isInBackOff);
-    this.redrive.hidden = !may("manage") || !this.list.length;
-    this.remove.hidden = !may("take") || !this.list.length || scope === "all"; // that is a purge
+    this.redrive.hidden = !may("manage") || !this.list.length || onlyReleases;
+    this.remove.hidden = !may("take") || !this.list.length || onlyReleases || scope === "all"; // that is a purge
   }
 
   /** The list has the queue's order, but only of its own page. */
@@ -239,9 +256,9 @@ class MessagesTab {
       scope = this.scope(),
       ignored = scope !== "selected" && ignoredCriterion(this.at, this.root);
     if (ignored) return tell(ignored);
-    const chosen = { selected: this.tickedIds(), matching: { filter: this.filter() }, all: { taskSize: this.total } }[
-      scope
-    ];
+    const filter = this.filter(),
+      selected = { ...this.tickedIds(), filter: { worker: filter.worker } };
+    const chosen = { selected, matching: { filter }, all: { taskSize: this.total } }[scope];
     if (!(await dialog(`${scope} messages of ${account}/${queue}`, [{ account, queue, ...chosen }]))) return;
     this.close();
     this.restart();

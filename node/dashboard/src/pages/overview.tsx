@@ -6,7 +6,7 @@ import { fullName } from "../names";
 import { command, empty, link, Part, type Place } from "../place";
 import { age, count, diskPerCent, many, rate, short, when } from "../text";
 import { causeOf } from "./health";
-import { shortList } from "./short_list";
+import { largestQueues, shortList } from "./short_list";
 
 interface Trouble {
   tone: "bad" | "warn";
@@ -311,16 +311,15 @@ export function overview(at: Place) {
     say(tiles["Disk used"], there.length ? `${Math.max(...there.map(diskPerCent))} %` : "–");
   });
   at.keep(2, lists, async () => {
-    const grown = await ask<api.Queues>(admin("queues", { where: "growing", sort: "growth", limit: 8 })),
+    const query = { where: "growing", sort: "growth", unattended: "folded", limit: 8 };
+    const grown = await ask<api.Queues>(admin("queues", query)),
       { sum, counts } = grown;
-    const shown = grown.queues.length
-      ? grown
-      : await ask<api.Queues>(admin("queues", { sort: "visible", deliveries: "nested", limit: 8 }));
+    const shown = grown.queues.length ? grown : await largestQueues();
     busy.set(grown.queues.length ? "Growing queues" : "Largest queues", shown.queues);
     const about = grown.complete ? "" : "at least ";
     say(tiles.Messages, about + short(sum.visible + sum.delayed + sum.claimed));
     say(tiles["Longest wait"], sum.visible ? age(sum.oldest_visible_age) : "–");
-    first.hidden = counts.all > 0;
+    first.hidden = counts.all > 0 || !!grown.folded;
   });
   at.keep(2, new Part(<i />), async () => {
     const query = { where: "problem", sort: "health", limit: shownMax };

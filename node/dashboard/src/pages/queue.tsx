@@ -2,13 +2,14 @@ import { admin, again, ask, queuePath } from "../ask";
 import type { admin as api, native } from "../api";
 import { Chart, marksOf, Range, type Mark } from "../chart";
 import { order, tell } from "../dialog";
-import { h, Rows, say } from "../dom";
+import { h, say } from "../dom";
 import { tiles } from "../fields";
 import { sourceNotice } from "../forms/references";
 import { brand, may } from "../me";
 import { backlog, shortName, sourceName, topicName } from "../names";
 import { burrow, command, link, Part, type Place } from "../place";
 import { age, count, many, rate, size, when } from "../text";
+import { runNowDialog } from "./bulk";
 import { finished } from "./finished";
 import { verdictList } from "./health";
 import { heldGroups } from "./held_groups";
@@ -26,6 +27,7 @@ import { schedules } from "./schedules";
 import { subscriptions } from "./subscriptions";
 import { purgeTask, redriveTask, taskList } from "./tasks";
 import { topicOverview } from "./topic";
+import { workerTable } from "./workers";
 
 const tabs: [string, string][] = [
   ["", "Queue"],
@@ -56,7 +58,14 @@ export function queue(at: Place) {
       Purge…
     </button>
   );
-  const retryJobs = () => order(`${path}/~retry`, { method: "POST", body: {} }, "Retrying the jobs in back-off");
+  /** Celery's retries are not in back-off, so ~retry would leave them waiting. */
+  async function retryJobs(): Promise<boolean> {
+    const filter = { state: "retrying" };
+    const list = await ask<api.Messages>(admin("messages", { account, queue: name, ...filter, limit: 20 }));
+    if (list.can_run_now && list.messages.some(m => m.republished && m.state === "delayed"))
+      return runNowDialog(`the retries of ${full}`, [{ account, queue: name, filter }]);
+    return order(`${path}/~retry`, { method: "POST", body: {} }, "Retrying the jobs in back-off");
+  }
   const retry = (
     <button type="button" hidden={true} onClick={() => retryJobs().then(again)}>
       Retry now
@@ -195,13 +204,10 @@ function queueOverview(at: Place, account: string, name: string) {
     holds.set(s);
     byPartition.set(s);
   };
-  const parts = [errors.root, holds.root, figures.root, kindTable(at, account, name), byPartition.root];
+  const tables = [workerTable(at, account, name), kindTable(at, account, name), byPartition.root];
+  const parts = [errors.root, holds.root, figures.root, ...tables];
   return { root: overview(at, account, name, parts), set };
 }
-
-/** By key and address, as far as nodes remember. */
-const holder = ({ who, client }: { who: string | null; client: string | null }) =>
-  [who?.replace(/ \(.*/, ""), client].filter(Boolean).join(" at ");
 
 function overview(at: Place, account: string, queue: string, figures: HTMLElement[]) {
   const range = new Range(at, () => read().catch(() => {}));
@@ -280,89 +286,11 @@ function overview(at: Place, account: string, queue: string, figures: HTMLElemen
     tasks.set(all.slice(0, 8));
     moves.hidden = !all.length;
   });
-  const claims = new Rows<[number, api.Takers["claims"][0]]>(
-    <ul class="events" />,
-    ([i]) => String(i),
-    () => {
-      const ends = <time class="soft" />,
-        text = <span />;
-      return {
-        element: (
-          <li>
-            {ends}
-            {text}
-          </li>
-        ),
-        fill: ([, c]) => {
-          say(ends, when(c.first_ends));
-          say(
-            text,
-            `${holder(c) || "A worker"} has claimed ${many(c.messages, "message")} ` +
-              `for another ${age((Date.parse(c.first_ends) - Date.now()) / 1000, true)}`,
-          );
-        },
-      };
-    },
-  );
-  const takers = new Rows<api.Takers["takers"][0]>(
-    <ul class="events" />,
-    t => `${t.who} ${t.client}`,
-    t => {
-      const last = <time class="soft" />,
-        text = <span />;
-      return {
-        element: (
-          <li>
-            {last}
-            {text}
-          </li>
-        ),
-        fill: now => {
-          say(last, when(now.last));
-          say(text, `${holder(t)}: ${many(now.messages, "message")} since ${when(now.since)}`);
-        },
-      };
-    },
-  );
-  const title = <h2 />,
-    held = (
-      <section hidden={true}>
-        {title}
-        {claims.root}
-      </section>
-    ),
-    took = (
-      <section hidden={true}>
-        <h2>Recent workers</h2>
-        {takers.root}
-        <p>{command(burrow("queue", "takers", `${account}/${queue}`))}</p>
-      </section>
-    ),
-    both = (
-      <div class="two" hidden={true}>
-        {took}
-        {held}
-      </div>
-    );
-  at.keep(5, new Part(<i />), async () => {
-    const now = await ask<api.Takers>(admin("takers", { account, queue }));
-    claims.set(now.claims.slice(0, 5).map((c, i) => [i, c]));
-    say(
-      title,
-      `${now.complete ? "" : "At least "}${many(now.total, "active claim")}` +
-        (now.total > 5 ? " (showing the next to expire)" : ""),
-    );
-    takers.set(now.takers.slice(0, 5));
-    held.hidden = !now.total;
-    took.hidden = !now.takers.length;
-    both.hidden = held.hidden && took.hidden;
-  });
   return (
     <div>
       {figures}
       {!brand.accounts && leader(at, account, queue)}
       {charts.root}
-      {both}
       {moves}
       <p class="as soft">CLI equivalent: {command(burrow("queue", "show", `${account}/${queue}`))}</p>
     </div>

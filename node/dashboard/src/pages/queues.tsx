@@ -10,6 +10,7 @@ import { Table } from "../table";
 import { age, count, growth, many, rate } from "../text";
 import { causeOf, problemNotice } from "./health";
 import { createQueue, createTopic } from "./lifecycle";
+import { button } from "./list_controls";
 
 const page = 100;
 const faint = (n: number | null) => (n ? "" : "soft"); // so that the eye finds the others
@@ -33,8 +34,9 @@ export const split = (text: string) => ({
 
 const withDeliveries = (q: api.Queue) => [q, ...(q.deliveries ?? [])];
 function deliveryText({ deliveries }: api.Queue): string {
-  const waiting = deliveries?.reduce((sum, d) => sum + backlog(d), 0);
-  return count(deliveries?.length) + (waiting ? ` (${count(waiting)} waiting)` : "");
+  if (!deliveries) return "";
+  const waiting = deliveries.reduce((sum, d) => sum + backlog(d), 0);
+  return count(deliveries.length) + (waiting ? ` (${count(waiting)} waiting)` : "");
 }
 
 const discardedTotal = (counts: api.Discarded): number => Object.values(counts).reduce((sum, n) => sum + n, 0);
@@ -114,7 +116,7 @@ export function queues(at: Place) {
         tone: q => (withDeliveries(q).some(d => d.last_unexpected_discard) ? "" : "soft"),
         wide: true,
       },
-      { name: "Subscriptions", part: 1.7, show: deliveryText, tone: q => (q.deliveries ? "" : "soft"), wide: true },
+      { name: "Subscriptions", part: 1.7, show: deliveryText, wide: true, optional: true },
     ],
     {
       key: name,
@@ -238,11 +240,29 @@ export function queues(at: Place) {
       "There are no queues yet. Create one, or just send a message:",
       burrow("queue", "put", `${me.account || "demo"}/jobs`, "first message"),
     );
+  const foldedText = <span />;
+  const fold = button(
+    "",
+    () => {
+      at.set("internal", at.get("internal") ? "" : "shown");
+      anew();
+    },
+    "link",
+  );
+  const foldLine = <p class="soft folded">{[foldedText, fold]}</p>;
   const read = async (from: number) => {
     const mine = round,
       how = { account, text: at.get("text"), where: at.get("where"), sort: at.get("sort"), order: at.get("order") };
-    const got = await ask<api.Queues>(admin("queues", { ...how, deliveries: "nested", limit: page, after: from }));
+    const unattended = at.get("text") || at.get("internal") ? "" : "folded";
+    const query = { ...how, unattended, deliveries: "nested", limit: page, after: from };
+    const got = await ask<api.Queues>(admin("queues", query));
     if (mine !== round) return;
+    foldLine.hidden = !!at.get("text") || !(got.folded || at.get("internal"));
+    say(
+      foldedText,
+      got.folded ? `Not listed: ${many(got.folded, "healthy internal queue")} of Celery or Django. ` : "",
+    );
+    say(fold, got.folded ? "Show them" : "Hide the internal queues of Celery and Django");
     if (rows.length !== got.total) rows = Array.from({ length: got.total }, (_, i) => rows[i]);
     got.queues.forEach((q, i) => {
       rows[from + i] = q;
@@ -254,7 +274,7 @@ export function queues(at: Place) {
       `${got.complete ? "" : "At least "}${many(got.total, "queue")}, ` +
         `updated ${age((Date.now() - Date.parse(got.as_of)) / 1000)} ago`,
     );
-    nothing.hidden = got.total > 0 || (!got.counts.all && !at.get("text") && !account);
+    nothing.hidden = got.total > 0 || (!got.counts.all && !got.folded && !at.get("text") && !account);
     first.hidden = got.total > 0 || !nothing.hidden;
     table.root.hidden = !got.total;
     line.to(
@@ -287,6 +307,7 @@ export function queues(at: Place) {
       {nothing}
       {first}
       {table.root}
+      {foldLine}
     </div>,
   );
   at.keep(3, part, () => {

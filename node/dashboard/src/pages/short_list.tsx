@@ -1,9 +1,13 @@
 // The short table of queues on the overview and on the page of an account.
+import { admin, ask } from "../ask";
 import type { admin as api } from "../api";
 import { h, Rows, say } from "../dom";
 import { fullName } from "../names";
 import { link } from "../place";
 import { age, count, growth } from "../text";
+
+export const largestQueues = (account = ""): Promise<api.Queues> =>
+  ask(admin("queues", { account, sort: "visible", deliveries: "nested", unattended: "folded", limit: 8 }));
 
 export function shortList() {
   const rows = new Rows<api.Queue>(
