@@ -208,7 +208,7 @@ burrow_test(dashboard_quantities PART node COMMAND test/dashboard/quantities_tes
 burrow_test(dashboard_display PART node COMMAND test/dashboard/display_test.py)
 burrow_test(dashboard PART node COST 250 HEAVY COMMAND test/dashboard/browser_test.py)
 burrow_test(lost_leader_keys PART slow COST 20 COMMAND test/node/lost_leader_keys_test.py)
-burrow_test(celery PART node COST 110 COMMAND test/frameworks/celery_test.py)
+burrow_test(celery PART node COST 170 COMMAND test/frameworks/celery_test.py)
 burrow_test(oidc PART node COST 20 COMMAND test/node/oidc_test.py)
 burrow_test(progress PART node COST 60 COMMAND test/python test/node/combinations_test.py --progress 1)
 burrow_test(worker_model PART suites COST 10 COMMAND test/workers/model_test.py)

@@ -4,13 +4,14 @@ import importlib.metadata
 import json
 import os
 import signal
+import time
 
 from celery import Celery, shared_task
 from celery.exceptions import Ignore, Reject
 from kombu import Exchange, Queue
 from kombu.common import Broadcast
 
-from frameworks.runs import connect_to_mail_server, record_run
+from frameworks.runs import charge_card, connect_to_mail_server, record_run
 
 if not any(entry.name == 'burrow' for entry in importlib.metadata.entry_points(group='celery.result_backends')):
     import burrow.celery  # noqa: F401 (as the manual says for a checkout)
@@ -89,6 +90,28 @@ def sync(customer_id):
 @shared_task(name='shop.send_mail')
 def send_mail(to):
     return connect_to_mail_server()
+
+
+@shared_task(name='shop.export')
+def export(label, gate):
+    return record_run(label, gate)
+
+
+@shared_task(name='shop.resize')
+def resize(seconds):
+    time.sleep(seconds)
+
+
+@shared_task(name='shop.charge', autoretry_for=(ConnectionError,), default_retry_delay=3600)
+def charge(order):
+    return charge_card()
+
+
+@shared_task(name='shop.poll', bind=True)
+def poll(self):
+    if not self.request.retries:
+        raise self.retry(countdown=3600)
+    record_run('deferred')
 
 
 @shared_task(name='ends', bind=True, max_retries=1)

@@ -1,4 +1,4 @@
-"""The option `keep_failed`, and the incidents of incidents.py with Celery."""
+"""The option `keep_failed`, and the incidents of incidents.py and on_call.py with Celery."""
 import json
 import types
 
@@ -94,7 +94,7 @@ def failures_on_previous_release(checks):
 
 
 def incidents(checks):
-    from frameworks.incidents import walk_through  # only this case needs a browser
+    from frameworks.incidents import walk_through  # only these cases need a browser
     with CeleryDeployment() as site:
         app = site.configure(options=KEEP)
         apply_definitions(site)
@@ -102,3 +102,20 @@ def incidents(checks):
             name='celery', queue='celery', dead_queue='celery.dead', sync='shop.sync', mail='shop.send_mail', start_worker=site.worker,
             send=lambda task, **kwargs: app.send_task(task, kwargs=kwargs).id, send_renamed=lambda: app.send_task('shop.old_name', [17]),
             renamed_text='task shop.old_name is not registered', renamed_page='#dead'))
+
+
+def on_call(checks):
+    from frameworks.on_call import cluster_with_keys, create_owner, walk_through
+    with CeleryDeployment(cluster_with_keys()) as site:
+        app = site.configure(f'burrow://:{create_owner(site)}@127.0.0.1:{site.node.http}/v1.0/shop', task_acks_late=True)
+        apply_definitions(site)
+
+        def start_worker(concurrency, hide):
+            """It holds two tasks."""
+            return site.worker('prefork', '-c', str(concurrency), '--prefetch-multiplier', str(2 // concurrency), '--without-mingle',
+                               broker_transport_options={'hide': hide})
+
+        walk_through(checks, site, types.SimpleNamespace(
+            name='celery', queue='celery', export='shop.export', sync='shop.sync', resize='shop.resize', charge='shop.charge',
+            send=lambda task, **kwargs: app.send_task(task, kwargs=kwargs).id, start_worker=start_worker,
+            send_deferred=lambda: ('shop.poll', app.send_task('shop.poll').id)))

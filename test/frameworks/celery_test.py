@@ -20,7 +20,7 @@ QUICK = (features.features, features.foreign_messages, settings.schemes, setting
          settings.warnings, contracts.results_cross_processes, contracts.limited_lookups, patches.declarations, patches.hidden_keys,
          contracts.lowered_priorities, patches.sender_in_outage, patches.prompt_acknowledgements, patches.acknowledged_in_outage,
          patches.removed_tasks, contracts.lone_waiter, contracts.many_waiters, contracts.shared_claims,
-         incidents.kept_failures, workers.running_times, workers.retries_and_run_now)
+         incidents.kept_failures, incidents.on_call, workers.running_times, workers.retries_and_run_now)
 FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_account, features.large_chord,
         failures.longer_than_hide, failures.sigterm, failures.body_without_callbacks,
         failures.node_killed, failures.chord_faults, failures.outage,

@@ -13,9 +13,10 @@ from django.test import override_settings
 from django.utils import timezone
 
 from bench.rivals import Postgres
+from frameworks import on_call as five_incidents
 from frameworks.deployment import (NODE_ARGUMENTS, Deployment, ForwardProxy, check_settings_return, cluster_with_tls_and_keys, dev_node, error_of,
                                    logged_warnings, variables_of)
-from frameworks.django_tasks import fails_once, fatal, multiply, query, run, send_mail, sync
+from frameworks.django_tasks import charge, fails_once, fatal, multiply, query, resize, run, send_mail, sync
 from frameworks.incidents import walk_through
 from support import matrix
 from support.cli_run import cli
@@ -306,5 +307,18 @@ def incidents(checks):
             renamed_text='InvalidTask: cannot import shop.tasks.old_name', renamed_page='#queue/shop/default'))
 
 
-CASES = (incidents, features, named_worker, other_senders, failed_tasks, scheduled_id, moved_task, settings_as_text, pooled_connections,
+def on_call(checks):
+    with Project(five_incidents.cluster_with_keys()) as site:
+        site.configure(KEY=five_incidents.create_owner(site))
+        site.paste(checks, block_with('deploy/manual/django.md', 'queue settings'))
+        tasks = {task.module_path: task for task in (run, sync, resize, charge)}
+        tomorrow = timezone.now() + datetime.timedelta(days=1)
+        five_incidents.walk_through(checks, site, types.SimpleNamespace(
+            name='django', queue='default', export=run.module_path, sync=sync.module_path, resize=resize.module_path,
+            charge=charge.module_path, send=lambda task, **kwargs: tasks[task].enqueue(**kwargs).id,
+            send_deferred=lambda: (run.module_path, run.using(run_after=tomorrow).enqueue('deferred').id),
+            start_worker=lambda concurrency, hide: site.manage('burrow_worker', '--queue=default', f'--concurrency={concurrency}', f'--hide={hide}')))
+
+
+CASES = (incidents, on_call, features, named_worker, other_senders, failed_tasks, scheduled_id, moved_task, settings_as_text, pooled_connections,
          new_pooled_connections_break, wrong_settings, settings_return, wrong_access, production)

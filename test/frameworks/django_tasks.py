@@ -1,13 +1,14 @@
 """The tasks of the Django tests."""
 import os
 import signal
+import time
 
 from django.db import connection
 from django.dispatch import receiver
 from django.tasks import signals, task
 
 from burrow import Retry
-from frameworks.runs import connect_to_mail_server, record_run
+from frameworks.runs import charge_card, connect_to_mail_server, record_run
 
 
 @task
@@ -47,6 +48,19 @@ def sync(customer_id):
 @task
 def send_mail(to):
     return connect_to_mail_server()
+
+
+@task
+def resize(seconds):
+    time.sleep(seconds)
+
+
+@task
+def charge(order):
+    try:
+        return charge_card()
+    except ConnectionError as error:
+        raise Retry(error=error) from error
 
 
 @receiver([signals.task_started, signals.task_finished])

@@ -11,6 +11,13 @@ def connect_to_mail_server():
     return record_run('mailed')
 
 
+def charge_card():
+    """Fails until the test has opened the gate bank."""
+    if not os.path.exists('bank.gate'):
+        raise ConnectionError('the bank is down')
+    return record_run('charged')
+
+
 def record_run(label, gate=None):
     """Returns the label once the test has opened the gate."""
     with open(os.environ['RUNS_FILE'], 'a') as file:

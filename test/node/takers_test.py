@@ -1,6 +1,6 @@
 #!/usr/bin/env test/python
 """An owner sees workers and their jobs, frees a dead worker's, reads running times, and runs Celery's retries now.
-on_call_test.py does the same with real workers.
+test/frameworks/on_call.py does the same with real workers.
 usage: takers_test.py [--full] [CASE...]
   --full    three nodes that are killed, and nodes of 0.8.0"""
 import json
