@@ -28,7 +28,7 @@ from repair_pages import repair
 from schedule_pages import schedules
 from subscription_pages import subscriptions
 from typed_input import typed_input
-from worker_pages import workers
+from worker_pages import limited_views, workers
 from working_day import readme
 
 MERGE = {'Content-Type': 'application/merge-patch+json'}
@@ -486,13 +486,8 @@ def main():
             part(every_page, b)
             for way in (queues, messages, put_and_purge, settings, settings_form, sqs_settings, dead_letters, job_errors, search):
                 part(way, b, client)
-            part(typed_input, b, check, client)
-            part(subscriptions, b, check, client)
-            part(schedules, b, check, client)
-            part(job_results, b, check, client)
-            part(job_kinds, b, check, client)
-            part(workers, b, check, client)
-            part(partitions, b, check, client)
+            for way in (typed_input, subscriptions, schedules, job_results, job_kinds, workers, partitions):
+                part(way, b, check, client)
             if 'large_flow' in wanted:
                 part(large_flow, b, check, client)
             three = stack.enter_context(Cluster(3, ['--shards', '4']))
@@ -502,6 +497,7 @@ def main():
             part(states, b, s)
             part(headline, b, s, client)
             part(large, b, check, s)
+            part(limited_views, b, check, client, s)
             part(foreign, b, check, client, s)
             if TIMING:
                 part(first_look, b, check)

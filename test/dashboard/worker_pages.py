@@ -46,3 +46,27 @@ def workers(b, check, client):
           b.shows('Released 0 messages; 1 skipped', '#said') and client.call('GET', f'{QUEUE}/~stats').json()['claimed'] == 9)
     b.open('#queues')
     client.call('DELETE', f'{QUEUE}/~settings?purge=true')
+
+
+def limited_views(b, check, client, stand_in):
+    """The node's responses, changed to those of an incomplete scan and of an upgrade that is not finalized."""
+    def change(route, **members):
+        stand_in.rules[f'/admin/v1/{route}?'] = 200, {**b.json(f'admin/v1/{route}?account=reports&queue=renders'), **members}
+
+    client.call('POST', f'{QUEUE}/~messages', {'messages': [{'body': 'x', 'meta': {'task': 'bill', 'task-id': name}, 'hide': hide}
+                                                            for name, hide in (('task-1', 0), ('task-2', 600))]})
+    client.call('POST', f'{QUEUE}?limit=1&hide=600', None, {'Burrow-Worker': 'web1:7:aaaa'})
+    url, b.url = b.url, stand_in.url
+    b.open('#queue/reports/renders/messages?state=delayed&open=task-2')
+    check("Celery's delayed task can run now", b.shows('Run now', '.detail') and b.shows('Run matching now') and 'Make visible' not in b.text('.detail'))
+    change('takers', claimed=16)
+    change('messages', can_run_now=False)
+    b.open('#queue/reports/renders')
+    check('an incomplete table says so, and links to the list', b.shows('1 of 16 claimed jobs', '.workers') and b.find('.workers a[href$="state=claimed"]').is_displayed())
+    b.open('#queue/reports/renders/messages?state=delayed&open=task-2')
+    b.shows('Delivery status', '.detail')
+    check('no button promises to run it before the upgrade is finalized', not any(text in b.text('main') for text in ('Run now', 'Run matching', 'Make visible')))
+    b.open('#queues')
+    stand_in.rules.clear()
+    b.url = url
+    client.call('DELETE', f'{QUEUE}/~settings?purge=true')
