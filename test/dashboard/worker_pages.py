@@ -18,6 +18,7 @@ def workers(b, check, client):
     b.shows('Delivery status', '.detail')
     cut = 'return [...document.querySelectorAll("td > *")].filter(e => e.scrollWidth > e.clientWidth).map(e => e.textContent)'
     check('a list beside a panel cuts nothing that has room', b.until(lambda: not b.js(cut), 'whole texts'))
+    b.until(lambda: b.again() or b.js('return document.querySelector("th.box").offsetWidth') < 40, 'narrow checkboxes', 10)
     check('and has no empty column', 'Progress or error' not in b.text('thead'), b.text('thead'))
 
     claim(4, MARKUP)

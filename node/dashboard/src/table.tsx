@@ -32,8 +32,11 @@ interface Line {
   key?: string;
 }
 const height = 36,
-  spare = 6,
-  headScale = 0.93; // of the font, as in app.css
+  spare = 6;
+/** In units of the font's size, as in app.css. */
+const headScale = 0.93,
+  boxWidth = 2.4,
+  cellPadding = 1.6; // with some to spare for rounding
 /** Where room is lacking, a short column stays whole for as long as the long ones keep this much of their width. */
 const shortMax = 130,
   pixelsPerPart = 30;
@@ -159,7 +162,7 @@ export class Table<T> {
     const shown = this.heads.flatMap((th, i) => (th.offsetParent ? [i] : []));
     if (!shown.length) return;
     const { fontSize, fontFamily } = getComputedStyle(this.root),
-      padding = 1.6 * parseFloat(fontSize),
+      padding = cellPadding * parseFloat(fontSize),
       tableWidth = this.root.clientWidth;
     ruler.font = `${fontSize} ${fontFamily}`;
     const demands = shown.map(i => {
@@ -171,7 +174,7 @@ export class Table<T> {
       this.textWidths[i] = Math.max(this.textWidths[i], head, ...widths);
       return { needed: this.textWidths[i] + padding, part };
     });
-    const available = tableWidth - (this.all.parentElement?.offsetWidth ?? 0);
+    const available = tableWidth - (this.o.pick ? boxWidth * parseFloat(fontSize) : 0);
     if (demands.reduce((sum, one) => sum + one.needed, 0) > available)
       for (const one of demands) one.part = one.needed <= shortMax ? one.needed : one.part * pixelsPerPart;
     columnWidths(demands, available).forEach((width, n) => {
