@@ -1,13 +1,15 @@
 #!/usr/bin/env test/python
 """Instructions per request of two programs, counted by callgrind in all threads of one node. Needs valgrind.
 
-usage: instructions.py --other OLD_BURROW [--requests 100] [--rounds 8] [--topics]     prints a Markdown table
+usage: instructions.py --other OLD_BURROW [--requests 100] [--rounds 8] [--worker NAME | --topics]     prints a Markdown table
+  --worker  the name that the native claims send
   --topics  counts Publish to topics with 1, 8 and 64 queues on their shard instead
 
 Timers and idle threads add several per cent to a round, depending on its duration. The result is therefore the sum of
 each function's lowest count in any round. Use an idle machine, and compare a program with itself to see the noise."""
 import argparse
 import collections
+import functools
 import json
 import os
 import re
@@ -64,10 +66,11 @@ def sqs_request(action: str, **fields: str) -> tuple[str, str, bytes, dict[str, 
     return 'POST', '/', json.dumps({'QueueUrl': 'jobs', **fields}).encode(), headers
 
 
-def one_round(node, requests):
+def one_round(node, requests, worker):
     """The profile of each step."""
     _, insert = node.count([('POST', f'{QUEUE}/~raw', BODY)] * requests)
-    claims, take = node.count([('POST', f'{QUEUE}?limit=1&hide=3600&detail=full')] * requests)
+    named = {'Burrow-Worker': worker} if worker else {}
+    claims, take = node.count([('POST', f'{QUEUE}?limit=1&hide=3600&detail=full', None, named)] * requests)
     messages = [claim.json()[0] for claim in claims]
     _, acknowledge = node.count([('DELETE', f'{QUEUE}/{m["id"]}?receipt={m["receipt"]}') for m in messages])
     _, send = node.count([sqs_request('SendMessage', MessageBody=BODY.decode())] * requests, node.sqs)
@@ -81,15 +84,15 @@ def lowest_total(profiles: Sequence[collections.Counter[str]]) -> int:
     return sum(min(profile[function] for profile in profiles) for function in profiles[0])
 
 
-def measure(program, requests, rounds):
+def measure(program, requests, rounds, worker):
     """The instructions per request of each step."""
     burrow_node.BINARY = program
     with CountedNode() as node:
         node.start(300)
         timed(burrow_node.Client(node.sqs), *sqs_request('CreateQueue', QueueName='jobs'))
         node.control('--instr=on')
-        one_round(node, 10)  # opens the queue and resolves symbols
-        steps = zip(*[one_round(node, requests) for _ in range(rounds)])
+        one_round(node, 10, worker)  # opens the queue and resolves symbols
+        steps = zip(*[one_round(node, requests, worker) for _ in range(rounds)])
     return [lowest_total(profiles) / requests for profiles in steps]
 
 
@@ -115,9 +118,10 @@ def main():
     parser.add_argument('--other', required=True)
     parser.add_argument('--requests', type=int, default=100)
     parser.add_argument('--rounds', type=int, default=8)
+    parser.add_argument('--worker')
     parser.add_argument('--topics', action='store_true')
     options = parser.parse_args()
-    count = measure_topics if options.topics else measure
+    count = measure_topics if options.topics else functools.partial(measure, worker=options.worker)
     steps = [f'Publish to {size}' for size in TOPIC_SIZES] if options.topics else STEPS
     columns = [count(program, options.requests, options.rounds) for program in (options.other, burrow_node.BINARY)]
     print('| Instructions per request | Other program | This program | Ratio |\n|---|---|---|---|')
