@@ -166,7 +166,8 @@ def republished(checks, node):
     checks.equal('only retries with an error count as retrying', shop.table('jobs'), {'shop.charge': [0, 0, 0, 12, 0], 'shop.poll': [0, 1, 0, 0, 0]})
     group, = shop.output('errors jobs')
     checks.equal('they have their error', (group['count'], group['error_pattern'], group['sample']['failed_attempt']), (12, 'Declined: card *', 2))
-    checks.equal('they cause a warning, and no alert', shop.view('queue', 'jobs').json()['health']['state'], 'retrying')
+    health = shop.view('queue', 'jobs').json()['health']
+    checks.equal('they cause a warning, and no alert', (health['state'], 'run them now' in json.dumps(health)), ('retrying', True))
     checks.equal('why gives the delay', shop.output('why jobs retry-0')['reasons'][0]['reason'], 'delayed')
     shop.queue('retry jobs').check_returncode()
     checks.equal('a plain retry leaves them alone', (shop.output('retry jobs --kind shop.charge --yes')['retried'], shop.size('jobs')), (0, 0))

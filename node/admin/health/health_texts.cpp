@@ -12,11 +12,18 @@
 namespace burrow {
 namespace {
 
+bool waits_only_with_republished_jobs(const surveyed_queue& queue) {
+  return queue.stats.republished > 0 && queue.stats.retrying == 0;
+}
+
 std::string attempts_sentence(const surveyed_queue& queue) {
   const auto& minute = queue.stats.last_minute;
+  if (minute.failed == 0 && waits_only_with_republished_jobs(queue))
+    return fmt::format("{} will be retried.", human_count(queue.stats.republished, "failed job"));
+  const std::uint64_t finished = minute.finished - std::min(minute.finished, minute.republished);
   auto text = minute.failed > 0 || queue.stats.setbacks.failed == 0
                   ? fmt::format("In the last minute, {} failed and {} finished.", human_count(minute.failed, "attempt"),
-                                human_count(minute.finished))
+                                human_count(finished))
                   : fmt::format("At least {} failed, and none has finished since.",
                                 human_count(queue.stats.setbacks.failed, "job"));
   if (const auto retrying = queue.stats.retrying + queue.stats.republished; retrying > 0)
@@ -51,6 +58,8 @@ std::string step_for_failures(const surveyed_queue& queue) {
   if (queue.stats.retrying == 0 && queue.stats.last_minute.rejected > 0 && !queue.settings.dead_letters.empty())
     return "Read the errors of the rejected jobs: burrow queue dead " +
            shell_name({queue.account, queue.settings.dead_letters});
+  if (waits_only_with_republished_jobs(queue))
+    return "Read their errors, and run them now once the cause is fixed: " + command_for("errors", queue);
   return "Check that jobs finish before their claims expire, and read their errors: " + command_for("errors", queue);
 }
 
