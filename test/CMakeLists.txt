@@ -99,6 +99,14 @@ foreach(source ${bench_sources})
   target_link_libraries(bench_${name} PRIVATE ${everything} burrow_sim_world nlohmann_json::nlohmann_json)
   list(APPEND bench_targets bench_${name})
 endforeach()
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  # Nodes preload it, so it is not instrumented. Its symbol versions do not survive link-time optimization.
+  add_library(slow_threads MODULE EXCLUDE_FROM_ALL bench/emulator/slow_threads.cpp)
+  set_target_properties(slow_threads PROPERTIES PREFIX "" INTERPROCEDURAL_OPTIMIZATION OFF)
+  target_compile_options(slow_threads PRIVATE -Wall -Wextra -Werror -ftls-model=initial-exec)
+  target_link_libraries(slow_threads PRIVATE CAF::core ${CMAKE_DL_LIBS})
+  list(APPEND bench_targets slow_threads)
+endif()
 add_custom_target(burrow_bench DEPENDS ${bench_targets})
 
 # Shims for LD_PRELOAD. They are not instrumented: they are loaded before any sanitizer's own library.

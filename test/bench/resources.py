@@ -1,10 +1,10 @@
 #!/usr/bin/env test/python
 """Each thread's share of a node's CPU with the defaults for many cores, and the cost of a backlog on a disk.
 
-The shares can be measured on fewer cores than the node is sized for; the rate that it would reach cannot. The part
-ceilings estimates that rate from the CPU per message of the threads that a node has only one of.
+The shares can be measured on fewer cores than the node is sized for; the rate that it would reach cannot, so
+many_cores.py emulates that.
 The part slow_disk limits the node's writes with a cgroup, so it needs root.
-usage: resources.py [threads] [cluster] [ceilings] [backlog] [slow_disk] [--cores N] [--seconds S] [--mib N]
+usage: resources.py [threads] [cluster] [backlog] [slow_disk] [--cores N] [--seconds S] [--mib N]
 """
 import argparse
 import concurrent.futures
@@ -14,18 +14,14 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable
 
 from disk import bytes_written, bytes_written_when_quiet
-from report import number as rounded
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, SHIM, Node
 from support.resource_usage import MIB, disk_cgroup, series
 from support.waiting import wait
-from systems import Burrow, Figures, insert_batches, load, warm_up
 
 CPU = 'burrow_thread_cpu_seconds_total'
-SERIAL_THREADS = ('log-writer', 'peer-0')
 
 
 def print_shares(nodes, seconds):
@@ -54,32 +50,6 @@ def cluster(options):
         nodes.form()
         nodes.wait(nodes.settled, 120, 'three voters')
         print_shares(nodes.members, options.seconds)
-
-
-def print_ceilings(servers: Burrow, label: str, run: Callable[[], Figures]) -> int:
-    """For each thread, the node on which it is busiest counts. Returns the number of messages."""
-    before = [series(node, CPU) for node in servers.nodes]
-    result = run()
-    after = [series(node, CPU) for node in servers.nodes]
-    for thread in SERIAL_THREADS:
-        if seconds := max(new.get(thread, 0) - old.get(thread, 0) for old, new in zip(before, after)):
-            ceiling = result['messages'] / seconds
-            print(f'| {servers.size} | {label} | {thread} | {rounded(1e6 / ceiling)} | {rounded(ceiling)} |', flush=True)
-    return result['messages']
-
-
-def ceilings(options: argparse.Namespace) -> None:
-    """A shard's replica is serial too, but it runs on the threads of its connections, so it cannot be measured this way."""
-    print('| Nodes | Workload | Thread | CPU per message, µs | Estimated ceiling, messages/s |\n|---|---|---|--:|--:|')
-    seconds = options.seconds
-    for size in 1, 3:
-        with Burrow(size, ['--resources-cores', str(options.cores), '--limits-stored-bytes', '0']) as servers:
-            warm_up(servers)
-            queue = servers.queue('measured')
-            more = {'target': queue, 'messages': 10**9}  # with a limit, bodies get the stamp by which workers count them
-            stored = print_ceilings(servers, 'insert, 64 × 1', lambda: load(servers, 64, seconds, random=1, **more))
-            stored += print_ceilings(servers, 'insert in batches of 100', lambda: insert_batches(servers, 8, seconds, **more))
-            print_ceilings(servers, 'take ten', lambda: load(servers, 0, seconds, queue, workers=64, messages=stored, partial=1))
 
 
 def backlog(options):
@@ -130,7 +100,7 @@ def slow_disk(options):
 
 
 def main():
-    parts = {part.__name__: part for part in (threads, cluster, ceilings, backlog, slow_disk)}
+    parts = {part.__name__: part for part in (threads, cluster, backlog, slow_disk)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument('parts', nargs='*', choices=[[], *parts])
     parser.add_argument('--cores', type=int, default=16)

@@ -66,9 +66,10 @@ def other_burrow(path):
     return type('OtherBurrow', (Burrow,), {'program': path})
 
 
-def load(servers, senders, seconds, target=None, window=1, size=SIZE, allow_refusals=False, **more):
+def load(servers, senders, seconds, target=None, window=1, size=SIZE, allow_refusals=False, during=contextlib.nullcontext(), **more):
     """The generator's result for one run, with the servers' CPU time per message. Each of `senders` connections has
-    `window` requests in flight. A refused request is an error unless `allow_refusals`; it never counts as a message."""
+    `window` requests in flight. A refused request is an error unless `allow_refusals`; it never counts as a message.
+    The context manager `during` covers the run without the opening and closing of connections."""
     command = [LOAD, servers.dialect, target or servers.targets[0], ','.join(map(str, servers.ports)), str(senders),
                str(window), str(seconds), str(size), 'handshake=1',
                *(f'{name}={value}' for name, value in {**servers.load_options, **more}.items())]
@@ -79,8 +80,9 @@ def load(servers, senders, seconds, target=None, window=1, size=SIZE, allow_refu
             output = generator.stdout.readline()
             if output:
                 before = servers.cpu_seconds()
-                print(file=generator.stdin, flush=True)
-                output = generator.stdout.readline()
+                with during:
+                    print(file=generator.stdin, flush=True)
+                    output = generator.stdout.readline()
                 cpu_seconds = servers.cpu_seconds() - before
             errors = generator.communicate()[1]
         finally:
@@ -92,7 +94,7 @@ def load(servers, senders, seconds, target=None, window=1, size=SIZE, allow_refu
     return {**result, 'cpu_us': cpu_seconds * 1e6 / result['messages']}
 
 
-def insert_batches(servers: Any, senders: int, seconds: float, target: str | None = None, window: int = BATCH, **more: int) -> Figures:
+def insert_batches(servers: Any, senders: int, seconds: float, target: str | None = None, window: int = BATCH, **more: Any) -> Figures:
     """Each sender has `window` messages in flight. AMQP, Redis and NATS have no batches, so their senders pipeline."""
     batch = {'http': BATCH, 'postgres': window}.get(servers.dialect, 1)
     return load(servers, senders, seconds, target, window, batch=batch, random=1, **more)
