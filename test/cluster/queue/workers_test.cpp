@@ -144,7 +144,9 @@ TEST_CASE("workers: random commands keep the counters and the holders right") {
     for (int step = 0; step < 150; ++step) {
       const std::string id(1, static_cast<char>('a' + chance.below(4)));
       const duration length = std::chrono::seconds(10 * chance.below(4));
-      const auto job = received.empty() ? queue::message{.name = id} : received[chance.below(received.size())];
+      queue::message job;
+      job.name = id;
+      if (!received.empty()) job = received[chance.below(received.size())];
       queue::settle_target report{job.name, workers_fixture::receipt_of(job),
                                   static_cast<queue::job_outcome>(chance.below(4))};
       if (report.outcome == queue::job_outcome::retry) report.error = "failed";
