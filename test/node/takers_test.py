@@ -70,6 +70,7 @@ def table(checks, node):
     lines = shop.queue('takers jobs').stdout.splitlines()
     checks.check('the table shows them', lines[1].startswith('web2:1:<b>') and any('(2 more)' in line for line in lines), lines)
     checks.check('scripts keep their tables', 'web1' not in shop.queue('takers jobs --no-headers').stdout)
+    checks.check('a misspelt queue is named', 'no queue table/job is known' in shop.queue('takers job').stderr)
     shop.send('mail', jobs('mail', 1))
     shop.claim_as('web1:1:aa', 'mail')
     checks.check('an account adds up its queues', eventually(lambda: ('web1:1:aa', 13, 0) in shop.workers('table')))
@@ -119,7 +120,7 @@ def dead_worker(checks, node):
     request = {'queue': 'jobs', 'worker': 'web1:1:aa', 'ids': selection['ids'], 'stamps': selection['stamps']}
     checks.equal('a deletion refuses a worker', shop.client.call('POST', '/admin/v1/messages/delete', request).status, 400)
     checks.equal('a job that another worker has claimed since stays', shop.call('POST', '/admin/v1/messages/retry', request),
-                 {'retried': 2, 'refused': 0, 'skipped': 1, 'worker': 'web1:1:aa'})
+                 {'retried': 2, 'refused': 0, 'skipped': 1, 'worker': 'web1:1:aa', 'last_attempts': 0})
     checks.equal('a host without :* selects nothing', shop.output('retry jobs --worker web1 --yes')['retried'], 0)
     done = shop.queue('retry jobs --worker web1:* --yes')
     checks.check('the command says when the worker was heard', 'web1:2:cc holds 1, and was last heard' in done.stderr, done)
@@ -131,7 +132,9 @@ def dead_worker(checks, node):
     for queue in 'once', 'strict':
         shop.send(queue, jobs('sync', 1))
         shop.claim_as('web1:1:aa', queue)
-    shop.output('retry once --worker web1:* --yes')
+    done = shop.queue('retry once --worker web1:* --yes')
+    checks.check('a last attempt is announced, and not called retried', 'no attempt is left for 1 job' in done.stderr and
+                 done.stdout == '0 retried, 1 dead letter\n', done)
     checks.check('a last attempt becomes a dead letter', eventually(lambda: shop.size('dead') == 1))
     done = shop.queue('retry strict --worker web1:* --yes')
     checks.check('require_receipt refuses it', done.returncode != 0 and 'require_receipt' in done.stderr, done)
@@ -140,7 +143,7 @@ def dead_worker(checks, node):
 def durations(checks, node):
     shop = Workshop(node, 'times')
     shop.configure('jobs', partitions=3)
-    checks.check('the table says how to get times', 'keep_finished=1d' in shop.queue('kinds jobs').stderr)
+    checks.check('the table says how to get times', 'keep_finished=1h' in shop.queue('kinds jobs').stderr)
     shop.configure('jobs', partitions=3, keep_finished=3600)
     for kind, count, fields in ('slow', 3, {'running_ms': 2000}), ('slow', 1, {'running_ms': 9000}), ('early', 2, {}):
         shop.send('jobs', [{'body': 'x', 'meta': {'task': kind, 'task-id': f'{kind}-id'}}] * count)
@@ -186,6 +189,7 @@ def manual(checks, node):
     shop.claim_as('celery@web2:7:aa', 'celery', 2)
     wait(lambda: shop.workers('shop'), 'the survey')
     script = '\n'.join(block_with('deploy/manual/kinds.md', text) for text in ('queue takers', '--worker', '--run-now'))
+    script = script.replace('GROUP', shop.output('errors celery')[0]['error_group'])
     done = pasted(checks, re.sub(r'^burrow queue retry .*', r'\g<0> --yes', script, flags=re.M), node.data, "the manual's commands run",
                   BURROW_ENDPOINT=f'http://127.0.0.1:{node.http}', BURROW_KEY_FILE=shop.key)
     checks.check('and have their effect', 'celery@web2:7:aa' in done.stdout and shop.size('celery') == 3, done)

@@ -88,6 +88,12 @@ bool accepts_progress(const queue_record& queue, const message& job, const targe
   return !report.progress.empty() && report.guard.receipt && queue.rules.keeps_endings() && !is_replaced(job);
 }
 
+/// A worker reports no final time if keep_finished was off at its claim, but it may have reported the start.
+std::optional<duration> running_time_of(const message& job, std::optional<duration> reported, instant now) {
+  const auto& holder = job.notes.holder;
+  return reported || !holder || holder->started == no_instant ? reported : now - holder->started;
+}
+
 removal_reason reason_to_remove(const remove& command, const target& one) {
   if (command.gives_up) return removal_reason::given_up;
   return one.guard.receipt && !command.is_purge ? removal_reason::done : removal_reason::deleted;
@@ -126,8 +132,9 @@ targets_reply run(work& w, queue_state& q, const remove& what) {
       return errc::ok;
     }
     const removal_reason reason = reason_to_remove(what, one);
+    const auto running = running_time_of(h.item(), one.running, w.now());
     remove_message(w, q, h, reason);
-    if (reason == removal_reason::done) add_running_time(q, one.running);
+    if (reason == removal_reason::done) add_running_time(q, running);
     return errc::ok;
   });
 }
@@ -135,10 +142,11 @@ targets_reply run(work& w, queue_state& q, const remove& what) {
 targets_reply run(work& txn, queue_state& queue, const settle& command) {
   return each(txn, queue, command, errc::ok, [&](held& loaded, const settle_target& one, targets_reply& out) {
     target_result& result = out.items.back();
+    const auto running = running_time_of(loaded.item(), one.running, txn.now());
     const errc problem = apply_outcome(txn, queue, loaded, one, result);
     const bool is_done =
         one.outcome == job_outcome::done && one.guard.receipt && result.state == settled_state::deleted;
-    if (is_done) add_running_time(queue, one.running);
+    if (is_done) add_running_time(queue, running);
     if (is_done && one.has_result() && !add_result(txn, queue, one, command.fallback))
       result.caveats |= caveat::result_omitted;
     if (!result.move) return problem;

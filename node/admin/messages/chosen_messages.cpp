@@ -1,5 +1,6 @@
 #include "node/admin/messages/chosen_messages.hpp"
 
+#include "cluster/queue/records/loaded_message.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 #include "cluster/queue/types/tasks/stamp.hpp"
 #include "cluster/queue/types/version.hpp"
@@ -165,18 +166,26 @@ result<deleted_messages> delete_chosen_messages(const message_scanner& scanner, 
 }
 
 result<retried_jobs> retry_chosen_jobs(const message_scanner& scanner, const chosen_messages& request) {
+  const auto stored = scanner.shards.read_one<queue::settings_answer>(
+      {scanner.shards.home_of(request.queue), {request.queue, queue::get_settings{}}});
+  if (!stored) return errc::not_leader;
+  queue::queue_record record;
+  record.rules = stored->value.rules;
+  const queue::change release{.targets = {}, .ttl = {}, .hide = duration{0}, .runs_now = request.runs_now};
   retried_jobs retried;
   const auto retry = [&](const queue_partitions& partitions, std::vector<chosen_message> batch) -> result<void> {
-    std::erase_if(batch, [&](const chosen_message& one) { return !is_retried(request, one); });
-    if (request.dry_run) {
-      retried.count += batch.size();
-      return {};
+    std::vector<chosen_message> continuing, doomed;
+    for (auto& one : batch)
+      if (is_retried(request, one))
+        (queue::is_doomed(record, one.message) ? doomed : continuing).push_back(std::move(one));
+    for (const auto* const jobs : {&continuing, &doomed}) {
+      const auto counts = request.dry_run ? result<target_counts>{target_counts{.changed = jobs->size()}}
+                                          : submit_to_chosen(scanner, partitions, *jobs, release);
+      if (!counts) return counts.error();
+      retried.count += counts->changed;
+      retried.refused += counts->receipt_required;
+      if (jobs == &doomed) retried.last_attempts += counts->changed;
     }
-    const queue::change release{.targets = {}, .ttl = {}, .hide = duration{0}, .runs_now = request.runs_now};
-    const auto counts = submit_to_chosen(scanner, partitions, batch, release);
-    if (!counts) return counts.error();
-    retried.count += counts->changed;
-    retried.refused += counts->receipt_required;
     return {};
   };
   if (const auto done = for_chosen_messages(scanner, request, retry); !done) return done.error();

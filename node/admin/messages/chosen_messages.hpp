@@ -28,7 +28,8 @@ struct deleted_messages {
 
 struct retried_jobs {
   std::size_t count = 0;
-  std::size_t refused = 0; ///< because the queue has require_receipt
+  std::size_t last_attempts = 0; ///< among `count`: claims whose end makes their job a dead letter
+  std::size_t refused = 0;       ///< because the queue has require_receipt
 };
 
 /// Reads the schema MessageDeletion. `account` applies if the body names none. Returns nothing if it is invalid.

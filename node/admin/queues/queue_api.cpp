@@ -583,7 +583,8 @@ queue_api::answer queue_api::retry_messages(const order& command) {
   json counts{{"retried", jobs->count},
               {"refused", jobs->refused},
               {"skipped", count - std::min(count, jobs->count + jobs->refused)}};
-  if (!request->worker.empty()) counts["worker"] = request->worker;
+  if (!request->worker.empty())
+    counts.update(json{{"worker", request->worker}, {"last_attempts", jobs->last_attempts}});
   if (request->runs_now) counts["run_now"] = true;
   return counts;
 }

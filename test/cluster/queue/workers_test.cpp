@@ -94,6 +94,17 @@ TEST_CASE_FIXTURE(workers_fixture, "workers: an ending has the kind, the task's 
   CHECK(check() == "");
 }
 
+TEST_CASE_FIXTURE(workers_fixture, "workers: without a final time, an ending counts from the reported start") {
+  put(named({"started", "unreported"}));
+  const auto started = claim_as("web1").at(0), unreported = claim_as("web1").at(0);
+  pass(10s);
+  REQUIRE(extend(started, 4s) == errc::ok);
+  pass(3s);
+  settle({{{.id = "started", .guard = receipt_of(started)}, {.id = "unreported", .guard = receipt_of(unreported)}}});
+  CHECK(job("started").value().running == 7s);
+  CHECK_FALSE(job("unreported").value().running);
+}
+
 TEST_CASE_FIXTURE(workers_fixture, "workers: a republished job is counted while it is delayed") {
   republish("a");
   CHECK(republished() == 1);

@@ -85,13 +85,14 @@ void note_durations(const cli_context& context, const cli_json& page) {
   const auto finished = page.value("finished", cli_json());
   if (finished.is_null() || context.quiet || !context.heads) return;
   if (count_in(finished, "keep_finished") == 0) {
-    fmt::print(stderr, "note: to see running times, run: burrow queue settings {} keep_finished=1d\n",
+    fmt::print(stderr, "note: to see running times, run: burrow queue settings {} keep_finished=1h\n",
                advice_argument(context.target.shown()));
     return;
   }
   const auto& kinds = finished.at("kinds");
   if (kinds.empty()) return;
-  fmt::print(stderr, "note: DONE counts the jobs since {}\n", text_of(finished, "since").substr(0, 19));
+  fmt::print(stderr, "note: DONE counts the jobs since {}; of Celery's tasks, also the attempts that failed\n",
+             text_of(finished, "since").substr(0, 19));
   if (std::any_of(kinds.begin(), kinds.end(), [](const cli_json& one) { return count_in(one, "timed") == 0; }))
     fmt::print(stderr, "note: workers report running times from 0.9.0 on, and Celery only with task_acks_late\n");
 }

@@ -13,6 +13,9 @@
 namespace burrow {
 namespace {
 
+/// Workers extend their claims every 30 seconds.
+constexpr std::uint64_t living_worker_silence_s = 60;
+
 /// What a retry with a selection ends.
 struct retry_mode {
   std::string state;    ///< of the jobs that it selects
@@ -28,7 +31,8 @@ retry_mode retry_mode_of(const cli_context& context) {
     return {"claimed",
             {{"worker", context.option("worker")}},
             "Their claims will end now, which uses an attempt. If a worker is still alive, its jobs run twice.",
-            "--worker needs a whole name or HOST:*; to see the names, run: burrow queue takers " +
+            "--worker needs a whole name, or its start up to a colon with *, as in celery@web1:*; to see the names, "
+            "run: burrow queue takers " +
                 advice_argument(context.target.shown())};
   if (context.has("run-now"))
     return {"delayed",
@@ -55,8 +59,9 @@ void describe_retried_jobs(const selected_messages& selected) {
     }
   }
   for (const auto& [name, sum] : workers)
-    fmt::print(stderr, "{} holds {}, and was last heard {} ago.\n", one_line(name, 80), human_count(sum.claimed),
-               human_time(static_cast<double>(sum.heard_s)));
+    fmt::print(stderr, "{} holds {}, and was last heard {} ago{}.\n", one_line(name, 80), human_count(sum.claimed),
+               human_time(static_cast<double>(sum.heard_s)),
+               sum.heard_s < living_worker_silence_s ? ", so it may still run them" : "");
   if (deferred > 0)
     fmt::print(stderr,
                "warning: the selection has {} scheduled for later without having failed; --error-group "
@@ -87,26 +92,39 @@ selected_messages select_retried_jobs(const cli_context& context, cli_client& cl
   }
   if (selected.count == 0 && !context.quiet) fmt::print(stderr, "note: {}\n", mode.if_none);
   if (!context.quiet) describe_retried_jobs(selected);
-  // If the upgrade is not finalized, the user learns that before the confirmation.
-  if (selected.count > 0 && context.has("run-now")) send_retry(context, client, selected.pages.front(), mode, true);
   return selected;
+}
+
+/// Before the confirmation, a dry run finds the last attempts, and fails if the upgrade is not finalized.
+void preview_retry(const cli_context& context, cli_client& client, const selected_messages& selected,
+                   const retry_mode& mode) {
+  std::uint64_t last_attempts = 0;
+  for (const auto& page : selected.pages) {
+    last_attempts += count_in(send_retry(context, client, page, mode, true), "last_attempts");
+    if (!context.has("worker")) break;
+  }
+  if (last_attempts > 0 && !context.quiet)
+    fmt::print(stderr, "warning: no attempt is left for {}, which will go to the dead-letter queue\n",
+               human_count(last_attempts, "job"));
 }
 
 int retry_selected(const cli_context& context) {
   const auto mode = retry_mode_of(context);
   cli_client client(context);
   const auto selected = select_retried_jobs(context, client, mode);
+  if (!mode.members.empty()) preview_retry(context, client, selected, mode);
   if (context.has("dry-run")) {
     if (!print_json_list(context, selected.with_unreadable({{"messages", selected.count}})))
       fmt::print("{} would be retried\n", human_count(selected.count));
     return selected.exit_code();
   }
   if (selected.count > 0) confirm(context, mode.question);
-  std::uint64_t retried = 0, refused = 0, skipped = 0;
+  std::uint64_t retried = 0, dead = 0, refused = 0, skipped = 0;
   try {
     for (const auto& page : selected.pages) {
       const auto counts = send_retry(context, client, page, mode, false);
-      retried += count_in(counts, "retried");
+      retried += count_in(counts, "retried") - count_in(counts, "last_attempts");
+      dead += count_in(counts, "last_attempts");
       refused += count_in(counts, "refused");
       skipped += count_in(counts, "skipped");
     }
@@ -114,9 +132,10 @@ int retry_selected(const cli_context& context) {
     throw failure.followed_by(
         fmt::format("at least {} retried; repeat the command for the rest", human_count(retried)));
   }
-  if (!print_json_list(context,
-                       selected.with_unreadable({{"retried", retried}, {"refused", refused}, {"skipped", skipped}})))
-    fmt::print("{} retried\n", human_count(retried));
+  cli_json report{{"retried", retried}, {"refused", refused}, {"skipped", skipped}};
+  if (context.has("worker")) report["dead"] = dead;
+  if (!print_json_list(context, selected.with_unreadable(std::move(report))))
+    fmt::print("{} retried{}\n", human_count(retried), dead > 0 ? ", " + human_count(dead, "dead letter") : "");
   if (skipped > 0) fmt::print(stderr, "warning: skipped {} (gone, changed, or due)\n", human_count(skipped, "job"));
   if (refused == 0) return selected.exit_code();
   throw cli_failure(exit_refused, "could not retry {}, because the queue has require_receipt{}",

@@ -36,7 +36,7 @@ void add_worker_rows(table_rows& rows, const cli_json& worker) {
   for (const auto& job : jobs)
     add({seconds_cell(job, "claimed_s"), seconds_cell(job, "running_s"), one_line(text_of(job, "queue"), 60),
          printable_prefix(job.value("kind", "-"), 60), printable_prefix(job.value("task_id", text_of(job, "id")), 60)});
-  if (jobs.empty()) add({"-", "-", "-", "-", "(idle)"});
+  if (jobs.empty()) add({"-", "-", "-", "-", "(no claims)"});
   if (const auto others = count_in(worker, "claimed") - jobs.size(); others > 0)
     add({"-", "-", "-", "-", fmt::format("({} more)", human_count(others))});
 }
@@ -51,7 +51,7 @@ void print_workers(const cli_context& context, const cli_json& page) {
   if (count_in(page, "workers_total") > workers.size())
     fmt::print(stderr, "showing {} of {}\n", workers.size(), human_count(count_in(page, "workers_total"), "worker"));
   const auto has_no_running_job = [](const cli_json& worker) { return count_in(worker, "running") == 0; };
-  if (!workers.empty() && std::all_of(workers.begin(), workers.end(), has_no_running_job))
+  if (std::any_of(workers.begin(), workers.end(), has_no_running_job))
     fmt::print(stderr, "note: a job is RUNNING once its worker has reported that, within 30 s. Celery removes a task "
                        "as it starts, unless task_acks_late is set\n");
 }
@@ -82,11 +82,11 @@ void warn_of_missed_claims(const cli_context& context, const cli_json& page) {
              human_count(found), human_count(claimed, "claimed job"), target);
 }
 
-cli_json read_takers(const cli_context& context) {
+cli_json read_takers(const cli_context& context, cli_client& client) {
   const auto target =
       with_query("/admin/v1/takers", {{"account", context.target.account}, {"queue", context.target.name}});
   try {
-    return cli_client(context).get(target, "takers");
+    return client.get(target, "takers");
   } catch (const cli_failure& failure) {
     if (failure.http_status != 400 || !context.target.name.empty()) throw;
     throw failure.followed_by("if the node runs 0.8.0 or earlier, name a queue");
@@ -94,7 +94,8 @@ cli_json read_takers(const cli_context& context) {
 }
 
 int show_takers(const cli_context& context) {
-  const auto page = read_takers(context);
+  cli_client client(context);
+  const auto page = read_takers(context, client);
   if (print_json_list(context, page)) return exit_done;
   const auto workers = page.value("workers", cli_json::array());
   const bool has_names =
@@ -105,6 +106,9 @@ int show_takers(const cli_context& context) {
   else
     print_takers_and_claims(context, page);
   warn_of_missed_claims(context, page);
+  optional_reads reads(client);
+  if (!context.target.name.empty() && workers.empty() && page.at("takers").empty() && client.has_spare_requests())
+    note_unknown_queue(context, reads);
   if (!context.quiet && page.value("names_hidden", false))
     fmt::print(stderr, "note: the names of workers are hidden by dashboard.bodies\n");
   return exit_done;
