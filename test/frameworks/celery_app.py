@@ -132,6 +132,8 @@ def retries(self, way):
     is_first = not self.request.retries
     if way == 'autoretry':
         raise TimeoutError('the bank is slow')
+    if way == 'unprintable':
+        raise self.retry(exc=SyntaxError('odd', ('file', 1, 1, 17)))
     if way == 'given' and not is_first:
         raise ValueError(way)
     if text := {'given': 'first\nsecond', 'long': '🙂' * 5000, 'firewall': 'SELECT 1'}.get(way):

@@ -89,7 +89,8 @@ def unnamed_worker(checks):
 
 def check_retry_labels(checks, site):
     expected = {'autoretry': 'TimeoutError: the bank is slow', 'handled': "KeyError: 'cocoa'", 'given': 'ValueError: first second',
-                'long': ('ValueError: ' + '🙂' * 255)[:255], 'firewall': None, 'poll': None, 'recovered': None, 'parent': None}
+                'long': ('ValueError: ' + '🙂' * 255)[:255], 'unprintable': 'SyntaxError',
+                'firewall': None, 'poll': None, 'recovered': None, 'parent': None}
     for way in expected:
         tasks.retries.apply_async([way], task_id=way)
 

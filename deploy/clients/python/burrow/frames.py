@@ -37,3 +37,11 @@ def stack_text(frames: TracebackType | None, max_bytes: int) -> str:
             break
         kept.append(index)
     return '\n'.join(lines[index] for index in sorted(kept))
+
+
+def error_text(error: BaseException) -> str:
+    """Formatting runs the application's code, such as `__getattr__`. If that raised here, the job would get no outcome."""
+    try:
+        return ''.join(traceback.format_exception_only(type(error), error)).strip()
+    except Exception:
+        return type(error).__name__

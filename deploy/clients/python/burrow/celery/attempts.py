@@ -12,7 +12,6 @@ import os
 import pickle
 import socket
 import sys
-import traceback
 from collections.abc import Callable, Mapping
 from types import TracebackType
 from typing import Any, NamedTuple
@@ -21,6 +20,7 @@ from celery import exceptions, signals, states
 from celery._state import get_current_worker_task
 
 from ..errors import MAX_ERROR_LENGTH, Outcome, Reject
+from ..frames import error_text
 
 MAX_REPORT_BYTES = 64 << 10
 MAX_REPORTS = 10_000  # more than the socket can hold
@@ -37,8 +37,7 @@ class Report(NamedTuple):
 
 
 def rejection(error: BaseException, frames: TracebackType | None) -> Outcome:
-    text = ''.join(traceback.format_exception_only(type(error), error)).strip()
-    return Reject(text[:MAX_ERROR_LENGTH])._with_frames(frames)
+    return Reject(error_text(error)[:MAX_ERROR_LENGTH])._with_frames(frames)
 
 
 class Reporter:

@@ -10,6 +10,7 @@ from typing import Any
 from celery._state import get_current_worker_task
 from celery.exceptions import Retry
 
+from ..frames import error_text
 from .envelopes import MAX_META_LENGTH
 
 ERROR_LABEL, ATTEMPT_LABEL = 'retry-error', 'retry-attempt'
@@ -20,7 +21,7 @@ def failure_labels(headers: Mapping[str, Any]) -> dict[str, str]:
     error = _retried_error() if _is_own_retry(headers) else None
     if error is None or isinstance(error, Retry):
         return {}
-    text = ''.join(traceback.format_exception_only(type(error), error)).strip()[:MAX_META_LENGTH]
+    text = error_text(error)[:MAX_META_LENGTH]
     line = ''.join(character if character.isprintable() else ' ' for character in text).strip()
     return {ERROR_LABEL: line, ATTEMPT_LABEL: str(headers['retries'])}
 

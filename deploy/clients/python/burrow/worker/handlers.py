@@ -10,12 +10,12 @@ import functools
 import inspect
 import logging
 import sys
-import traceback
 from collections.abc import Awaitable, Callable, Mapping
 from typing import cast
 
 from ..claim_protocol import DONE
 from ..errors import Outcome, Release, Retry
+from ..frames import error_text
 from ..messages import Job
 from .exits import TaskExit, create_handler_task
 from .threads import ThreadPool
@@ -107,8 +107,9 @@ def _run_handler(handler: Handler, job: Job) -> Outcome:
         if not failures:
             return cast(Outcome, causes[0])
         if not (job.cancelled.is_set() and isinstance(error, asyncio.CancelledError)):
-            log.exception('attempt %d of %r failed', job.attempt, job.id)
-        return Retry(error='; '.join(map(_describe, failures)))._with_frames(failures[0].__traceback__)
+            with contextlib.suppress(Exception):  # as in error_text()
+                log.exception('attempt %d of %r failed', job.attempt, job.id)
+        return Retry(error='; '.join(map(error_text, failures)))._with_frames(failures[0].__traceback__)
 
 
 def _causes(error: BaseException) -> list[BaseException]:
@@ -118,10 +119,6 @@ def _causes(error: BaseException) -> list[BaseException]:
     if isinstance(error, TaskExit) and error.__cause__:
         return [error.__cause__]
     return [error]
-
-
-def _describe(error: BaseException) -> str:
-    return ''.join(traceback.format_exception_only(type(error), error)).strip()
 
 
 def _check_function(handler: Handler) -> None:
