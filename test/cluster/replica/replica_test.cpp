@@ -171,11 +171,12 @@ TEST_CASE("a proposal over its bounds is busy, and the replica recovers") {
   REQUIRE(world.start());
   std::size_t busy = 0;
   std::vector<correlation_id> sent;
-  for (int n = 0; n < 6000; ++n) sent.push_back(put(world, "m" + std::to_string(n), "x"));
+  constexpr std::size_t count = limits::waiting_commands_max / 2 + limits::flight_commands_max;
+  for (std::size_t n = 0; n < count; ++n) sent.push_back(put(world, "m" + std::to_string(n), "x"));
   world.settle();
   for (const auto c : sent) busy += world.replies().at(c).outcome.code() == errc::busy ? 1 : 0;
   CHECK(busy > 0);
-  CHECK(busy < 6000);
+  CHECK(busy < count);
   CHECK(world.reply_to(put(world, "late", "x"))->outcome.ok());
   CHECK(world.status().inflight_bytes == 0);
 }

@@ -15,7 +15,7 @@ from conformance.native.harness import KNOWN, Case, check, want
 # of info) is not used here; schemas became JSON Schema 2020-12, which they are checked against by themselves.
 ENVELOPE = '/usr/share/openapi-specification/schemas/v3.0/schema.yaml'
 NAMES = ('ttl hide limit marker match_hidden detail wait persistent order priority cursor on_empty receipt prefix '
-         'include_empty match_meta take purge copies keep_origin publish at if_claimed from_export').split()
+         'include_empty match_meta take purge copies keep_origin publish at if_claimed from_export run_now').split()
 
 
 def without_schemas(value):
@@ -131,7 +131,7 @@ def fields(t):
     known = {'Prefer', 'If-Match', 'If-None-Match', 'Burrow-Receipt', 'Burrow-Group', 'traceparent',
              'tracestate', 'Last-Event-ID', 'X-Request-Id', 'Idempotency-Key', 'Burrow-Producer', 'Burrow-Sequence',
              'Burrow-Dead-Letter', 'Burrow-Last-Error', 'Burrow-Topic', 'Burrow-Default-Ttl',
-             'Burrow-Original-Deduplication-Id'}
+             'Burrow-Original-Deduplication-Id', 'Burrow-Worker'}
     for template, method, operation in operations(doc):
         eq({p['name'] for p in operation['parameters'] if p['in'] == 'header'} - known, set(), f'{method} {template}')
 
