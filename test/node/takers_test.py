@@ -175,6 +175,7 @@ def republished(checks, node):
     shop.queue('retry jobs').check_returncode()
     checks.equal('a plain retry leaves them alone', (shop.output('retry jobs --kind shop.charge --yes')['retried'], shop.size('jobs')), (0, 0))
     shop.call('POST', 'jobs/retry-0?hide=0')
+    checks.equal('a retry that is due is waiting', shop.table('jobs')['shop.charge'], [1, 0, 0, 11, 0])
     checks.check('hide=0 does not mean now', 'run_now' not in shop.claim_as('web1:1:aa', 'jobs')[0])
     statuses = [shop.client.call('POST', f'/v1.0/retries/jobs/{tail}run_now=true').status for tail in ('retry-0?hide=0&', 'retry-1?', 'retry-1?hide=5&')]
     checks.equal('run_now needs hide=0, and no claim', statuses, [409, 400, 400])

@@ -39,6 +39,18 @@ bool has_worker_reports(const queue_api::answer& outcome) {
          page->contains("release_reason") || page->contains("kind") || page->contains("worker");
 }
 
+/// For a response of `takers`.
+bool has_names_or_kinds(const queue_api::answer& outcome) {
+  const auto* const page = std::get_if<json>(&outcome);
+  if (page == nullptr) return false;
+  for (const auto& worker : page->at("workers")) {
+    if (worker.at("name").is_string()) return true;
+    for (const auto& job : worker.at("jobs"))
+      if (job.contains("kind") || job.contains("task_id")) return true;
+  }
+  return false;
+}
+
 /// Serves a view that can search. The bodies that it reads for a tenant count against the account's byte rate.
 http_response serve_search(admin_context& admin, const admin_request& request, decltype(&queue_api::messages) view) {
   const auto& viewer = request.viewer;
@@ -133,8 +145,7 @@ http_response serve_takers(admin_context& admin, const admin_request& request) {
     return replies;
   };
   const auto outcome = admin.queues->takers(request.query, request.viewer, ask_nodes, *admin.facts.identities);
-  if (const auto* const page = std::get_if<json>(&outcome); page != nullptr && !page->at("workers").empty())
-    note_reading(admin, request);
+  if (has_names_or_kinds(outcome)) note_reading(admin, request);
   return admin_response(request, outcome);
 }
 

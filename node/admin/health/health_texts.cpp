@@ -207,7 +207,8 @@ health_text explain_warning(health_state state, const survey& all, const surveye
   case health_state::handed_back:
     return {"jobs handed back", "Workers only hand jobs back, and none has finished since that began.",
             "Check that the application behind the workers is up, and why it postpones jobs."};
-  case health_state::retrying: return {"some jobs fail", attempts_sentence(queue), step_for_failures(queue)};
+  case health_state::retrying:
+  case health_state::republished: return {"some jobs fail", attempts_sentence(queue), step_for_failures(queue)};
   case health_state::dead_letters: return explain_dead_letters("holds dead letters", "This dead-letter queue", queue);
   case health_state::has_dead_letters:
     return explain_dead_letters("has dead letters", "Its dead-letter queue", *all.dead_letter_queue_of(queue));

@@ -102,10 +102,15 @@ void add_attempt_states(queue_health& health, const surveyed_queue& queue, insta
   const auto& minute = queue.stats.last_minute;
   const bool most_fail =
       !queue.summary().is_delivery_queue && (most_attempts_fail(minute) || jobs_keep_failing(queue, now));
-  const bool some_fail = lasting_setbacks(queue).failed > 0 || has_lasting_republished_jobs(queue) ||
-                         (minute.failed > 0 && minute.failed * attempts_per_failure >= minute.failed + minute.finished);
+  const auto is_large_share = [&](std::uint64_t failed) {
+    return failed > 0 && failed * attempts_per_failure >= failed + minute.finished;
+  };
+  const bool some_fail = lasting_setbacks(queue).failed > 0 || is_large_share(minute.failed - minute.republished);
+  const bool is_failing = most_fail || health.has(health_state::delivery_failing);
   health.add_if(most_fail, health_state::failing);
-  health.add_if(some_fail && !most_fail && !health.has(health_state::delivery_failing), health_state::retrying);
+  health.add_if(some_fail && !is_failing, health_state::retrying);
+  health.add_if(!some_fail && !is_failing && (has_lasting_republished_jobs(queue) || is_large_share(minute.failed)),
+                health_state::republished);
   health.add_if(jobs_are_handed_back(queue, now), health_state::handed_back);
 }
 
@@ -228,6 +233,7 @@ std::string_view health_name(health_state state) {
                                                                  "claim_limit",
                                                                  "behind",
                                                                  "growing",
+                                                                 "retrying",
                                                                  "no_subscriptions",
                                                                  "checking",
                                                                  "unknown",

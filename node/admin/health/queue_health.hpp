@@ -46,6 +46,7 @@ enum class health_state : std::uint8_t {
   claim_limit,
   behind,
   growing,
+  republished, ///< shown as `retrying`. It ranks lower, so that it hides no state that an alert may wait for
   no_subscriptions,
   // neither a problem nor healthy
   checking,
@@ -80,6 +81,7 @@ class queue_health {
 
  private:
   [[nodiscard]] static std::uint32_t bit(health_state state) { return 1U << static_cast<unsigned>(state); }
+  static_assert(static_cast<unsigned>(health_state::empty) < 32);
   std::uint32_t states_ = 0;
 };
 

@@ -70,7 +70,7 @@ std::string_view message_state(const queue::message& message, instant now) {
 }
 
 bool waits_to_retry(const queue::message& message, instant now) {
-  if (message.notes.republished) return message_state(message, now) != "claimed";
+  if (message.notes.republished && message_state(message, now) == "delayed") return true;
   if (!message.is_visible(now)) return is_in_back_off(message, now);
   // A dead letter may keep the count of its source.
   return message.claims > 0 && (!message.dead_letter || message.dead_letter->claims != message.claims);

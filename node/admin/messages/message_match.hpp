@@ -14,7 +14,7 @@ namespace burrow {
 /// visible, delayed or claimed.
 [[nodiscard]] std::string_view message_state(const queue::message& message, instant now);
 /// Whether an attempt in this queue has failed, and no other is running. A hidden job must be republished, or one that
-/// ~retry frees, so it does not count while it is rescheduled or released.
+/// ~retry frees, so it does not count while it is rescheduled or released. A republished job that is due is waiting.
 [[nodiscard]] bool waits_to_retry(const queue::message& message, instant now);
 /// Never `dead`, which depends on the queue that holds it.
 [[nodiscard]] job_phase phase_of(const queue::message& message, instant now);

@@ -65,6 +65,10 @@ TEST_CASE("health: the retries that Celery sends cause at most a warning") {
   CHECK(with_retries(0, 250, 250) == "retrying");
   CHECK(with_retries(0, 0, 12) == "retrying"); // hourly ones
   CHECK(with_retries(500, 1, 12) == "working");
+  auto late = neglected_queue();
+  late.stats.summary.claimed = late.stats.republished = 1;
+  late.stats.summary.oldest_visible_since = judged_at - old_queue_age;
+  CHECK(verdict_on(late) == "behind");
 }
 
 TEST_CASE("health: a long job and the mark both explain why nothing is taken") {

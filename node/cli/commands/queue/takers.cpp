@@ -46,7 +46,7 @@ void print_workers(const cli_context& context, const cli_json& page) {
   table_rows rows;
   for (const auto& worker : workers) add_worker_rows(rows, worker);
   print_table(context, {"WORKER", "HEARD", "CLAIMED", "RUNNING", "QUEUE", "KIND", "JOB"}, rows,
-              "no claimed job was found");
+              "no claimed job was found in the account " + one_line(context.target.account, 255));
   if (context.quiet) return;
   if (count_in(page, "workers_total") > workers.size())
     fmt::print(stderr, "showing {} of {}\n", workers.size(), human_count(count_in(page, "workers_total"), "worker"));
