@@ -71,7 +71,7 @@ export namespace admin {
   export type Selection = { criteria?: Criteria; hints?: Hints; kinds_hidden?: boolean; unreadable?: number; kinds?: CommonKinds; samples?: (MessageSeen)[]; ids: (string)[]; stamps?: Stamps; group?: string; warning?: string; claimed: number; deferred?: number; workers?: ({ name: string; heard_s: number; claimed: Count; })[]; newest: number; looked_at: Count; total: number; next: string | null; };
   export type MessageDeletion = { account?: Name; queue: Name; ids: (string)[]; stamps?: Stamps; newest?: number; worker?: string; run_now?: boolean; dry_run?: boolean; };
   export type MessagesDeleted = { ids?: (string)[]; stamps?: Stamps; removed: Count; skipped: number; };
-  export type MessagesRetried = { retried: Count; refused: number; skipped: number; worker?: string; run_now?: true; };
+  export type MessagesRetried = { retried: Count; refused: number; skipped: number; last_attempts?: number; worker?: string; run_now?: true; };
   export type KindCounts = { kind: string | null; other_kinds?: number; waiting: Count; delayed: Count; running: Count; retrying: Count; dead: Count; oldest_wait: number | null; };
   export type FinishedKinds = { keep_finished: number; since: MaybeTime; kinds: ({ kind: string | null; done: Count; timed: number; median_ms: number | null; slowest_ms: number | null; })[]; } | null;
   export type Kinds = { kinds: (KindCounts)[]; complete: boolean; looked_at: Count; total: number; dead_letters: { queue: string; looked_at: Count; total: Count; } | null; finished?: FinishedKinds; restricted: boolean; next: string | null; };
