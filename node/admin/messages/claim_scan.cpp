@@ -74,8 +74,8 @@ claim_census find_account_claims(const message_scanner& scanner, const survey& a
   };
   std::vector<const surveyed_queue*> chosen;
   std::vector<std::uint64_t> sizes;
-  for (const auto& one : std::ranges::equal_range(*all.queues, account, {}, &surveyed_queue::account)) {
-    if (one.summary().claimed == 0 || one.summary().is_delivery_queue) continue;
+  for (const auto& one : *all.queues) {
+    if (one.account != account || one.summary().claimed == 0 || one.summary().is_delivery_queue) continue;
     if (one.is_silent || chosen.size() == claim_queues_max) {
       leave_out(one);
       continue;

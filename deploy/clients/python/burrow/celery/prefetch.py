@@ -95,7 +95,7 @@ class Prefetch:
                 self._forget(tag)
 
     def _wait_for_more_slots(self, stopping: threading.Event) -> None:
-        """While the pool is busy and the tasks in over half of the slots have not started, one claim can fill several."""
+        """While the pool is busy and over half of the slots hold waiting tasks, one claim can fill several."""
         spare = sum(claim.started_at is None for claim in self._claims.values()) - (self._limit + 1) // 2
         if self._limit and spare > 0:
             wanted = min(self._free() + spare, MAX_BATCH_ENTRIES)
