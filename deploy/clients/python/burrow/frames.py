@@ -40,7 +40,7 @@ def stack_text(frames: TracebackType | None, max_bytes: int) -> str:
 
 
 def error_text(error: BaseException) -> str:
-    """Formatting runs the application's code, such as `__getattr__`. If that raised here, the job would get no outcome."""
+    """Formatting runs the application's code, such as `__getattr__`. If that raised, the job would get no outcome."""
     try:
         return ''.join(traceback.format_exception_only(type(error), error)).strip()
     except Exception:
