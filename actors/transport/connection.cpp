@@ -82,6 +82,9 @@ void connection::check(steady_time now) {
     return close("timed out waiting for a response");
   }
   if (!open_) return;
+  // A pause of this process is no stall of the peer.
+  constexpr auto check_gap_max = std::chrono::seconds(1);
+  if (const auto gap = now - std::exchange(checked_, now); gap > check_gap_max) moved_ += gap - check_gap_max;
   const auto progress = progress_of(socket_.native_handle());
   if (!progress) return close("the socket was closed");
   if (progress->acknowledged != acknowledged_ || !(progress->waiting || writing_)) {

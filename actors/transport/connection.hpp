@@ -90,7 +90,7 @@ private:
   std::string question_, answer_;
   std::function<void(result<std::string>)> done_;
   std::string why_;
-  steady_time began_, deadline_, moved_;
+  steady_time began_, deadline_, moved_, checked_;
   std::uint64_t acknowledged_ = 0;
   bool greeted_ = false, open_ = false, writing_ = false, closed_ = false, quiet_ = false, asked_ = false;
   bool timed_ = true; ///< deadline_ counts
