@@ -166,7 +166,9 @@ def real_celery(checks):
         for line in 'kinds shop/sqs', 'purge shop/sqs --kind shop.bill --yes':
             checks.check(f'{line} says how to select them', 'headers.task=NAME' in run(line).stderr, run(line))
         table = run('kinds shop/app.jobs')
-        checks.equal('the columns are named after their states', (table.stdout.split()[1:5], table.stderr), (['WAITING', 'DEFERRED', 'CLAIMED', 'RETRYING'], ''))
+        checks.equal('the columns are named after their states', (table.stdout.split()[1:5], table.stderr),
+                     (['WAITING', 'DEFERRED', 'CLAIMED', 'RETRYING'],
+                      'note: to see running times, run: burrow queue settings shop/app.jobs keep_finished=1h\n'))
         done = run('purge shop/sqs --where headers.task=shop.bill --yes')
         checks.equal('a purge by name leaves nothing out', (done.returncode, done.stdout), (0, '3 removed\n'))
         done = run(f'why shop/app.jobs {TASK_ID}')
