@@ -75,16 +75,14 @@ void connection::close(std::string why, bool quiet) {
   socket_.close(ec);
 }
 
-void connection::check(steady_time now) {
+void connection::check(steady_time now, steady_time due) {
   if (closed_) return;
   if (timed_ && now >= deadline_) {
     if (!dialed_ && !asked_) home_.refused(*this, refusal::too_slow);
     return close("timed out waiting for a response");
   }
   if (!open_) return;
-  // A pause of this process is no stall of the peer.
-  constexpr auto check_gap_max = std::chrono::seconds(1);
-  if (const auto gap = now - std::exchange(checked_, now); gap > check_gap_max) moved_ += gap - check_gap_max;
+  moved_ = std::min(now, moved_ + (now - due)); // a pause of this process is no stall of the peer
   const auto progress = progress_of(socket_.native_handle());
   if (!progress) return close("the socket was closed");
   if (progress->acknowledged != acknowledged_ || !(progress->waiting || writing_)) {

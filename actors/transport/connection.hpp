@@ -32,7 +32,7 @@ public:
   /// Writes what waits for this stream.
   void flush();
   /// From the sweep: ends what is past its deadline or takes nothing any more.
-  void check(steady_time now);
+  void check(steady_time now, steady_time due);
   /// Ends it; the core hears of it in a later turn of the loop. `quiet`: as intended, so nothing is wrong.
   void close(std::string why, bool quiet = false);
   /// The question of a stranger is answered.
@@ -90,7 +90,7 @@ private:
   std::string question_, answer_;
   std::function<void(result<std::string>)> done_;
   std::string why_;
-  steady_time began_, deadline_, moved_, checked_;
+  steady_time began_, deadline_, moved_;
   std::uint64_t acknowledged_ = 0;
   bool greeted_ = false, open_ = false, writing_ = false, closed_ = false, quiet_ = false, asked_ = false;
   bool timed_ = true; ///< deadline_ counts

@@ -123,7 +123,7 @@ task<void> connection::serve() {
   parser_.allow(bounds::frame_bytes_max);
   timed_ = false;
   open_ = true;
-  checked_ = moved_ = began_ = steady_clock::now();
+  moved_ = began_ = steady_clock::now();
   home_.opened(shared_from_this());
   flush();
   co_await read_frames();

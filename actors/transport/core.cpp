@@ -84,7 +84,7 @@ void core::sweep() {
   sweep_timer_.async_wait([this](error_code ec) {
     if (ec || ending_) return;
     const auto now = steady_clock::now();
-    for (const auto& one : connections_) one->check(now);
+    for (const auto& one : connections_) one->check(now, sweep_timer_.expiry());
     const bool missing = std::ranges::any_of(peers_, [](const auto& p) { return p.second.known && !p.second.fast.up; });
     const auto connected = [this](node_id id) { return peers_.contains(id) && peers_.at(id).fast.up != nullptr; };
     for (auto& probe : discovery_.search(now, missing, connected)) connections_.insert(std::move(probe));
