@@ -15,7 +15,7 @@ from conformance.native.harness import KNOWN, Case, check, want
 # of info) is not used here; schemas became JSON Schema 2020-12, which they are checked against by themselves.
 ENVELOPE = '/usr/share/openapi-specification/schemas/v3.0/schema.yaml'
 NAMES = ('ttl hide limit marker match_hidden detail wait persistent order priority cursor on_empty receipt prefix '
-         'include_empty match_meta take purge copies keep_origin publish at if_claimed from_export run_now').split()
+         'include_empty match_meta take purge copies keep_origin publish at if_claimed from_export').split()
 
 
 def without_schemas(value):
@@ -112,6 +112,7 @@ def both_ways(t):
     for (template, method), names in read.items():
         unshared = {'~resolve': ['name', 'role'], '~jobs': ['id'], '~finished': ['state'], '~retry-group': ['group']}
         known = NAMES + unshared.get(template.rpartition('/')[2], [])
+        known += ['run_now'] if method == 'post' and template.endswith('{queue}/{message}') else []
         eq(names - set(known), set(), f'{method} {template}')
         # A value that is broken is refused where it is read, and only there.
         enabling = ''.join(f'{name}=true&' for name in ('take', 'name', 'id', 'group') if name in names)
