@@ -167,7 +167,8 @@ class Churn(Tenant):
 
     def begin(self, number):
         super().begin(number)
-        self.stopping, self.done, self.wrong = threading.Event(), 0, []
+        self.stopping, self.done, self.wrong, self.kept = threading.Event(), 0, [], []
+        self.node, self.may_arrive_late = AnyNode(self.endpoints, number, 4), False
         self.thread = threading.Thread(target=self.run, daemon=True)
         self.thread.start()
 
@@ -178,47 +179,55 @@ class Churn(Tenant):
         return self.done
 
     def run(self):
-        node = AnyNode(self.endpoints, self.round, 4)
         try:
             while not self.stopping.wait(PAUSE / 2):
-                self.use_queue(node, f'/v1.0/{self.account}/q{self.round}.{self.done}')
+                self.use_queue(f'/v1.0/{self.account}/q{self.round}.{self.done}')
                 self.done += 1
         except Exception as error:
             self.wrong.append(repr(error))
 
-    @staticmethod
-    def insist(node, *request):
+    def insist(self, *request):
         """Each of these requests is safe to retry."""
         deadline = time.monotonic() + DRAIN_SECONDS
         while time.monotonic() < deadline:
             try:
-                response = node.call(*request)
+                response = self.node.call(*request)
                 if clients.outcome_of(response.status, done=range(200, 300)) in ('done', 'gone', 'stale'):
                     return response
                 problem = response.status, response.body[:300]
                 if response.status not in (409, 429, 503, 504):
                     break
+                self.may_arrive_late |= response.status == 504
             except (OSError, http.client.HTTPException) as error:
-                problem = error
+                problem, self.may_arrive_late = error, True
             time.sleep(0.05)
         raise RuntimeError(f'{request[0]} {request[1]}: {problem!r}')
 
-    def use_queue(self, node, queue):
-        self.insist(node, 'PATCH', f'{queue}/~settings', {'keep_finished': 600, 'dedupe_window': 60})
-        self.insist(node, 'PUT', f'{queue}/job', 'x', {'Idempotency-Key': 'job'})
+    def use_queue(self, queue):
+        self.may_arrive_late = False
+        self.insist('PATCH', f'{queue}/~settings', {'keep_finished': 600, 'dedupe_window': 60})
+        self.insist('PUT', f'{queue}/job', 'x', {'Idempotency-Key': 'job'})
         for _ in range(DRAIN_SECONDS):  # a claim whose response is lost has to expire
-            jobs = self.insist(node, 'POST', f'{queue}?hide=4&detail=full&on_empty=200&wait=1').json()
+            jobs = self.insist('POST', f'{queue}?hide=4&detail=full&on_empty=200&wait=1').json()
             outcomes = [{'id': job['id'], 'receipt': job['receipt'], 'outcome': 'done', 'result': queue} for job in jobs]
-            self.insist(node, 'POST', f'{queue}/~settle', {'messages': outcomes})
-            found = self.insist(node, 'GET', f'{queue}/~jobs/job')
+            if outcomes:
+                self.insist('POST', f'{queue}/~settle', {'messages': outcomes})
+            found = self.insist('GET', f'{queue}/~jobs/job')
             if found.status != 200 or found.json()['state'] == 'done':
                 break
         if found.json().get('result') != queue:
             self.wrong.append(f'{queue}: {found.body[:300]!r}')
-        self.insist(node, 'DELETE', f'{queue}/~settings?purge=true')
+        if self.may_arrive_late:  # and create the queue again, so it is deleted when the fault is over
+            self.kept.append(queue)
+        else:
+            self.insist('DELETE', f'{queue}/~settings?purge=true')
 
     def finish(self):
         self.thread.join()
+        yield 'a late insert is a duplicate', [queue for queue in self.kept if self.insist('GET', f'{queue}?on_empty=200').json()]
+        for queue in self.kept:
+            self.insist('DELETE', f'{queue}/~settings?purge=true')
+        self.node.close()
         yield 'each job has its result', self.wrong
         yield 'no queue is left', call_when_led(self.endpoints, 'GET', f'{self.account}?on_empty=200').json()
 
