@@ -16,7 +16,7 @@ from bench.rivals import Postgres
 from frameworks import on_call as five_incidents
 from frameworks.deployment import (NODE_ARGUMENTS, Deployment, ForwardProxy, check_settings_return, cluster_with_tls_and_keys, dev_node, error_of,
                                    logged_warnings, variables_of)
-from frameworks.django_tasks import charge, fails_once, fatal, multiply, query, resize, run, send_mail, sync
+from frameworks.django_tasks import charge, fails_once, fails_unprintably, fatal, multiply, query, resize, run, send_mail, sync
 from frameworks.incidents import walk_through
 from support import matrix
 from support.cli_run import cli
@@ -138,6 +138,20 @@ def failed_tasks(checks):
             result = fatal.using(queue_name=queue).enqueue()
             wait(lambda: (site.work_until_empty('--hide', '1'), result.refresh()) and result.is_finished, 'the failure', 180)
             checks.equal(f'a task that kills its workers fails in {queue}', (result.status, result.attempts), ('FAILED', attempts))
+
+
+def unprintable_errors(checks):
+    with Project() as site:
+        site.configure()
+        expected = {'text': 'Unprintable', 'syntax': 'SyntaxError', 'rejected': 'Reject'}
+        results = [fails_unprintably.enqueue(way) for way in expected]
+        site.work_until_empty()
+        for result, (way, name) in zip(results, expected.items()):
+            result.refresh()
+            errors = [(error.exception_class.__name__, 'in fails_unprintably' in error.traceback) for error in result.errors]
+            checks.equal(f'{way}: the task fails with its own error', (result.status, errors), ('FAILED', [(name, True)]))
+        checks.check('each becomes a dead letter', eventually(lambda: len(site.messages('default-dead')) == len(expected)))
+        checks.equal('after one run', sorted(site.runs()), sorted(expected))
 
 
 def scheduled_id(checks):
@@ -320,5 +334,5 @@ def on_call(checks):
             start_worker=lambda concurrency, hide: site.manage('burrow_worker', '--queue=default', f'--concurrency={concurrency}', f'--hide={hide}')))
 
 
-CASES = (incidents, on_call, features, named_worker, other_senders, failed_tasks, scheduled_id, moved_task, settings_as_text, pooled_connections,
+CASES = (incidents, on_call, features, named_worker, other_senders, failed_tasks, unprintable_errors, scheduled_id, moved_task, settings_as_text, pooled_connections,
          new_pooled_connections_break, wrong_settings, settings_return, wrong_access, production)

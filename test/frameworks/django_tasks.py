@@ -7,7 +7,7 @@ from django.db import connection
 from django.dispatch import receiver
 from django.tasks import signals, task
 
-from burrow import Retry
+from burrow import Reject, Retry
 from frameworks.runs import charge_card, connect_to_mail_server, record_run
 
 
@@ -38,6 +38,22 @@ def query(number):
 @task
 def fatal():
     os.kill(os.getpid(), signal.SIGKILL)
+
+
+class Unprintable(Exception):
+    def __str__(self):
+        return self.missing
+
+    def __getattr__(self, name):
+        raise KeyError(name)
+
+
+@task
+def fails_unprintably(way):
+    record_run(way)
+    if way == 'rejected':
+        raise Reject(Unprintable())
+    raise SyntaxError('odd', ('file', 1, 1, 17)) if way == 'syntax' else Unprintable()
 
 
 @task

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from types import TracebackType
 from typing import Any, TypeVar
 
-from .frames import stack_text
+from .frames import message_text, stack_text
 from .status import JobStatus
 from .values import MAX_HIDE, Duration, seconds
 
@@ -81,7 +81,7 @@ class Outcome(Exception):
         self.fields: dict[str, Any] = {'outcome': outcome}
         if after is not None:
             self.fields['after'] = math.ceil(min(max(seconds(after, 'after'), 0), MAX_HIDE))
-        if text := _cut(str(error), MAX_ERROR_LENGTH):
+        if text := _cut(message_text(error), MAX_ERROR_LENGTH):
             self.fields['error'] = text
         if isinstance(error, Outcome):  # which this one replaces
             self.fields.update({name: value for name, value in error.fields.items() if name == 'stack'})

@@ -1,4 +1,4 @@
-"""Chooses the frames of an exception that are stored with its job. A library such as an ORM can have dozens."""
+"""The text and the frames of an exception that are stored with its job. An ORM can have dozens of frames."""
 from __future__ import annotations
 
 import os
@@ -45,3 +45,19 @@ def error_text(error: BaseException) -> str:
         return ''.join(traceback.format_exception_only(type(error), error)).strip()
     except Exception:
         return type(error).__name__
+
+
+def message_text(error: object) -> str:
+    """Likewise for `str()`."""
+    try:
+        return str(error)
+    except Exception:
+        return f'<unprintable {type(error).__name__}>'
+
+
+def traceback_text(error: BaseException) -> str:
+    """Likewise for the whole traceback."""
+    try:
+        return ''.join(traceback.format_exception(type(error), error, error.__traceback__))
+    except Exception:
+        return ''.join(traceback.format_tb(error.__traceback__)) + error_text(error)

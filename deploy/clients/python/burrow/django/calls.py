@@ -4,7 +4,6 @@ from __future__ import annotations
 import dataclasses
 import json
 import time
-import traceback
 from datetime import datetime, timezone
 from typing import Any, Literal
 
@@ -13,6 +12,7 @@ from django.tasks.base import Task, TaskError, TaskResult, TaskResultStatus
 from django.tasks.exceptions import InvalidTask
 from django.utils.module_loading import import_string
 
+from ..frames import traceback_text
 from ..messages import ReceivedMessage
 
 JOB_FIELDS = ('id', 'task', 'args', 'kwargs', 'priority', 'run_after', 'enqueued_at')
@@ -69,7 +69,7 @@ class Call:
     def add_error(self, error: BaseException) -> None:
         kind = type(error)
         self.errors.append({'exception_class_path': f'{kind.__module__}.{kind.__qualname__}',
-                            'traceback': ''.join(traceback.format_exception(kind, error, error.__traceback__))})
+                            'traceback': traceback_text(error)})
 
     def find_task(self, backend: str) -> Any:
         """Raises `InvalidTask` unless the path names a Django task."""

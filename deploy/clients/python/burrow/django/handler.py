@@ -17,6 +17,7 @@ from django.tasks.signals import task_finished, task_started
 from django.utils.json import normalize_json
 
 from ..errors import BurrowError, JobFailedError, Reject, Release, Retry
+from ..frames import message_text
 from ..frameworks.account import WORKER_DEADLINE, settings_command
 from ..frameworks.records import record_name
 from ..messages import Job
@@ -134,7 +135,7 @@ class TaskHandler:
         call.fail(error)
         self._finish(call, task)
         if job.max_attempts:
-            raise Reject(f'{type(error).__name__}: {error}')._with_frames(error.__traceback__)
+            raise Reject(f'{type(error).__name__}: {message_text(error)}')._with_frames(error.__traceback__)
 
     def _finish(self, call: Call, task: Any) -> None:
         self._save(call)
