@@ -28,6 +28,11 @@ budget_share share_for(const operation& what, const std::shared_ptr<tenant_budge
   return {budget, &tenant_budget::inflight, places_for(rank_of(what), budget->inflight_max)};
 }
 
+/// Other causes of errc::busy pass by themselves. This one may need a setting.
+error too_many_requests() {
+  return {errc::busy, "Too many requests are in progress for this account or queue (limits.inflight). Retry later."};
+}
+
 /// A node of 0.8.0 numbers all commands of an HTTP thread in one sequence. With more commands on their way, a shard
 /// would have to keep more replies for it than it can, and would refuse those of other queues too (retry_ids.hpp).
 bool allows_wide_window(const queue_settings& common) {
@@ -125,7 +130,7 @@ void queue_shell::take_in(submit& m) {
   if (why == errc::ok) r.share = share_for(*r.what, budget);
   if (why == errc::ok && r.share.held()) return take_slot(k) ? begin(k) : finish(k, errc::too_many_waiters);
   if (o_.common->metrics) o_.common->metrics->refused(why == errc::draining ? refusal::draining : refusal::busy);
-  finish(k, why == errc::ok ? errc::busy : why);
+  finish(k, why == errc::draining ? error{why} : too_many_requests());
 }
 
 void queue_shell::begin(key k) {

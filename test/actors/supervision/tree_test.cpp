@@ -172,6 +172,7 @@ TEST_CASE("a full tenant is refused inserts first, acknowledgements last") {
   w.settle();
   CHECK(w.failure(puts.front()) == errc::ok);
   CHECK(w.failure(puts.back()) == errc::busy);
+  CHECK(w.result_of(puts.back())->failed()->context.find("limits.inflight") != std::string::npos);
   CHECK(w.failure(late_take) == errc::ok);
   CHECK(w.failure(ack) == errc::ok);
   CHECK(w.failure(other) == errc::ok);
