@@ -26,7 +26,9 @@ bool keeps_claim_notes(const queue_context& queue) {
 }
 
 bool had_no_notes(const queue::layout& layout, shard_id keeper, shard_id target) {
-  return layout.index_of(keeper) < std::size_t{2} && layout.index_of(target) < std::size_t{2};
+  // Any growth causes `has_former_keys`. The layout tells whether keys were ever confined to one or two partitions.
+  const bool was_small = layout.keyed <= 2 || (layout.spreads & 0b11U) != 0;
+  return was_small && layout.index_of(keeper) < std::size_t{2} && layout.index_of(target) < std::size_t{2};
 }
 
 operation claim_note(const operation& whole, shard_id target) {

@@ -238,6 +238,17 @@ TEST_CASE("partition takes: a missing note proves nothing for one window after g
   CHECK(grown.run(grown.own, takes_fixture::keyed_claim("later")).bodies.size() == 1);
 }
 
+TEST_CASE("partition takes: a queue that has always kept notes serves new keys after growth") {
+  routed_queue grown(3);
+  grown.finalize_upgrade();
+  grown.insert(grown.own, {{"a", grown.key_in(0)}});
+  CHECK(grown.run(grown.own, takes_fixture::keyed_claim("before")).shard == grown.shard(0));
+  grown.configure(grown.own, partitions_change(4));
+  grown.leaders.erase(grown.shard(1));
+  grown.run_at(grown.shard(2), insert_operation({{"b"}}));
+  CHECK(grown.run(grown.own, takes_fixture::keyed_claim("later")).bodies.size() == 1);
+}
+
 TEST_CASE_FIXTURE(takes_fixture, "partition takes: a key claims only after its note is stored") {
   cluster.finalize_upgrade();
   put(shards[2], "x");
