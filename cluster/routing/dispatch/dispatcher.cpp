@@ -201,8 +201,10 @@ void dispatcher::end(request& r, result_ptr outcome) {
     keep_for_undo(r);
     return pause(r, errc::unknown_outcome);
   }
-  if (r.is_poll && r.retry_id.gateway != 0)
-    retry_ids_.note_poll(r.op->queue, now_ - r.started < quick_poll_max && !messages_in(*outcome).empty());
+  if ((r.is_poll || r.is_undone_if_unknown) && r.retry_id.gateway != 0) {
+    const bool was_idle = r.is_poll && messages_in(*outcome).empty();
+    retry_ids_.note_poll(r.op->queue, now_ - r.started < quick_poll_max && !was_idle);
+  }
   deliver(r, std::move(outcome));
   forget(r);
 }

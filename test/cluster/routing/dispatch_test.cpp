@@ -46,10 +46,14 @@ struct dispatch_fixture : partitioning::cluster_view, dispatching::environment {
     now = now + time;
     core.set_time(now);
     core.tick();
+    core.run_router();
     std::vector<dispatching::effect> effects;
     core.take_effects(effects);
     for (const auto& effect : effects) {
-      if (const auto* const one = std::get_if<dispatching::forward_operation>(&effect)) sent.push_back(*one->op);
+      if (const auto* const one = std::get_if<dispatching::forward_operation>(&effect)) {
+        sent.push_back(*one->op);
+        sent_numbers.push_back(one->number);
+      }
       if (const auto* const one = std::get_if<dispatching::finish_request>(&effect)) record(*one->outcome);
       if (std::holds_alternative<dispatching::end_wait_remote>(effect)) ++ended_waits;
       if (std::holds_alternative<dispatching::withdraw_remote>(effect)) ++withdrawals;
@@ -72,6 +76,27 @@ struct dispatch_fixture : partitioning::cluster_view, dispatching::environment {
     core.operation_returned(number, {leader, leader, {}}, outcome);
     pass(0ms);
   }
+  /// Runs a claim that gets one message from each of two partitions.
+  void scan_two_partitions() {
+    auto scan = std::make_shared<operation>(claim_operation(2, 0s));
+    std::get<queue::take>(scan->what).match_hidden = true;
+    const std::size_t first = sent.size();
+    static_cast<void>(core.start(scan, {}));
+    pass(0ms);
+    for (std::size_t part = first; part < std::min(sent.size(), first + 10); ++part) {
+      auto outcome = std::make_shared<operation_result>();
+      if (sent[part].layout_revision == 0) {
+        outcome->what = queue::layout_mismatch{errc::moved, {.shards = {{1}, {2}}, .keyed = 2, .revision = 1}};
+      } else if (is_read(sent[part])) {
+        outcome->what = queue::look_answer{.maybe = true, .queue_exists = true, .next_visible = no_instant};
+      } else {
+        respond_with_claim(sent_numbers[part]);
+        continue;
+      }
+      core.operation_returned(sent_numbers[part], {leader, leader, {}}, outcome);
+      pass(0ms);
+    }
+  }
   void drain() {
     core.drain();
     pass(0ms);
@@ -83,6 +108,7 @@ struct dispatch_fixture : partitioning::cluster_view, dispatching::environment {
   dispatching::queue_entry entry{.shard = {1}};
   dispatching::dispatcher core{{.self = {1}}, *this, *this};
   std::vector<operation> sent;
+  std::vector<dispatching::request_number> sent_numbers;
   std::vector<errc> failures;
   std::vector<std::size_t> taken_counts;
   int ended_waits = 0, withdrawals = 0;
@@ -296,6 +322,20 @@ TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: before the upgrade is finalized, 
   CHECK(taken_counts == std::vector<std::size_t>{0, 0});
   CHECK(withdrawals == 2);
   CHECK(ended_waits == 0);
+}
+
+TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: claims that visit several partitions do not fill the lanes of polls") {
+  std::set<std::uint64_t> idle_lanes;
+  for (int round = 0; round < 5; ++round) {
+    auto idle = std::make_shared<operation>(claim_operation(1, 20s));
+    idle->queue.queue = "idle";
+    static_cast<void>(core.start(idle, {}));
+    pass(0ms);
+    idle_lanes.insert(sent.back().retry_id.gateway);
+    for (int scan = 0; scan < 20; ++scan) scan_two_partitions();
+  }
+  CHECK(taken_counts == std::vector<std::size_t>(100, 2));
+  CHECK(idle_lanes.size() == 1);
 }
 
 TEST_CASE("dispatch: idle polls do not block the lanes of a busy queue") {
