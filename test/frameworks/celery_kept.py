@@ -56,6 +56,14 @@ def failing_hooks_elsewhere(checks):
             check_failing_hooks(checks, pool, acks_late)
 
 
+def eventlet_pool(checks):
+    with CeleryDeployment() as site:
+        site.configure(options=KEEP)
+        site.worker('eventlet')
+        tasks.fragile.apply_async(['raise'], task_id='failed')
+        check_kept(checks, site, 'eventlet', {'failed': 'ValueError'})
+
+
 def memory_errors(checks):
     """Celery ends the worker in some pools, so each task gets its own."""
     for pool, acks_late in SET_UPS:

@@ -46,7 +46,8 @@ class Reporter:
     def __init__(self, receive: Callable[[Report, bool], None]) -> None:
         self._receive = receive
         self._process = os.getpid()
-        self._sockets = socket.socketpair(type=socket.SOCK_DGRAM) if hasattr(os, 'fork') else ()
+        # The function that eventlet patches in takes no keywords.
+        self._sockets = socket.socketpair(socket.AF_UNIX, socket.SOCK_DGRAM) if hasattr(os, 'fork') else ()
         for end in self._sockets:
             end.setblocking(False)
             for option in (socket.SO_SNDBUF, socket.SO_RCVBUF):  # macOS would refuse a datagram above 2 KiB
