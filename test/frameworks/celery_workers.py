@@ -8,7 +8,7 @@ from frameworks.celery_incidents import KEEP, apply_definitions
 from frameworks.deployment import NODE_ARGUMENTS, error_of
 from support import releases
 from support.burrow_cluster import Cluster
-from support.waiting import wait
+from support.waiting import eventually, wait
 from workers.name_cases import NameProxy
 
 
@@ -122,6 +122,8 @@ def retries_and_run_now(checks):
         checks.equal('run_now runs a delayed task, unless it was revoked', [site.runs().count(name) for name in ('given', 'poll')], [2, 1])
         letter = wait(lambda: by_task_id(site, 'celery.dead').get('given'), 'the dead letter')
         checks.equal('a copy of a failed task is no retry', sorted(letter['meta']), ['task', 'task-id'])
+        site.call('POST', 'celery.dead/~redrive', {})
+        checks.check('after a redrive it does not wait for its old countdown', eventually(lambda: site.runs().count('given') == 3, TIMEOUT))
 
 
 def names_on_previous_release(checks):

@@ -175,7 +175,8 @@ class TaskReader(Reader):
             return False
         if is_revoked:
             revocations.tell_worker([task.envelope['headers']['id']])
-        if task.message.get('run_now'):  # not earlier, because only a task with an `eta` is checked for revocations
+        # Not earlier, because only a task with an `eta` is checked for revocations.
+        if _skips_countdown(task.message, task.envelope):
             task.envelope['headers']['eta'] = None
         tag = task.envelope['properties']['delivery_tag']
         self._receive(task.envelope, task.claim)
@@ -192,9 +193,18 @@ class TaskReader(Reader):
             'those tasks. If the nodes were reachable, a task has blocked the worker; raise the option `hide`'))
 
 
+def _countdown(envelope: Envelope) -> float:
+    due = envelopes.due_time(envelope)
+    return due.timestamp() - time.time() if due else 0
+
+
+def _skips_countdown(message: Mapping[str, Any], envelope: Envelope) -> bool:
+    """A requeue or a redrive clears `run_now`. But a task that has failed before it is due was started by it."""
+    return bool(message.get('run_now') or (message.get('last_error') and _countdown(envelope) > MAX_WAIT_IN_WORKER))
+
+
 def _postponement(message: Mapping[str, Any], envelope: Envelope) -> Outcome | None:
-    due = None if message.get('run_now') else envelopes.due_time(envelope)
-    if due and (remaining := due.timestamp() - time.time()) > MAX_WAIT_IN_WORKER:
+    if (remaining := _countdown(envelope)) > MAX_WAIT_IN_WORKER and not _skips_countdown(message, envelope):
         return Release(int(remaining))
     if message.get('expired_claims') and message['claims'] > 2:
         # One of the tasks that are prefetched together may be killing its workers. Random delays separate them.
