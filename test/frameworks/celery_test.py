@@ -22,7 +22,7 @@ QUICK = (features.features, features.foreign_messages, settings.schemes, setting
          patches.removed_tasks, contracts.lone_waiter, contracts.many_waiters, contracts.shared_claims,
          incidents.kept_failures, incidents.on_call, workers.running_times, workers.retries_and_run_now)
 FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_account, features.large_chord,
-        failures.longer_than_hide, failures.sigterm, failures.body_without_callbacks,
+        failures.longer_than_hide, failures.sigterm, failures.cold_shutdown, failures.body_without_callbacks,
         failures.node_killed, failures.chord_faults, failures.outage,
         failures.worker_cut_off, failures.children_replaced, failures.quota_exceeded, failures.task_kills_workers,
         features.settings_return, features.production, features.readme, settings.wrong_access, settings.entry_point,
@@ -31,12 +31,13 @@ FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_
         settings.copied_package, settings.wrong_expiry, contracts.expected_refusals,
         contracts.fifo_queue, contracts.shared_sets, patches.many_removed_tasks, patches.forbidden_consumer, patches.missing_methods,
         incidents.kept_failures_elsewhere, incidents.rerun_with_worker_key,
-        kept.failing_hooks, kept.failing_hooks_elsewhere, kept.memory_errors, kept.result_backend_down, kept.uncounted_parts,
+        kept.failing_hooks, kept.failing_hooks_elsewhere, kept.eventlet_pool, kept.memory_errors, kept.result_backend_down, kept.uncounted_parts,
         kept.automatic_rule, kept.rule_beyond_limits, kept.fifo_with_worker_key,
         workers.running_times_elsewhere, workers.early_acknowledgement, workers.unnamed_worker, workers.names_on_previous_release,
         incidents.failures_on_previous_release, incidents.incidents)
 
 if __name__ == '__main__':
     if '--newest' in sys.argv:
-        continue_with_newest('celery', 'celery==5.6.*' if '--previous' in sys.argv else 'celery', 'gevent', 'kombu[redis]', 'selenium')
+        continue_with_newest('celery', 'celery==5.6.*' if '--previous' in sys.argv else 'celery', 'gevent', 'eventlet',
+                             'kombu[redis]', 'selenium')
     sys.exit(run_cases(QUICK, FULL))

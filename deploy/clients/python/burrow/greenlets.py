@@ -3,8 +3,10 @@ from __future__ import annotations
 
 import socket
 import ssl
+import sys
 import threading
 import types
+from collections.abc import Callable
 
 PATCHING_PACKAGES = ('gevent.', 'eventlet.')
 
@@ -16,6 +18,15 @@ def threads_are_greenlets() -> bool:
 def locks_block_greenlets() -> bool:
     """With patched sockets but real threads, a call that waits for another one stops that one too."""
     return socket.socket.__module__.startswith(PATCHING_PACKAGES) and not threads_are_greenlets()
+
+
+def call_outside_hub(function: Callable[[], object]) -> None:
+    """gevent runs signal handlers in its hub, which must not wait. There, the function runs just afterwards."""
+    gevent = sys.modules.get('gevent')
+    if gevent and threads_are_greenlets() and gevent.getcurrent() is gevent.get_hub():
+        gevent.spawn(function)
+    else:
+        function()
 
 
 def socket_owner() -> threading.Thread | None:

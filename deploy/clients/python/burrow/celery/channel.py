@@ -19,6 +19,7 @@ from ..errors import BurrowError, Outcome, Reject, Retry
 from ..frameworks.account import AccountQueue
 from ..frameworks.advice import warn_once
 from ..frameworks.records import record_name
+from ..greenlets import call_outside_hub
 from ..sending import KEY_REUSED
 from ..worker_names import chosen_name
 from . import context, envelopes, failures, retries, revocations
@@ -169,7 +170,7 @@ class Channel(virtual.Channel):  # type: ignore[misc]
 
     def basic_cancel(self, consumer_tag: str) -> None:
         for reader in self._readers.pop(consumer_tag, ()):
-            reader.stop()
+            call_outside_hub(reader.stop)  # a cold shutdown cancels from a signal handler
 
     def basic_get(self, queue: str, no_ack: bool = False, **kwargs: Any) -> NoReturn:
         raise NotImplementedError('Burrow does not support basic_get; use a kombu Consumer')
