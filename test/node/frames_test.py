@@ -72,5 +72,14 @@ def application_frames(checks):
                              names[:2] == ['connect', 'execute'] and [name for name in names if name != 'execute'] == ['connect', 'validate', 'charge'], stack)
 
 
+def long_line(checks):
+    """V8 puts the message into the stack, and a line of it can look like a frame."""
+    files = {**JAVASCRIPT_FILES, '{place}/shop.js': "exports.charge = () => { throw new Error('upstream:\\n  at ' + 'x'.repeat(1e6)); };"}
+    with Node() as node:
+        node.start()
+        stack = stored_stack(node, 'long', [NODE, 'main.js'], files, 'app')
+        checks.check('a line of a megabyte does not block the worker', stack.startswith('at xxx'), stack[:100])
+
+
 if __name__ == '__main__':
-    sys.exit(run_cases([application_frames]))
+    sys.exit(run_cases([application_frames, long_line]))

@@ -18,7 +18,7 @@ function recordMoreFrames() {
  */
 function libraryOf(line) {
   if (/[ (]node:|\((<anonymous>|native|index \d+)\)$/.test(line)) return 'node';
-  return /.*[/\\]node_modules[/\\]((?:@[^/\\]+[/\\])?[^/\\]+)/.exec(line)?.[1] ?? null;
+  return /^.*[/\\]node_modules[/\\]((?:@[^/\\]+[/\\])?[^/\\]+)/.exec(line)?.[1] ?? null;
 }
 
 /**
