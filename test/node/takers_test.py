@@ -71,6 +71,7 @@ def table(checks, node):
     checks.check('the table shows them', lines[1].startswith('web2:1:<b>') and any('(2 more)' in line for line in lines), lines)
     checks.check('scripts keep their tables', 'web1' not in shop.queue('takers jobs --no-headers').stdout)
     checks.check('a misspelt queue is named', 'no queue table/job is known' in shop.queue('takers job').stderr)
+    checks.check('a queue without its account is no idle account', 'write ACCOUNT/jobs' in cli(node, 'queue', 'takers', 'jobs').stderr)
     shop.send('mail', jobs('mail', 1))
     shop.claim_as('web1:1:aa', 'mail')
     checks.check('an account adds up its queues', eventually(lambda: ('web1:1:aa', 13, 0) in shop.workers('table')))

@@ -98,6 +98,14 @@ bool note_unknown_queue(const cli_context& context, optional_reads& reads) {
   return true;
 }
 
+void note_unknown_account(const cli_context& context, optional_reads& reads) {
+  if (context.quiet) return;
+  const auto first = queues_with_prefix(reads, context.target.account, "", 1).value;
+  if (first.is_array() && first.empty())
+    fmt::print(stderr, "note: the account {0} has no queues; to name a queue, write ACCOUNT/{0}\n",
+               one_line(context.target.account, 255));
+}
+
 void warn_of_twin_queue(const cli_context& context, cli_client& client) {
   if (is_sns_topic(context.target.name) || !client.has_spare_requests()) return;
   // The topic would be on another shard, whose outage must neither hold up the command nor make it warn.

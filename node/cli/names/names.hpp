@@ -20,6 +20,8 @@ void look_up_name(optional_reads& reads, const named_queue& target, name_catalog
 [[nodiscard]] std::string unknown_name_text(optional_reads& reads, const named_queue& target, std::string_view kind);
 /// Prints that text as a note if the first argument names an unknown queue. With --quiet it returns false at once.
 bool note_unknown_queue(const cli_context& context, optional_reads& reads);
+/// Prints a note if the first argument names an account that has no queues. It may have meant a queue.
+void note_unknown_account(const cli_context& context, optional_reads& reads);
 /// Warns if the queue has no settings, and an SNS topic has the same name. A command calls it after it has sent its
 /// messages, because it shortens the client's timeout.
 void warn_of_twin_queue(const cli_context& context, cli_client& client);

@@ -107,8 +107,12 @@ int show_takers(const cli_context& context) {
     print_takers_and_claims(context, page);
   warn_of_missed_claims(context, page);
   optional_reads reads(client);
-  if (!context.target.name.empty() && workers.empty() && page.at("takers").empty() && client.has_spare_requests())
-    note_unknown_queue(context, reads);
+  if (workers.empty() && page.at("takers").empty() && client.has_spare_requests()) {
+    if (context.target.name.empty())
+      note_unknown_account(context, reads);
+    else
+      note_unknown_queue(context, reads);
+  }
   if (!context.quiet && page.value("names_hidden", false))
     fmt::print(stderr, "note: the names of workers are hidden by dashboard.bodies\n");
   return exit_done;
