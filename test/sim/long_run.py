@@ -5,6 +5,7 @@ usage: long_run.py WORLD (--seeds N | --minutes N) [--from SEED] [--resume] [--f
   --from SEED   by default, fresh seeds from the clock on
   --resume      continue the world's range in the file until it has that size; it must be from the same program
   --file FILE   by default test/sim/last_run.json. Runs of different worlds may share it at the same time
+  --program P   by default, it builds the simulator of `dev`. The file names today's commit, so P must be from that one
 It runs a copy of the program, so the tree can be rebuilt meanwhile. Each failure prints its finding and a replay command.
 """
 import argparse
@@ -14,6 +15,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -21,8 +23,10 @@ import time
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+LAST_RUN = 'test/sim/last_run.json'
 WORLDS = ('raft', 'replicas', 'partitions')
 BATCH_SEEDS, BATCH_SECONDS_MAX = 20, 1800
+NO_RESULT = f'no result after {BATCH_SECONDS_MAX} s\n'
 
 
 def read_runs(path):
@@ -47,8 +51,15 @@ def simulate(program, world, first, count):
     try:
         done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, errors='replace', timeout=BATCH_SECONDS_MAX)
     except subprocess.TimeoutExpired:
-        return False, f'no result after {BATCH_SECONDS_MAX} s\n'
-    return done.returncode == 0, done.stdout + done.stderr
+        return False, NO_RESULT
+    ending = f'ended by {signal.Signals(-done.returncode).name}\n' if done.returncode < 0 else ''
+    return done.returncode == 0, done.stdout + done.stderr + ending
+
+
+def add_failure(run, seed, output, replay):
+    run['failed'].append(seed)
+    finding = re.sub(r'^(  \w+ \d+|replay: .*|\d+ passed, \d+ failed)\n', '', output, flags=re.M)
+    print(f'{finding}replay: burrow_sim --world {run["world"]} {replay}', flush=True)
 
 
 def add_seeds(run, program, count):
@@ -56,13 +67,14 @@ def add_seeds(run, program, count):
     cpu_before = os.times()
     passed, output = simulate(program, run['world'], first, count)
     if not passed and count > 1:
+        failures = len(run['failed'])
         for _ in range(count):
             add_seeds(run, program, 1)
+        if len(run['failed']) == failures and output != NO_RESULT:  # a batch that was paused is only late
+            add_failure(run, first, output, f'--from {first} --count {count}')
         return
     if not passed:
-        run['failed'].append(first)
-        finding = re.sub(r'^(  \w+ \d+|replay: .*|\d+ passed, \d+ failed)\n', '', output, flags=re.M)
-        print(f'{finding}replay: burrow_sim --world {run["world"]} --seed {first}', flush=True)
+        add_failure(run, first, output, f'--seed {first}')
     cpu = os.times()
     spent = cpu.children_user + cpu.children_system - cpu_before.children_user - cpu_before.children_system
     run.update(seeds=run['seeds'] + count, last_seed=first + count - 1, cpu_seconds=round(run['cpu_seconds'] + spent, 2))
@@ -71,10 +83,19 @@ def add_seeds(run, program, count):
         run['counters'][name] = run['counters'].get(name, 0) + int(number)
 
 
+def current_commit():
+    """The record of another run does not make the tree differ from it."""
+    commit, changes = (subprocess.run(['git', *words], cwd=ROOT, capture_output=True, text=True).stdout.strip() for words in (
+        ['rev-parse', '--short', 'HEAD'], ['diff', '--name-only', 'HEAD', '--', '.', f':!{LAST_RUN}']))
+    return (commit or 'unknown') + ('-dirty' if changes else '')
+
+
 def new_run(options, program_hash):
-    commit = subprocess.run(['git', 'describe', '--always', '--dirty', '--exclude=*'], cwd=ROOT, capture_output=True, text=True)
+    if earlier := read_runs(options.file).get(options.world):
+        print(f'this replaces the run of seeds {earlier["first_seed"]} to {earlier["last_seed"]}, '
+              f'in which these failed: {earlier["failed"] or "none"}', flush=True)
     first = options.first or time.time_ns() // 1000
-    return {'world': options.world, 'commit': commit.stdout.strip() or 'unknown', 'program': program_hash, 'first_seed': first,
+    return {'world': options.world, 'commit': current_commit(), 'program': program_hash, 'first_seed': first,
             'last_seed': first - 1, 'seeds': 0, 'cpu_seconds': 0, 'failed': [], 'counters': {}}
 
 
@@ -87,21 +108,37 @@ def parse_arguments():
     start = parser.add_mutually_exclusive_group()
     start.add_argument('--from', dest='first', type=int)
     start.add_argument('--resume', action='store_true')
-    parser.add_argument('--file', type=Path, default=ROOT / 'test/sim/last_run.json')
-    parser.add_argument('--program', type=Path, default=ROOT / 'build/dev/test/burrow_sim')
+    parser.add_argument('--file', type=Path, default=ROOT / LAST_RUN)
+    parser.add_argument('--program', type=Path)
     options = parser.parse_args()
-    if (options.seeds or options.minutes or 0) <= 0:
-        parser.error('the size of the run must be positive')
-    if not options.program.is_file():
-        parser.error(f'{options.program} does not exist; run deploy/build dev burrow_sim')
+    if not 0 < (options.seeds or options.minutes or 0) < 2**62:
+        parser.error('the size of the run must be a positive number')
+    if options.first is not None and not 0 < options.first < 2**63:
+        parser.error(f'--from must be from 1 to {2**63 - 1}')
+    if options.program and not (options.program.is_file() and os.access(options.program, os.X_OK)):
+        parser.error(f'{options.program} is not a program')
+    if not os.access(options.file.parent, os.W_OK):
+        parser.error(f'cannot write into {options.file.parent}')
+    try:
+        read_runs(options.file)
+    except (OSError, ValueError, TypeError, KeyError) as error:
+        parser.error(f'{options.file} is not a record of runs: {error}')
     return options
+
+
+def built_simulator():
+    if subprocess.run([ROOT / 'deploy/build', 'dev', 'burrow_sim']).returncode != 0:
+        sys.exit('the simulator was not built')
+    return ROOT / 'build/dev/test/burrow_sim'
 
 
 def main():
     options = parse_arguments()
+    for number in signal.SIGINT, signal.SIGTERM:
+        signal.signal(number, lambda *_: sys.exit('interrupted; to continue, run it again with --resume'))
     os.nice(19)
     with tempfile.TemporaryDirectory() as scratch:
-        program = shutil.copy(options.program, scratch)
+        program = shutil.copy(options.program or built_simulator(), scratch)
         program_hash = hashlib.sha256(Path(program).read_bytes()).hexdigest()[:16]
         run = read_runs(options.file).get(options.world) if options.resume else new_run(options, program_hash)
         if not run or run.get('program') != program_hash:

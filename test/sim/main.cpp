@@ -72,6 +72,10 @@ struct arguments {
 };
 
 arguments parse(int argc, char** argv) {
+  if (argc % 2 == 0) {
+    std::cerr << "burrow_sim: each option needs a value; test/sim/main.cpp lists them\n";
+    std::exit(2);
+  }
   arguments out;
   for (int i = 1; i + 1 < argc; i += 2) {
     const std::string name = argv[i], value = argv[i + 1];
