@@ -43,6 +43,7 @@ if [ "$lists" ]; then echo "$@" && exit; fi
 # suites TREE JOBS [PART|PART...]: runs the suites of those parts, by default of the current one.
 suites() {
   local ctest=(ctest --test-dir "build/$1/test" --build-config full --label-regex "^(${3:-$part})\$")
+  echo "${BURROW_BINARY:+BURROW_BINARY=$BURROW_BINARY }ctest --test-dir build/$1/test" >"$logs/$part.ctest" # for summary.py
   "${ctest[@]}" --show-only=json-v1 | sed -n '/^{/,$p' | python3 test/support/expected_time.py "$2"
   "${ctest[@]}" --parallel "$2" --no-tests=error --output-on-failure \
     --output-junit "$logs/$part.xml" --test-output-size-passed 10000000 --test-output-size-failed 10000000 </dev/null
@@ -80,10 +81,10 @@ run_part() {
   esac
 }
 
-# Prints the commit, or nothing if the working tree differs from it.
+# Prints the commit, or nothing if the working tree differs from it. A long run may be writing its record.
 clean_commit() {
   local changes
-  changes=$(git status --porcelain 2>/dev/null) && [ -z "$changes" ] && git rev-parse HEAD
+  changes=$(git status --porcelain -- . ':!test/sim/last_run.*' 2>/dev/null) && [ -z "$changes" ] && git rev-parse HEAD
 }
 
 # The record of a part that passed is its report, which is empty if the part only builds. A skipped case prevents it.

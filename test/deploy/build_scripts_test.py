@@ -156,6 +156,10 @@ def full_check_continues(scratch):
     checks.equal('a changed tree runs everything', run_check('--full')[0], parts)
     commit()
     checks.equal('and so does a new commit', run_check('--full')[0], parts)
+    create_files(scratch, {'test/sim/last_run.json': '[]', 'build/fail-timing': ''})
+    checks.equal("a long run's record changes nothing", run_check('--full')[0], [])
+    repeat = f'BURROW_BINARY={scratch}/build/optimized/stripped/burrow ctest --test-dir build/release/test'
+    checks.check('the command to repeat a suite has its tree and program', repeat in output_of(scratch / 'test/check.sh', 'timing'))
 
 
 if __name__ == '__main__':

@@ -7,6 +7,7 @@ With CI=true, a line `skipped: ...` in a suite's output is a failure. The node l
 """
 import argparse
 import os
+import pathlib
 import re
 import shutil
 import sys
@@ -34,11 +35,11 @@ def failed_cases(case):
     return [line[:300] for line in FAILURE.findall(case.findtext('system-out') or '')[:10]]
 
 
-def how_to_repeat(name):
-    part = name.partition('/')[0]
-    tree = {'asan': 'asan', 'fuzz': 'asan', 'tsan': 'tsan', 'timing': 'release', 'matrix': 'release',
-            'package': 'release'}.get(part, 'dev')
-    return f"log: build/check/{part}.log; repeat: ctest --test-dir build/{tree}/test -C full --output-on-failure -R '^{name}$'"
+def how_to_repeat(name, report):
+    """check.sh writes the part's tree and program beside its report."""
+    path = pathlib.Path(report).with_suffix('.ctest')
+    ctest = path.read_text().strip() if path.exists() else 'ctest --test-dir build/dev/test'
+    return f"log: build/check/{path.stem}.log; repeat: {ctest} -C full --output-on-failure -R '^{name}$'"
 
 
 def main():
@@ -46,12 +47,12 @@ def main():
     parser.add_argument('--failed', action='append', default=[])
     parser.add_argument('reports', nargs='*')
     options = parser.parse_args()
-    cases = [case for report in options.reports for case in ElementTree.parse(report).iter('testcase')]
+    cases = {case: report for report in options.reports for case in ElementTree.parse(report).iter('testcase')}
     print('slowest suites:')
     for case in sorted(cases, key=lambda case: -float(case.get('time')))[:10]:
         print(f'{float(case.get("time")):7.0f} s  {case.get("name")}')
     passed, failed, failures = 0, len(options.failed), options.failed
-    for case in cases:
+    for case, report in cases.items():
         good, bad, skipped = count(case)
         for line in skipped:
             print(f'{case.get("name")}: {line}')
@@ -59,7 +60,7 @@ def main():
             bad += len(skipped)
         passed, failed = passed + good, failed + bad
         if bad:
-            failures.append('\n  '.join([case.get('name'), *failed_cases(case), how_to_repeat(case.get('name'))]))
+            failures.append('\n  '.join([case.get('name'), *failed_cases(case), how_to_repeat(case.get('name'), report)]))
             if (LOGS / case.get('name')).is_dir():
                 failures[-1] += f'\n  logs of its nodes: build/check/logs/{case.get("name")}/'
         else:
