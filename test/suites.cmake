@@ -104,10 +104,10 @@ if(BURROW_SANITIZE)
   foreach(target ${fuzz_targets})
     # libFuzzer writes new inputs to its first directory, so the corpus in the source tree comes second.
     set(found ${PROJECT_BINARY_DIR}/fuzz/${target})
-    file(MAKE_DIRECTORY ${found})
+    file(MAKE_DIRECTORY ${found} ${PROJECT_SOURCE_DIR}/build/check) # an input that fails goes to the logs
     file(GLOB corpus LIST_DIRECTORIES true fuzz/corpus/${target})
     burrow_test(${target} PART fuzz COST 30 ENVIRONMENT ${sanitizers} COMMAND ${target} -max_total_time=30 -timeout=10
-      -rss_limit_mb=2048 -artifact_prefix=${found}- ${found} ${corpus})
+      -rss_limit_mb=2048 -artifact_prefix=${PROJECT_SOURCE_DIR}/build/check/${target}- ${found} ${corpus})
   endforeach()
   return()
 endif()
@@ -266,7 +266,8 @@ burrow_test(cli_http PART scenarios COST 80 COMMAND test/python test/node/cli_ht
 
 burrow_test(cluster PART soak COST 1900 ALONE COMMAND test/chaos/soak.py --minutes 30)
 
-burrow_test(planted PART mutations COST 1800 ALONE COMMAND python3 test/mutations/run.py)
+# With an empty cache, compiling the mutations takes most of the time.
+burrow_test(planted PART mutations COST 1800 TIMEOUT 14400 ALONE COMMAND python3 test/mutations/run.py)
 
 foreach(suite ${timing_suites})
   burrow_test(${suite} PART timing COST 40 ALONE COMMAND test/python test/node/${suite}_test.py)

@@ -44,7 +44,7 @@ jobs:
           key: ci-${{ github.sha }}
           restore-keys: ci-
       - run: .ci/run
-      - if: failure()
+      - if: failure() || cancelled() # as at the time limit
         uses: actions/upload-artifact@v6
         with:
           name: logs-${{ github.run_attempt }}

@@ -1,4 +1,4 @@
-# The parts of test/check.sh that CI leaves out. The release workflow calls this one, so it passes before every release.
+# The parts of test/check.sh --full that CI leaves out. The release workflow calls this one, so it passes before every release.
 # `timing` needs an idle machine, which a hosted runner is not. `containers` starts a Docker engine, which needs a file system
 # other than the overlay of a job's container, so TMPDIR is a volume.
 name: Nightly
@@ -69,7 +69,7 @@ jobs:
           init-shell: none
       - run: test/check.sh ${{ matrix.parts }}
       # The logs have the command that repeats each failed suite or seed.
-      - if: failure()
+      - if: failure() || cancelled() # as at the time limit
         uses: actions/upload-artifact@v6
         with:
           name: logs-${{ matrix.parts }}-${{ github.run_attempt }}

@@ -124,7 +124,8 @@ def check_coverage() -> None:
                  {None, './.github/workflows/ci.yml', './.github/workflows/nightly.yml'})
     for name, job in ('CI', ci['check']), ('a nightly job', nightly['check']):
         last = job['steps'][-1]
-        checks.equal(f'{name} keeps its logs after a failure', (last['if'], last['with']['path']), ('failure()', 'build/check'))
+        checks.equal(f'{name} keeps its logs after a failure or a timeout', (last['if'], last['with']['path']),
+                     ('failure() || cancelled()', 'build/check'))
 
 
 def build(runner: Runner) -> None:
