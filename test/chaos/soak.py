@@ -129,9 +129,11 @@ def main():
     with World(3, not why, arguments=settings, identity=True, power_cuts=False) as world, Receiver(host=host) as receiver:
         world.begin()
         soak = Soak(world, receiver, options.seed)
+        if why and not options.loopback:
+            soak.checks.skip('network faults', why)
         try:
             soak.run(options.minutes * 60)
-        except Exception:
+        except BaseException:  # also an interruption, so that the samples are saved
             soak.checks.check('the soak runs to its end', False, traceback.format_exc())
         if soak.checks.failed:
             print(f'logs, histories and samples: {soak.save()}\n'
