@@ -170,8 +170,8 @@ export async function detail(
     deleted();
     close();
   };
-  // If Celery's task is only made visible, its worker postpones it again.
-  const isDelayedTask = !!why.task_id && why.state === "delayed";
+  // If Celery's task is only made visible, its worker postpones it again, unless it was in back-off.
+  const isDelayedTask = !!why.task_id && why.state === "delayed" && !why.reasons.some(r => r.reason === "backoff");
   const canRunNow =
     isDelayedTask && (await ask<api.Messages>(admin("messages", { account, queue, limit: 1 }))).can_run_now;
   const heldGroup = why.reasons.find(r => r.reason === "group_held")?.group;

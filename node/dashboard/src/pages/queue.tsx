@@ -62,7 +62,9 @@ export function queue(at: Place) {
   async function retryJobs(): Promise<boolean> {
     const filter = { state: "retrying" };
     const list = await ask<api.Messages>(admin("messages", { account, queue: name, ...filter, limit: 20 }));
-    if (list.can_run_now && list.messages.some(m => m.republished && m.state === "delayed"))
+    const delayed = list.messages.filter(m => m.state === "delayed");
+    // They are at the end of the queue, which one page may not reach.
+    if (list.can_run_now && (delayed.length ? delayed.some(m => m.republished) : list.next))
       return runNowDialog(`the retries of ${full}`, [{ account, queue: name, filter }]);
     return order(`${path}/~retry`, { method: "POST", body: {} }, "Retrying the jobs in back-off");
   }
