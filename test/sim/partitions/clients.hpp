@@ -20,6 +20,8 @@ class clients {
   /// Producers and operators send nothing more.
   void stop_writing() { is_writing_ = false; }
   void stop_reading() { is_reading_ = false; }
+  /// From then on, a reader does not pause after a page with messages.
+  void hurry_from(instant time) { hurries_from_ = time; }
   /// A new batch of messages.
   [[nodiscard]] operation draw_insert();
   /// Changes the labels, lifts a pause, and restores the settings that the queue's role needs.
@@ -51,6 +53,7 @@ class clients {
   role role_;
   queue_ref name_;
   bool is_writing_ = true, is_reading_ = true;
+  std::optional<instant> hurries_from_;
   std::uint64_t last_number_ = 0;    ///< of keys, sequences and labels
   std::deque<operation> repeatable_; ///< recent inserts that may be sent again
   std::vector<queue::target> receipts_;

@@ -107,7 +107,8 @@ void clients::follow(operation list) {
     } else if (page != nullptr && page->last.value != 0) {
       from.after = page->last;
     }
-    world_.after(world_.draw(1ms, world_.setup.worker_pause_max), [this, list] { follow(list); });
+    const bool hurries = hurries_from_ && *hurries_from_ <= world_.now() && page != nullptr && !page->items.empty();
+    world_.after(hurries ? 1ms : world_.draw(1ms, world_.setup.worker_pause_max), [this, list] { follow(list); });
   });
 }
 

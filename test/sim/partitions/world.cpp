@@ -61,6 +61,8 @@ class partition_world {
   void drain() {
     world_.run_for(1s);
     const instant last_write = world_.now();
+    // With pages of one message, a reader's own pauses can add up to more than the limit.
+    for (auto& of_queue : queues_) of_queue.hurry_from(last_write + progress_max / 2);
     const auto is_drained = [&](const clients& of_queue) {
       return of_queue.name() == queue_of(role::log) ? checks_.readers_at_end(last_write)
                                                     : checks_.stored().count(of_queue.name()) == 0;
