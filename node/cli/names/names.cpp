@@ -102,7 +102,7 @@ void note_unknown_account(const cli_context& context, optional_reads& reads) {
   if (context.quiet) return;
   const auto first = queues_with_prefix(reads, context.target.account, "", 1).value;
   if (first.is_array() && first.empty())
-    fmt::print(stderr, "note: the account {0} has no queues; to name a queue, write ACCOUNT/{0}\n",
+    fmt::print(stderr, "note: no queue is known in the account {0}; to name a queue, write ACCOUNT/{0}\n",
                one_line(context.target.account, 255));
 }
 
