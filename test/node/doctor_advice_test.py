@@ -25,7 +25,7 @@ import damage_test
 checks = Checks()
 PATIENCE = 120
 SOURCES = [*glob.glob(ROOT + '/node/admin/doctor/*.cpp'), *(f'{ROOT}/node/admin/{name}.cpp' for name in (
-    'api/admin_doctor', 'identity/key_secrets', 'queues/health_findings'))]
+    'api/admin_doctor', 'identity/key_secrets', 'health/health_findings'))]
 LAST_SETTINGS = 'SETTINGS'
 followed = set()
 
@@ -267,12 +267,13 @@ def commands_in_source():
 
 
 def main():
+    advisable = commands_in_source()  # also without --full, so that CI notices a source that has moved
     single_node()
     if '--full' in sys.argv:
         for case in (many_queues, failing_backups, damaged_store, certificates, unfinalized_upgrade, cluster, shared_zone,
                      two_clusters, unknown_issuer):
             case()
-        missed = {name for name in commands_in_source() if not any(one.startswith('burrow ' + name) for one in followed)}
+        missed = {name for name in advisable if not any(one.startswith('burrow ' + name) for one in followed)}
         checks.check('every command that the doctor can advise was run', not missed, missed)
     return checks.finish()
 
