@@ -73,7 +73,8 @@ export namespace admin {
   export type MessagesDeleted = { ids?: (string)[]; stamps?: Stamps; removed: Count; skipped: number; };
   export type MessagesRetried = { retried: Count; refused: number; skipped: number; last_attempts?: number; worker?: string; run_now?: true; };
   export type KindCounts = { kind: string | null; other_kinds?: number; waiting: Count; delayed: Count; running: Count; retrying: Count; dead: Count; oldest_wait: number | null; };
-  export type FinishedKinds = { keep_finished: number; since: MaybeTime; kinds: ({ kind: string | null; done: Count; timed: number; median_ms: number | null; slowest_ms: number | null; })[]; } | null;
+  export type KindDurations = { kind: string | null; done: Count; timed: number; median_ms: number | null; slowest_ms: number | null; };
+  export type FinishedKinds = { keep_finished: number; since: MaybeTime; kinds: (KindDurations)[]; } | null;
   export type Kinds = { kinds: (KindCounts)[]; complete: boolean; looked_at: Count; total: number; dead_letters: { queue: string; looked_at: Count; total: Count; } | null; finished?: FinishedKinds; restricted: boolean; next: string | null; };
   export type ErrorGroup = { count: Count; first: Time; last: Time; error?: string; error_varies?: true; error_pattern?: string; error_group?: string; other_errors?: true; kinds?: CommonKinds; sample: MessageSeen; };
   export type RetryErrors = { complete: boolean; looked_at: Count; waiting: number; errors_hidden: boolean; groups: (ErrorGroup)[]; released?: (ErrorGroup)[]; };

@@ -76,7 +76,7 @@ constexpr openapi_schema schemas[] = {
       "trace": {"anyOf": [{"$ref": "#/components/schemas/Trace"}, {"type": "null"}]}, "etag": {"type": "string"},
       "due": {"$ref": "#/components/schemas/Time"}, "last_error": {"$ref": "#/components/schemas/LastError"},
       "progress": {"description": "What a worker last reported"},
-      "run_now": {"const": true, "description": "A user has ended its delay with run_now"},
+      "run_now": {"type": "boolean", "const": true, "description": "A user has ended its delay with run_now"},
       "expired_claims": {"$ref": "#/components/schemas/Count"},
       "replacement_hide": {"$ref": "#/components/schemas/Seconds"},
       "default_ttl": {"$ref": "#/components/schemas/Seconds"},
