@@ -22,7 +22,7 @@ def calls_of(operation, known):
     required = {name: known.get(name) for name, parameter in parameters.items() if parameter.default is parameter.empty}
     if 'body' in parameters or operation._get_kwargs(**required)['method'] not in ('get', 'head'):
         return []
-    if 'queue' in required or '.traffic' in operation.__name__:
+    if 'queue' in required or operation.__name__.rpartition('.')[2].startswith(('traffic', 'takers')):
         required['account'] = known['account']  # in the admin API, only operators must name it
     details = typing.get_args(parameters['detail'].annotation)[0] if 'detail' in parameters else ()
     return [required, *({**required, 'detail': detail} for detail in details)]
