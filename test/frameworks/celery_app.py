@@ -125,6 +125,13 @@ def ends(self, way):
         raise {'raise': ValueError('é' * 5000), 'ignore': Ignore(), 'reject': Reject('no', requeue=False)}[way]
 
 
+class Unformattable:
+    """As the message of a SyntaxError, it makes `traceback` fail, also in Python 3.13."""
+
+    def __format__(self, specification):
+        raise ValueError('no text')
+
+
 @shared_task(name='retries', bind=True, autoretry_for=(TimeoutError,), default_retry_delay=3600)
 def retries(self, way):
     """Ends up waiting for a retry in an hour. The second attempt of `given` fails."""
@@ -133,7 +140,7 @@ def retries(self, way):
     if way == 'autoretry':
         raise TimeoutError('the bank is slow')
     if way == 'unprintable':
-        raise self.retry(exc=SyntaxError('odd', ('file', 1, 1, 17)))
+        raise self.retry(exc=SyntaxError(Unformattable()))
     if way == 'given' and not is_first:
         raise ValueError(way)
     if text := {'given': 'first\nsecond', 'long': '🙂' * 5000, 'firewall': 'SELECT 1'}.get(way):
