@@ -11,7 +11,7 @@ from celery.exceptions import Ignore, Reject
 from kombu import Exchange, Queue
 from kombu.common import Broadcast
 
-from frameworks.runs import charge_card, connect_to_mail_server, record_run
+from frameworks.runs import Unformattable, charge_card, connect_to_mail_server, record_run
 
 if not any(entry.name == 'burrow' for entry in importlib.metadata.entry_points(group='celery.result_backends')):
     import burrow.celery  # noqa: F401 (as the manual says for a checkout)
@@ -123,13 +123,6 @@ def ends(self, way):
         os.kill(os.getpid(), signal.SIGKILL)
     if way != 'succeed':
         raise {'raise': ValueError('é' * 5000), 'ignore': Ignore(), 'reject': Reject('no', requeue=False)}[way]
-
-
-class Unformattable:
-    """As the message of a SyntaxError, it makes `traceback` fail, also in Python 3.13."""
-
-    def __format__(self, specification):
-        raise ValueError('no text')
 
 
 @shared_task(name='retries', bind=True, autoretry_for=(TimeoutError,), default_retry_delay=3600)

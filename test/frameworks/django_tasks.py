@@ -8,7 +8,7 @@ from django.dispatch import receiver
 from django.tasks import signals, task
 
 from burrow import Reject, Retry
-from frameworks.runs import charge_card, connect_to_mail_server, record_run
+from frameworks.runs import Unformattable, charge_card, connect_to_mail_server, record_run
 
 
 @task
@@ -53,7 +53,7 @@ def fails_unprintably(way):
     record_run(way)
     if way == 'rejected':
         raise Reject(Unprintable())
-    raise SyntaxError('odd', ('file', 1, 1, 17)) if way == 'syntax' else Unprintable()
+    raise SyntaxError(Unformattable()) if way == 'syntax' else Unprintable()
 
 
 @task

@@ -25,3 +25,10 @@ def record_run(label, gate=None):
     if gate:
         wait(lambda: os.path.exists(f'{gate}.gate'), f'the gate {gate}', 200)
     return label
+
+
+class Unformattable:
+    """As the message of a SyntaxError, it makes `traceback` fail, also in Python 3.13."""
+
+    def __format__(self, specification):
+        raise ValueError('no text')
