@@ -286,6 +286,7 @@ void queue_shell::on_answer(answer_effect& m) {
     if (led_elsewhere()) hand_back();
     return look_again_at(no_instant);
   }
+  woken_readers_.erase(k);
   const auto found = requests_.find(k);
   if (found == requests_.end()) return;
   auto& r = found->second;
@@ -340,6 +341,7 @@ void queue_shell::flush_later() {
 
 void queue_shell::flush() {
   worked_at_ = now();
+  wake_takers(0);
   claim_arriving();
   send_out();
 }
@@ -396,6 +398,7 @@ void queue_shell::down(const caf::down_msg& m) {
   outgoing_ = {};
   window_.clear();
   lined_up_.clear();
+  woken_readers_.clear();
   std::vector<key> keys;
   for (const auto& [k, r] : requests_)
     if (r.stage != request_stage::waiting) keys.push_back(k);

@@ -141,6 +141,7 @@ private:
   std::size_t held_ = 0;           ///< requests that were held and are not answered yet
   std::size_t waiters_ = 0;        ///< those of them that no dispatcher counts
   std::set<key> takers_, readers_; ///< held now, the longest-waiting first
+  std::set<key> woken_readers_;    ///< held takers wait for the reads of these
   std::set<key> watches_;
   lookup_table lookups_;
   std::set<std::tuple<std::uint64_t, std::uint64_t, key>> resent_; ///< held takes with `again`, by gateway and number

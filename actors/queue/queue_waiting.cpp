@@ -109,9 +109,11 @@ void queue_shell::on_takeable(std::uint64_t count) {
   }
 }
 
-/// Serves as many takers as `count` messages can satisfy, the longest-waiting first.
+/// Serves as many takers as `count` messages can satisfy, the longest-waiting first. Readers that were woken come
+/// before them: a read waits for a quorum, and a claim that was sent with it could be applied first.
 void queue_shell::wake_takers(std::uint64_t count) {
   wakes_ += count;
+  if (!woken_readers_.empty() && !takers_.empty()) return; // flush() calls again
   for (auto next = takers_.begin(); wakes_ > 0 && next != takers_.end() && !replica_lost_;) {
     const auto k = *next;
     auto& r = at(k);
@@ -134,7 +136,7 @@ void queue_shell::wake_takers(std::uint64_t count) {
 
 void queue_shell::claim_arriving() {
   const auto count = std::exchange(arriving_, 0);
-  if (count == 0 || takers_.empty() || !readers_.empty() || replica_lost_) return;
+  if (count == 0 || takers_.empty() || !readers_.empty() || !woken_readers_.empty() || replica_lost_) return;
   if (left_alone_ > 0) return static_cast<void>(--left_alone_);
   claiming_arriving_ = true;
   wake_takers(count);
@@ -190,6 +192,8 @@ void queue_shell::wake_readers() {
   if (replica_lost_) return;
   for (const auto k : std::exchange(readers_, {})) {
     at(k).notices_seen = notices_;
+    // Takers that are already deferred wait for no further read. A reader that never matches would starve them.
+    if (wakes_ == 0) woken_readers_.insert(k);
     ask(k, *query_of(at(k)));
   }
 }

@@ -128,6 +128,60 @@ TEST_CASE("one message answers every waiting reader and one taker") {
   CHECK_FALSE(w.result_of(second));
 }
 
+TEST_CASE("a waiting taker's claim is not sent together with a waiting reader's read") {
+  actor_world world;
+  const auto reader = list(world, 60s), take = world.take(jobs, 1, 60s);
+  world.run(10ms);
+  const auto reads = world.metrics().questions_now(), commands = world.metrics().proposals_now();
+  world.put(jobs, "x");
+  for (int step = 0; step < 1000 && world.metrics().questions_now() == reads; ++step) world.steps(1);
+  REQUIRE(world.metrics().questions_now() == reads + 1);
+  CHECK(world.metrics().proposals_now() == commands + 1);
+  world.settle();
+  CHECK(world.result_of(reader));
+  CHECK(count_of(world, take) == 1);
+}
+
+TEST_CASE("readers that match nothing do not keep a waiting taker from a stream of messages") {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    CAPTURE(seed);
+    actor_world world{{.seed = seed}};
+    queue::list_messages north;
+    north.match_meta = {{"region", "north"}};
+    for (int reader = 0; reader < 5; ++reader) world.send(jobs, north, 60s);
+    const auto take = world.take(jobs, 1, 60s);
+    world.run(10ms);
+    for (int message = 0; message < 200 && world.result_of(take) == nullptr; ++message) {
+      world.put(jobs, "x");
+      world.steps(5);
+    }
+    CHECK(count_of(world, take) == 1);
+  }
+}
+
+TEST_CASE("a waiting taker does not wait for a read that died with the replica") {
+  for (std::size_t steps = 0; steps < 40; ++steps) {
+    CAPTURE(steps);
+    actor_world world;
+    const auto client = std::make_shared<client_presence>();
+    auto reader = reading();
+    reader.wait = 60s;
+    reader.client = client;
+    world.send(jobs, std::move(reader));
+    const auto take = world.take(jobs, 1, 60s);
+    world.run(10ms);
+    const auto replica = world.replica_of(jobs);
+    world.put(jobs, "x");
+    world.steps(steps);
+    client->gone = true; // so that the read is not repeated
+    world.kill(replica);
+    world.run(5s);
+    world.put(jobs, "y");
+    world.settle();
+    CHECK((count_of(world, take) == 1 || world.failure(take) == errc::unknown_outcome));
+  }
+}
+
 TEST_CASE("nothing is claimed for a client that has gone, and the next in line is served") {
   actor_world w;
   auto client = std::make_shared<client_presence>();

@@ -126,11 +126,14 @@ def two(t):
 
 @check('every waiting reader is woken, and a taker beside them')
 def readers(t):
-    jobs = [t.later('GET', t.q + '?wait=10&detail=id') for _ in range(5)]
-    t.until(lambda: t.get(t.q + '/~stats').json()['waiters'] == 5, 5, 'five waiters')
-    t.put(t.q + '/m')
-    for job in jobs:
-        eq(want(job()[0], 200).json(), ['m'])
+    # In a cluster, the claim could overtake the reads in some rounds.
+    for number in range(20):
+        jobs = [t.later('GET', t.q + '?wait=10&detail=id') for _ in range(5)]
+        jobs.append(t.later('POST', t.q + '?wait=10&hide=600&detail=id'))
+        t.until(lambda: t.get(t.q + '/~stats').json()['waiters'] == 6, 5, 'six waiters')
+        t.put(f'{t.q}/m{number}')
+        for job in jobs:
+            eq(want(job()[0], 200).json(), [f'm{number}'])
 
 
 def gone_waiter(t, method, queue):
