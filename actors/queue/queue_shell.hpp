@@ -93,6 +93,7 @@ private:
   /// Has those who wait claim what comes in by the same entry: no second sync before it is delivered.
   void claim_arriving();
   void wake_readers();
+  void wake_readers_before_takers();
   void wake_those_who_look_further();
   void own_look();
   void on_look(key k, const queue::look_answer& a);

@@ -97,7 +97,7 @@ void queue_shell::ensure_watch() {
 void queue_shell::on_takeable(std::uint64_t count) {
   ++notices_;
   if (count > 0) {
-    wake_readers();
+    wake_readers_before_takers();
     wake_takers(count);
     if (partitioned_) note_takeable(true, notices_);
   } else {
@@ -109,8 +109,7 @@ void queue_shell::on_takeable(std::uint64_t count) {
   }
 }
 
-/// Serves as many takers as `count` messages can satisfy, the longest-waiting first. Readers that were woken come
-/// before them: a read waits for a quorum, and a claim that was sent with it could be applied first.
+/// Serves as many takers as `count` messages can satisfy, the longest-waiting first.
 void queue_shell::wake_takers(std::uint64_t count) {
   wakes_ += count;
   if (!woken_readers_.empty() && !takers_.empty()) return; // flush() calls again
@@ -192,10 +191,15 @@ void queue_shell::wake_readers() {
   if (replica_lost_) return;
   for (const auto k : std::exchange(readers_, {})) {
     at(k).notices_seen = notices_;
-    // Takers that are already deferred wait for no further read. A reader that never matches would starve them.
-    if (wakes_ == 0) woken_readers_.insert(k);
     ask(k, *query_of(at(k)));
   }
+}
+
+/// A read waits for a quorum, so a claim that was sent with it could be applied first, and hide the message.
+void queue_shell::wake_readers_before_takers() {
+  // Takers that are already deferred wait for no further read. A reader that never matches would starve them.
+  if (wakes_ == 0 && !replica_lost_) woken_readers_.insert(readers_.begin(), readers_.end());
+  wake_readers();
 }
 
 /// Few do, so all of them are asked to try.
@@ -233,7 +237,12 @@ void queue_shell::on_look(key k, const queue::look_answer& a) {
     plan_look(a);
     if (partitioned_) note_takeable(a.maybe, own_look_notices_);
     if (!a.maybe) return;
-    wake_readers();
+    // If a rate allows messages, they are not new to readers, and any lateness of the takers would lower the rate.
+    if (a.allowed > 0) {
+      wake_readers();
+    } else {
+      wake_readers_before_takers();
+    }
     wake_takers(std::max<std::uint64_t>(a.allowed, 1));
     return;
   }

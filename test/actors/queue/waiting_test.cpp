@@ -293,6 +293,27 @@ TEST_CASE("a reader sees the end of a claim while the rate is used up") {
   CHECK_FALSE(world.result_of(take));
 }
 
+TEST_CASE("a waiting reader does not delay the claim that a rate allows") {
+  actor_world world;
+  limit_rate(world, 1);
+  world.put(jobs, "x", 3);
+  queue::list_messages north;
+  north.match_meta = {{"region", "north"}};
+  world.send(jobs, north, 60s);
+  const auto takes = takers_in_turn(world, 2);
+  check_served(world, takes, 1);
+  const auto commands = world.metrics().proposals_now();
+  std::size_t reads = 0;
+  dynamic_cast<caf::detail::test_actor_clock&>(world.system().clock()).advance_time(1100ms); // runs no actor
+  for (int step = 0; step < 1000 && world.metrics().proposals_now() == commands; ++step) {
+    reads = world.metrics().questions_now();
+    world.steps(1);
+  }
+  CHECK(world.metrics().questions_now() == reads + 1); // the list's read came with the claim
+  world.settle();
+  check_served(world, takes, 2);
+}
+
 TEST_CASE("a release wakes a waiter at once") {
   actor_world w;
   w.put(jobs, "x");
