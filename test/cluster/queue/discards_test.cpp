@@ -211,6 +211,24 @@ TEST_CASE_FIXTURE(subscriptions_fixture, "discards: version 5 reports them, and 
   CHECK(state.pairs.size() == 1);
 }
 
+TEST_CASE_FIXTURE(moves_fixture, "discards: a deletion erases expiries that no entry has processed") {
+  std::uint16_t version = queue::version_discards;
+  SUBCASE("stored") {}
+  SUBCASE("counted by the leader") { version = queue::version_existence; }
+  SUBCASE("in a deletion that is logged without its flag") { version = queue::version_existence - 1; }
+  run({{{}, {}, queue::set_version{version}}});
+  put(items(3, 1s));
+  pass(2s);
+  auto deletion = queue_deletion();
+  deletion.deletes_queue = version >= queue::version_existence;
+  CHECK_FALSE(queue::fruitless({shard, {index + 1}, now}, {ref, {}, deletion}, state));
+  run_one<queue::settings_reply>(deletion);
+  REQUIRE(last.discards.size() == 1);
+  CHECK(last.discards[0].queue_deleted);
+  run_one<queue::purge_reply>(queue::purge{}); // as the gateways send it next
+  CHECK(last.discards.empty());
+}
+
 TEST_CASE("discards: the log names a limited number of queues in a window, and loses no count") {
   discard_log log;
   std::vector<queue::messages_discarded> lines;
