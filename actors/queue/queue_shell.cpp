@@ -172,6 +172,7 @@ void queue_shell::ask(key k, queue::query what) {
 void queue_shell::propose(key k) {
   auto& r = at(k);
   if (client_gone(r)) return finish(k, errc::timed_out);
+  if (!r.waiter && std::holds_alternative<queue::take>(r.what->what)) release_deferred_takers();
   if (!pass_usage_gate(k)) return;
   if (!key_of(*r.what).empty() && !begin_key(k)) return;
   if (!window_.has_room()) {

@@ -94,6 +94,7 @@ private:
   void claim_arriving();
   void wake_readers();
   void wake_readers_before_takers();
+  void release_deferred_takers();
   void wake_those_who_look_further();
   void own_look();
   void on_look(key k, const queue::look_answer& a);

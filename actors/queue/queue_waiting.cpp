@@ -202,9 +202,18 @@ void queue_shell::wake_readers_before_takers() {
   wake_readers();
 }
 
+/// Before a take that is not next in line. It would get their message, and hide it from the readers anyway.
+void queue_shell::release_deferred_takers() {
+  if (wakes_ == 0) return;
+  woken_readers_.clear();
+  wake_takers(0);
+}
+
 /// Few do, so all of them are asked to try.
 void queue_shell::wake_those_who_look_further() {
   if (replica_lost_) return;
+  if (wakes_ > 0 && std::ranges::any_of(takers_, [&](key k) { return looks_further(*at(k).what); }))
+    release_deferred_takers();
   for (auto* const held : {&takers_, &readers_, &watches_}) {
     std::vector<key> woken;
     std::ranges::copy_if(*held, std::back_inserter(woken), [&](key k) {

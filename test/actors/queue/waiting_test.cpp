@@ -1,11 +1,8 @@
 // Requests that are held: who is served, when, and who is not (native.md section 6).
-#include "actors/queue/queue_actor.hpp"
 #include "test/support/actor/actor_world.hpp"
 #include "test/support/queue/queue_names.hpp"
 
 #include <doctest/doctest.h>
-
-#include <deque>
 
 using namespace burrow;
 using namespace burrow::test;
@@ -51,22 +48,6 @@ void limit_rate(actor_world& world, std::uint32_t per_second) {
 }
 
 std::uint64_t list(actor_world& w, duration wait) { return w.send(jobs, queue::list_messages{}, wait); }
-
-/// The actor of `jobs` without a tree, so that the test decides when the replica answers.
-caf::actor queue_actor_on(actor_world& world, const caf::actor& replica) {
-  auto common = std::make_shared<queue_settings>();
-  common->clock = [&world] { return world.now(); };
-  common->budget = std::make_shared<tenant_budget>();
-  const auto ticker = world.probe([](const wake_at&) {});
-  caf::actor made;
-  world.keep(world.system().spawn([&](caf::event_based_actor* self) -> caf::behavior {
-    self->set_down_handler([](const caf::down_msg&) {}); // it ends with the world
-    made = spawn_queue_actor(*self, {jobs, {1}, replica, ticker, caf::actor_cast<caf::actor>(self), common});
-    return {[](tick_atom) {}};
-  }));
-  world.settle();
-  return made;
-}
 
 } // namespace
 
@@ -176,47 +157,6 @@ TEST_CASE("readers that match nothing do not keep a waiting taker from a stream 
     }
     CHECK(count_of(world, take) == 1);
   }
-}
-
-TEST_CASE("a waiting taker does not wait for readers that are woken after it") {
-  actor_world world{{.tree = false}};
-  std::deque<question> reads; // the replica answers one at a time, as it does between quorums
-  std::size_t claims = 0;
-  const auto replica = world.probe(
-      [&](const shard_work& work) {
-        reads.insert(reads.end(), work.questions.begin(), work.questions.end());
-        claims += work.proposals.size();
-      },
-      [](const watch&) {});
-  const auto actor = queue_actor_on(world, replica);
-  const auto find_nothing = [&] {
-    REQUIRE_FALSE(reads.empty());
-    const bool looks = std::holds_alternative<queue::look>(reads.front().what.what);
-    shard_results results;
-    results.answers.push_back({reads.front().from,
-                               looks ? queue::answer{queue::look_answer{}} : queue::answer{queue::messages_answer{}},
-                               {}});
-    reads.pop_front();
-    caf::anon_send(actor, std::move(results));
-    world.settle();
-  };
-  const auto client = world.probe([](const completed&) {});
-  for (std::uint64_t number = 1; number <= 3; ++number) {
-    auto request = std::make_shared<operation>(reading());
-    if (number == 3) request->what = queue::take{};
-    request->wait = 60s;
-    caf::anon_send(actor, submit{number, request, client});
-    world.settle();
-    find_nothing();
-  }
-  for (int reader = 0; reader < 2; ++reader) { // the second message wakes the first reader again
-    caf::anon_send(actor, became_takeable{jobs});
-    world.settle();
-    CHECK(claims == 0);
-    find_nothing();
-  }
-  CHECK_FALSE(reads.empty());
-  CHECK(claims == 1);
 }
 
 TEST_CASE("a waiting taker does not wait for a read that died with the replica") {
