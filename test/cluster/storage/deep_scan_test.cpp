@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <map>
 #include <rocksdb/metadata.h>
+#include <span>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -18,6 +19,7 @@ namespace {
 using pairs = std::vector<std::pair<std::string, std::string>>;
 constexpr std::size_t kib = 1024;
 constexpr std::uint64_t keys_in_all = 6'000;
+constexpr std::uint64_t keys_per_flush = 750;
 
 /// Keys as the state has them: of one shard and generation, numbered.
 std::string key(std::uint64_t n) {
@@ -32,7 +34,7 @@ class deep_store {
   explicit deep_store(const char* place = nullptr)
       : directory_(place != nullptr ? temp_directory(place) : temp_directory()) {
     options_.block_cache_bytes = 128 * kib;
-    options_.wal_bytes_max = 256 * kib; // a table is no larger
+    options_.wal_bytes_max = 256 * kib; // a table that a compaction writes is no larger
     reopen();
   }
   void reopen() {
@@ -57,6 +59,14 @@ class deep_store {
     batch_.put(f, key(n), std::move(value));
     if (batch_.operations.size() >= 100) write();
   }
+  /// Puts all keys, in several tables. The WAL's limit alone would make fewer tables on a disk with slower syncs.
+  void fill(std::span<const family> families) {
+    for (std::uint64_t n = 0; n < keys_in_all; ++n) {
+      for (const auto f : families) put(f, n);
+      if ((n + 1) % keys_per_flush == 0) flush();
+    }
+    compact();
+  }
   void erase(family f, std::uint64_t n) {
     model[slot(f)].erase(key(n));
     batch_.erase(f, key(n));
@@ -71,9 +81,12 @@ class deep_store {
     REQUIRE(store_->write(batch_).ok());
     batch_ = {};
   }
-  void compact() {
+  void flush() {
     write();
     REQUIRE(store_->flush_idle().ok());
+  }
+  void compact() {
+    flush();
     for (std::size_t f = 0; f < family_count; ++f) REQUIRE(store_->compact(static_cast<family>(f), "", "").ok());
   }
   /// Has the kernel forget the tables. False: this file system cannot be read without waiting.
@@ -174,9 +187,7 @@ constexpr std::array all_families{family::queue, family::body, family::raft_log,
 
 TEST_CASE("a deep backlog comes out whole, whatever of it is in memory") {
   deep_store s;
-  for (std::uint64_t n = 0; n < keys_in_all; ++n)
-    for (const auto f : all_families) s.put(f, n);
-  s.compact();
+  s.fill(all_families);
   for (const auto f : all_families) REQUIRE(s.tables(f) >= 4);
   s.look_everywhere();
   s.reopen();
@@ -187,8 +198,7 @@ TEST_CASE("a deep backlog comes out whole, whatever of it is in memory") {
 
 TEST_CASE("the state is read from the page cache, and what that lacks is not here") {
   deep_store s("/var/tmp");
-  for (std::uint64_t n = 0; n < keys_in_all; ++n) s.put(family::queue, n);
-  s.compact();
+  s.fill(std::array{family::queue});
   s.reopen();
   REQUIRE(s.tables(family::queue) >= 2);
   for (int round = 0; round < 100; ++round) {
@@ -218,9 +228,7 @@ TEST_CASE("what a range erased stays away, and hides nothing that was written la
   deep_store s;
   const auto prefix = [](std::uint32_t g) { return keys::prefix({1}, {g}); };
   // An install that was given up, and another into the same generation.
-  for (std::uint64_t n = 0; n < keys_in_all; ++n)
-    for (const auto f : all_families) s.put(f, n);
-  s.compact();
+  s.fill(all_families);
   for (const auto f : all_families) s.erase_range(f, prefix(1), prefix(2));
   for (std::uint64_t n = 0; n < keys_in_all; n += 2)
     for (const auto f : all_families) s.put(f, n);
