@@ -34,21 +34,23 @@ void raft::state::tick() {
     if (!std::holds_alternative<candidate>(as)) campaign(false);
     return;
   }
-  std::uint32_t elapsed = 0, timeout = 0;
   if (auto* const f = std::get_if<follower>(&as)) {
     if (tick_asleep(*f)) return;
-    elapsed = ++f->elapsed;
-    timeout = f->timeout;
+    ++f->elapsed;
   } else if (auto* const p = std::get_if<pre_candidate>(&as)) {
-    elapsed = ++p->elapsed;
-    timeout = p->timeout;
+    ++p->elapsed;
   } else if (auto* const c = std::get_if<candidate>(&as)) {
     // Nobody has been asked before our own vote is on disk; giving up earlier, a slow disk would never elect.
     if (c->vote_ticket > 0 && c->vote_ticket <= persisted_ticket) ++c->elapsed;
-    elapsed = c->elapsed;
-    timeout = c->timeout;
   }
-  if (elapsed >= timeout && may_campaign()) ask_pre_votes();
+  if (has_timed_out() && may_campaign()) ask_pre_votes();
+}
+
+bool raft::state::has_timed_out() const {
+  if (const auto* const f = std::get_if<follower>(&as)) return f->elapsed >= f->timeout;
+  if (const auto* const p = std::get_if<pre_candidate>(&as)) return p->elapsed >= p->timeout;
+  const auto* const c = std::get_if<candidate>(&as);
+  return c != nullptr && c->elapsed >= c->timeout;
 }
 
 void raft::state::tick_leader() {
@@ -102,8 +104,18 @@ bool raft::state::may_campaign() const {
   // (Raft thesis §4.2.2). It does not count itself.
   const bool votes = is_voter(config(), options.self.replica) ||
                      (configs.current_index() > committed && is_voter(configs.previous(), options.self.replica));
-  // While an install runs our log is not what we shall have; with a stuck disk we could not lead.
-  return votes && !installing && disk_silent_ticks < options.slow_disk_ticks;
+  return votes && can_lead();
+}
+
+// While an install runs our log is not what we shall have; with a stuck disk we could not lead.
+bool raft::state::can_lead() const { return !installing && disk_silent_ticks < options.slow_disk_ticks; }
+
+// An uncommitted change can make a learner a voter in one candidate's log only. If that learner has entries of a later
+// leader, which is now down, it must refuse that candidate, who in turn refuses the voters with shorter logs. Nobody
+// but the learner can then win. Like any leader that does not vote, it resigns after its first commit.
+bool raft::state::must_campaign_as_learner(const vote_request& theirs) const {
+  const bool learner = is_member(config(), options.self.replica) && !is_voter(config(), options.self.replica);
+  return learner && !is_up_to_date(theirs) && has_timed_out() && can_lead();
 }
 
 // Within the shortest election timeout of hearing from a leader nobody is let into an election (Raft thesis §4.2.3).
@@ -184,6 +196,7 @@ void raft::state::on(const member& from, burrow::term t, const vote_request& m) 
   if (m.pre) {
     // The answer is for the term asked about; a refusal tells our own.
     out.send_now.push_back({options.self, from, granted ? t : hard.term, vote_answer{true, granted, about}});
+    if (must_campaign_as_learner(m)) ask_pre_votes();
     return;
   }
   if (!granted) return send(from, vote_answer{false, false, about});

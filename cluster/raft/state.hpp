@@ -87,7 +87,10 @@ struct raft::state {
   void tick_leader();
   void check_disk();
   [[nodiscard]] std::uint32_t draw_timeout();
+  [[nodiscard]] bool has_timed_out() const;
   [[nodiscard]] bool may_campaign() const;
+  [[nodiscard]] bool can_lead() const;
+  [[nodiscard]] bool must_campaign_as_learner(const vote_request& theirs) const;
   [[nodiscard]] bool hears_leader() const;
   [[nodiscard]] bool is_up_to_date(const vote_request& theirs) const;
   void ask_pre_votes();

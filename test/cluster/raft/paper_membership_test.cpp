@@ -37,6 +37,30 @@ void leave_behind(raft_group& g) {
   g.tick_all(12); // it takes some heartbeats to tell what was lost from what is slow
 }
 
+/// Of voters 1 2 3 and learner 4, only 1 has the change that replaces 3 by 4. Then 2 is elected, and only 4 gets its
+/// first entry before 2 is lost. Now 3 needs the vote of 1, and 1 that of 4, and each has a newer log than the one
+/// before.
+void leave_newest_log_with_learner(raft_group& g) {
+  g.elect(1);
+  g.tick_all(4);
+  g.cut(1);
+  REQUIRE(g.core(1).change(to({1, 2, 4})).ok());
+  g.drain(1);
+  g.deliver();
+  for (const auto n : {1, 2, 3}) g.restart(n);
+  for (int i = 0; i < 100 && !g.status(2).leads; ++i) {
+    g.tick(2);
+    while (g.next() != nullptr && !g.status(2).leads) g.deliver_one();
+  }
+  g.cut(3);
+  g.deliver();
+  g.heal();
+  g.cut(2);
+  REQUIRE(joint(g, 1));
+  REQUIRE(g.status(3).last < g.status(1).last);
+  REQUIRE(g.at(4).log.back().term > g.at(1).log.back().term);
+}
+
 } // namespace
 
 TEST_CASE("§6 a group of one grows to three in one joint step") {
@@ -193,6 +217,41 @@ TEST_CASE("thesis §4.2.2 who leaves may still campaign while that is not commit
   CHECK(g.status(4).leads != g.status(5).leads);
   CHECK_FALSE(g.status(3).leads);
   CHECK_FALSE(joint(g, 4));
+}
+
+TEST_CASE("thesis §4.2.2 a learner campaigns if its newer log prevents an election, and then hands over") {
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+    CAPTURE(seed);
+    raft::raft_options options;
+    options.seed = seed * 100;
+    raft_group g({1, 2, 3}, {4}, options);
+    leave_newest_log_with_learner(g);
+    g.tick_all(120);
+    REQUIRE(g.status(1).leads != g.status(3).leads);
+    CHECK_FALSE(g.status(4).leads);
+    CHECK_FALSE(joint(g, 1));
+    const auto index = g.propose(g.status(1).leads ? 1 : 3, "a");
+    g.tick_all(4);
+    for (const auto n : {1, 3, 4}) CHECK(g.status(n).committed == index);
+  }
+}
+
+TEST_CASE("thesis §4.2.2 a learner does not campaign beside a leader, or against a log as good as its own") {
+  raft_group g({1, 2, 3}, {4});
+  g.elect(1);
+  g.tick_all(4);
+  const auto now = g.status(4);
+  const auto campaigns_against = [&](log_index last, term last_term) {
+    g.inject(from(3, 4, now.term.value + 1, raft::vote_request{true, false, last, last_term}));
+    return !sent<raft::vote_request>(g.at(4), 1).empty();
+  };
+  CHECK_FALSE(campaigns_against({}, {}));
+  g.tick(4, 100);
+  CHECK_FALSE(campaigns_against(now.last, now.term));
+  CHECK(campaigns_against({}, {}));
+  g.deliver();
+  CHECK(g.status(1).leads);
+  CHECK(g.status(4).term == now.term);
 }
 
 TEST_CASE("§6 a stranger's vote request is heard by who may lag behind a change") {
