@@ -1,5 +1,6 @@
 // Phase 2 (checker 11): faults stop and everybody is back. Each shard gets a leader, commits, comes to one state on all
-// members, answers what it must still hold, and falls asleep.
+// members, answers what it must still hold, and falls asleep. A copy of the state may be slow as long as it progresses,
+// since snapshot_transfer/sender.hpp says of copies and catch-ups: "Neither has a limit on its duration."
 #include "cluster/raft/config_change.hpp"
 #include "cluster/sim/replicas/replica_world.hpp"
 
@@ -28,7 +29,7 @@ void replica_world::heal_and_wait() {
   const auto& p = plan_.base;
   const auto timeout = p.core.election_ticks_max * tick_length * 13 / 10;
   run_for(p.delay.high + p.sync.high + 2 * plan_.read.high + plan_.patience + 4000 * ms + 10 * timeout);
-  for (int i = 0; i < 200 && lost_any() && !found_.any(); ++i) run_for(1000 * ms);
+  wait_for_replacements();
   if (lost_any()) {
     if (plan_.base.keeps_leader()) found_.add("liveness", "a replica whose disk is lost is not replaced");
     return;
@@ -43,6 +44,16 @@ void replica_world::heal_and_wait() {
   if (!found_.any()) moves_end();
   if (!found_.any() && plan_.fanout > 0) drain_fanout();
   for (std::size_t k = 0; k < shards_.size() && !found_.any(); ++k) look_at_rest(k);
+}
+
+/// The change that removes a lost replica may need the acknowledgement of a follower that is still copying the state.
+void replica_world::wait_for_replacements() {
+  constexpr int idle_seconds_max = 200;
+  for (int i = 0, idle = 0; i < rounds_max && idle < idle_seconds_max && lost_any() && !found_.any(); ++i) {
+    const auto copied = steps_of_installs();
+    run_for(1000 * ms);
+    if (copied == steps_of_installs()) ++idle;
+  }
 }
 
 const operation* replica_world::ask_leader(std::size_t shard, std::variant<queue::command, queue::query> what) {

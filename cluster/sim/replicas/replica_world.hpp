@@ -199,6 +199,7 @@ class replica_world {
 
   // replica_calm.cpp: phase 2
   void heal_and_wait();
+  void wait_for_replacements();
   [[nodiscard]] bool reaches_one_state(std::size_t shard);
   [[nodiscard]] std::uint64_t steps_of_installs() const;
   [[nodiscard]] bool is_one_state(std::size_t shard, log_index goal);
