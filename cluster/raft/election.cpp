@@ -187,7 +187,7 @@ bool raft::state::is_up_to_date(const vote_request& theirs) const {
 
 void raft::state::on(const member& from, burrow::term t, const vote_request& m) {
   if (has_what_is_lost(from, m)) return campaign(true);
-  if (asks_learners() && !m.pre) note_learner(from.replica, m.last_term, m.last);
+  if (asks_learners()) note_learner(from.replica, m.last_term, m.last);
   const bool free = t > hard.term || hard.vote.value == 0 || hard.vote == from.replica;
   const auto* const f = std::get_if<follower>(&as);
   const bool led = hears_leader() || (t == hard.term && f != nullptr && f->leader);

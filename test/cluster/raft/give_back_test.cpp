@@ -83,3 +83,31 @@ TEST_CASE("a single voter that has lost writes does not lead while a learner is 
   CHECK(g.status(1).leads);
   CHECK(commands(g.at(1)).size() == 2);
 }
+
+TEST_CASE("learners give back the change that made them voters") {
+  for (const bool both_have_it : {true, false}) {
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+      CAPTURE(both_have_it);
+      CAPTURE(seed);
+      raft::raft_options o;
+      o.seed = seed * 100;
+      raft_group g({1}, {2, 3}, o);
+      g.tick_all(60);
+      const auto kept = g.propose(1, "a");
+      g.propose(1, "b");
+      g.tick_all(4);
+      REQUIRE(g.core(1).change({{raft_group::member(1), raft_group::member(2), raft_group::member(3)}, {}}).ok());
+      for (const std::uint64_t n : {2, 3}) g.cut_between(n, 1);
+      if (!both_have_it) g.cut(3);
+      g.drain(1);
+      g.deliver();
+      REQUIRE_FALSE(g.core(2).config().leaving.empty());
+      g.heal();
+      forget_after(g, kept);
+      REQUIRE(g.core(1).config().voters.size() == 1);
+      g.tick_all(400);
+      REQUIRE(g.leader() != 0);
+      for (const std::uint64_t n : {1, 2, 3}) CHECK(commands(g.at(n)) == std::vector<std::string>{"a", "b"});
+    }
+  }
+}
