@@ -4,6 +4,7 @@ import os
 import shutil
 import signal
 import sys
+from pathlib import Path
 
 from support.burrow_cluster import Cluster, Member
 from support.burrow_node import Checks
@@ -73,6 +74,8 @@ def renamed_node(c: Cluster) -> None:
     c[3].start()
     checks.check('a stopped node can get another name and address', eventually(lambda: is_caught_up(c[3]), 60))
     c.wait(lambda: 'n4' in c[0].ask('/admin/v1/shards')['shards'][0]['voters'], 60, 'the new name')
+    # That view shows what a live node announces. If the node dies, only what the map has recorded remains.
+    c.wait(lambda: c[3].address.encode() in Path(c[0].data, 'CLUSTER').read_bytes(), 60, 'the map to record the change')
 
 
 def replacement_with_new_name(c: Cluster) -> None:
