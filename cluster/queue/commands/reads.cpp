@@ -159,7 +159,8 @@ queue_summary summary_of(const queue_state& q, instant now) {
   s.visible = q.record.visible;
   s.delayed = q.record.delayed;
   s.claimed = q.record.claimed;
-  s.moving = q.record.moves.moving;
+  // A dead letter for this shard has arrived only in this read's draft, so reads of its target do not show it yet.
+  s.moving = std::max(q.record.moves.moving, q.before.moves.moving + q.did.dead);
   s.blocked = q.record.groups.behind;
   s.bytes = q.record.bytes;
   s.has_settings = q.record.has_settings();

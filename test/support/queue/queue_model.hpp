@@ -207,6 +207,7 @@ private:
   void redrive_one(turn& t, model_task& task, messages::iterator at, const std::vector<place>& taken);
   std::optional<queue::reply> run_move(const queue::command& c, const queue::apply_meta& meta, turn& t,
                                        const queue::reply& real);
+  std::uint64_t local_dead_letters_ = 0;                   ///< all that have moved within this shard
   std::set<std::pair<queue_ref, std::string>> ids_before_; ///< shown when the entry began
   queue::insert_reply insert_rest(turn& t, const queue::insert& what, const queue::insert_reply& real,
                                   kept_key& first);

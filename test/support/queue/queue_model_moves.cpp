@@ -129,6 +129,7 @@ void queue_model::send_off(const queue_ref& ref, entry e, instant now, bool expi
   ending.dead_queue = rule.queue;
   ending.dead_reason = origin.reason;
   if (rule.resets_claims) m.claims = 0;
+  if (rule.shard == own_shard) ++local_dead_letters_;
   move(ref, {ref.tenant, rule.queue}, rule.shard, std::move(e), terms, now, 0);
 }
 

@@ -80,7 +80,11 @@ answer queue_model::ask(instant now, const query& question) const {
   if (question.queue.queue.empty()) later.settle(now);
   else later.settle_queue(question.queue, now);
   std::erase_if(later.queues, [](const auto& q) { return q.second.empty(); });
-  return later.ask_settled(now, question);
+  auto result = later.ask_settled(now, question);
+  // What only this question has moved is visible in neither queue, and so counts as moving (native.md section 12).
+  if (auto* const counts = std::get_if<stats_answer>(&result))
+    counts->summary.moving += later.local_dead_letters_ - local_dead_letters_;
+  return result;
 }
 
 answer queue_model_state::list(instant now, const queue_ref& ref, const list_messages& what) const {

@@ -28,6 +28,23 @@ TEST_CASE("a message whose last claim runs out is at the end of the target, visi
   CHECK(f.check() == "");
 }
 
+TEST_CASE("a dead letter counts as moving from the end of its claim until an entry has moved it") {
+  for (const shard_id target : {here, far}) {
+    CAPTURE(target.value);
+    moves_fixture f;
+    f.rule(1, target);
+    f.put(f.named({"a"}));
+    REQUIRE(f.claim(1, 1s).items.size() == 1);
+    f.pass(1s);
+    REQUIRE(f.list(true).items.empty());
+    REQUIRE(f.list_of("dead").empty());
+    CHECK(f.stats().claimed == 0);
+    CHECK(f.stats().moving == 1);
+    f.tick();
+    CHECK(f.stats().moving + f.list_of("dead").size() == 1);
+  }
+}
+
 TEST_CASE("what leaves for another shard is held by neither queue, and only its bytes still count") {
   moves_fixture f;
   f.rule(1, far);
