@@ -115,7 +115,8 @@ def sqs_queue(node: Node, port: int) -> None:
     sqs('SendMessage', QueueUrl=url, MessageBody='x')
     checks.equal('a tag marks the queue', detail(node, 'mail', 'default')['health']['state'], 'unattended')
     for action, more in (('ChangeMessageVisibility', {'VisibilityTimeout': 0}), ('DeleteMessage', {})):
-        sqs(action, QueueUrl=url, ReceiptHandle=sqs('ReceiveMessage', QueueUrl=url)['Messages'][0]['ReceiptHandle'], **more)
+        received, = sqs('ReceiveMessage', QueueUrl=url, WaitTimeSeconds=20)['Messages']
+        sqs(action, QueueUrl=url, ReceiptHandle=received['ReceiptHandle'], **more)
     checks.equal('SQS attempts count', detail(node, 'mail', 'default')['attempts'], {'finished': 1, 'failed': 1})
 
 

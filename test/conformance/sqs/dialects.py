@@ -131,7 +131,7 @@ def move_tasks(sqs):
 @check
 def a_trace_continues_in_the_other_api(sqs):
     def received(*names):
-        return sqs.receive(MessageAttributeNames=names, VisibilityTimeout=0)[0].get('MessageAttributes', {})
+        return sqs.receive(MessageAttributeNames=names, VisibilityTimeout=0, WaitTimeSeconds=20)[0].get('MessageAttributes', {})
     trace = {'traceparent': '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01', 'tracestate': 'shop=1'}
     attributes = {name: value('String', text) for name, text in trace.items()}
     for sent, expected in (attributes, trace), ({'traceparent': value('String', 'invalid')}, None):
