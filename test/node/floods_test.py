@@ -50,12 +50,12 @@ class Bench:
 
 
 def repeat(port, sent, answered, count, until):
-    """Connects, sends the same bytes and waits for an answer, or for the end, again and again."""
+    """Connects, sends the file `sent` and waits for an answer, or for the end, again and again."""
     while time.time() < until:
         try:
             with socket.create_connection(('127.0.0.1', port), 10) as s:
                 s.settimeout(0.2 if not answered else 10)
-                s.sendall(sent)
+                s.sendfile(sent)
                 s.recv(4096)
         except OSError:
             pass
@@ -65,12 +65,17 @@ def repeat(port, sent, answered, count, until):
 
 def many(port, sent, answered, count):
     give_way()
-    until = time.time() + SECONDS + 1
-    threads = [threading.Thread(target=repeat, args=(port, sent, answered, count, until)) for _ in range(CONNECTIONS)]
-    for t in threads:
-        t.start()
-    for t in threads:
-        t.join()
+    # send() would copy each body to new pages. A virtual machine may have to get those from its host, which takes
+    # milliseconds in the kernel, where the sender does not give way. sendfile() uses the pages of the file.
+    with open(os.memfd_create('request'), 'r+b') as file:
+        file.write(sent)
+        file.flush()
+        arguments = (port, file, answered, count, time.time() + SECONDS + 1)
+        threads = [threading.Thread(target=repeat, args=arguments) for _ in range(CONNECTIONS)]
+        for t in threads:
+            t.start()
+        for t in threads:
+            t.join()
 
 
 class Strangers:
