@@ -1,7 +1,7 @@
 # Burrow. This file holds options, dependencies and warnings; each folder adds its own targets, and finds its sources
 # by itself, so a new file needs no change here. The build trees and their settings are in deploy/presets/.
 cmake_minimum_required(VERSION 3.25)
-project(burrow VERSION 0.9.0 LANGUAGES C CXX)
+project(burrow VERSION 0.10.0 LANGUAGES C CXX)
 
 set(BURROW_SANITIZE "" CACHE STRING "Sanitizers: empty, 'address,undefined' or 'thread'")
 option(BURROW_FUZZ "Build the fuzz targets (clang only)" OFF)

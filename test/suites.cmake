@@ -336,7 +336,7 @@ burrow_test(prometheus PART scenarios COST 240 COMMAND test/python test/node/pro
 burrow_test(cluster_backup PART scenarios COST 200 COMMAND test/python test/node/cluster_backup_test.py --full)
 burrow_test(backup_speed PART timing COST 150 ALONE COMMAND test/python test/node/backup_speed.py)
 burrow_test(upgrade PART scenarios COST 200 ALONE COMMAND test/python test/node/upgrade_test.py)
-foreach(release 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0 0.7.0 0.8.0)
+foreach(release 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0 0.7.0 0.8.0 0.9.0)
   burrow_test(upgrade_from:${release} PART scenarios COST 200 ALONE
     COMMAND test/python test/node/upgrade_from_test.py ${release})
 endforeach()

@@ -11,7 +11,7 @@ namespace burrow::keys {
 [[nodiscard]] constexpr std::uint32_t format_of_machine(std::uint16_t version) {
   return version > format_version ? version : format_version;
 }
-inline constexpr std::uint32_t format_latest = 12;
+inline constexpr std::uint32_t format_latest = 13;
 
 [[nodiscard]] constexpr bool reads_format(std::uint32_t format) {
   return format >= format_version && format <= format_latest;

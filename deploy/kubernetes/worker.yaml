@@ -36,7 +36,7 @@ spec:
               drop: [ALL]
       containers:
         - name: worker
-          image: registry.example.org/burrow:0.9.0
+          image: registry.example.org/burrow:0.10.0
           args: [work, shop/orders, --concurrency=4, --grace=25, "--url=http://127.0.0.1:3000/jobs"]
           env:
             - name: BURROW_ENDPOINT

@@ -144,6 +144,16 @@ def use_version_11(c: Cluster, name: str) -> None:
         checks.equal('its job runs again', client.call('DELETE', f'/v1.0/{queue}?detail=id&wait=15').json(), ['a'])
 
 
+def use_version_12(c: Cluster, name: str) -> None:
+    for member in c.members:
+        client, queue = member.client(), f'{name}-{member.name}/named'
+        client.call('POST', f'/v1.0/{queue}/~messages', {'messages': [{'id': 'a'}, {'id': 'b', 'hide': DAY}]})
+        client.call('POST', f'/v1.0/{queue}?hide=600&detail=full&wait=15', headers={'Burrow-Worker': 'web1:1:aa'})
+        checks.check('every node names a worker', all('web1:1:aa' in cli(m, 'queue', 'takers', queue).stdout for m in c.members))
+        succeeds('its jobs are freed', cli(member, 'queue', 'retry', queue, '--worker', 'web1:1:aa', '--yes'))
+        checks.equal('its job runs again', client.call('DELETE', f'/v1.0/{queue}?detail=id&wait=15').json(), ['a'])
+
+
 def exports_pauses(c: Cluster) -> bool:
     """Those of use_version_6. Releases before 0.6.0 cannot read such a file."""
     done = cli(c[0], 'export')
@@ -188,6 +198,8 @@ def use_version(c: Cluster, version: int, name: str) -> None:
         use_version_10(c, name)
     if version >= 11:
         use_version_11(c, name)
+    if version >= 12:
+        use_version_12(c, name)
 
 
 def backs_up(c, name, verifier):

@@ -6,11 +6,11 @@ import subprocess
 from support.burrow_node import ROOT
 
 COMMITS = {'0.1.0': 'ed327ef', '0.2.0': '85918ec6', '0.3.0': '12e3115b', '0.4.0': '07260429', '0.5.0': '40ff6441',
-           '0.6.0': '1f7279d7', '0.7.0': '50d70f99', '0.8.0': '1ba5b3f7'}
+           '0.6.0': '1f7279d7', '0.7.0': '50d70f99', '0.8.0': '1ba5b3f7', '0.9.0': 'f9b1cce8'}
 MACHINE_VERSIONS = {'0.1.0': 4, '0.2.0': 5, '0.3.0': 6, '0.4.0': 7, '0.5.0': 8, '0.6.0': 9, '0.7.0': 10,
-                    '0.8.0': 11}
+                    '0.8.0': 11, '0.9.0': 12}
 PREVIOUS = list(COMMITS)[-1]
-NEWEST_MACHINE_VERSION = 12
+NEWEST_MACHINE_VERSION = 13
 
 
 def program(version, arguments):

@@ -85,13 +85,15 @@ inline constexpr std::uint16_t version_0_6 = 9;
 inline constexpr std::uint16_t version_0_7 = 10;
 /// The version of 0.8.0.
 inline constexpr std::uint16_t version_0_8 = 11;
-/// The version of 0.9.0, which is not released yet and may still change.
+/// The version of 0.9.0.
 inline constexpr std::uint16_t version_0_9 = 12;
+/// The version of 0.10.0, which is not released yet and may still change.
+inline constexpr std::uint16_t version_0_10 = 13;
 /// The version of 0.1.0. Shards switch up to this one as soon as all nodes support it. A later one waits until the
 /// upgrade is finalized, so that the nodes can go back to the previous release.
 inline constexpr std::uint16_t version_automatic = 4;
 /// The highest that this binary can apply. The shard's record says which one is in force.
-inline constexpr std::uint16_t version_supported = version_0_9;
+inline constexpr std::uint16_t version_supported = version_0_10;
 
 struct released_version {
   std::uint16_t version;
@@ -99,7 +101,7 @@ struct released_version {
 };
 /// The versions whose results must never change. The model test, the simulator's upgrades and the recorded state hashes
 /// all draw from this list.
-inline constexpr std::array<released_version, 11> released_versions{{{1, "0.1.0"},
+inline constexpr std::array<released_version, 12> released_versions{{{1, "0.1.0"},
                                                                      {2, "0.1.0"},
                                                                      {3, "0.1.0"},
                                                                      {4, "0.1.0"},
@@ -109,7 +111,8 @@ inline constexpr std::array<released_version, 11> released_versions{{{1, "0.1.0"
                                                                      {8, "0.5.0"},
                                                                      {9, "0.6.0"},
                                                                      {10, "0.7.0"},
-                                                                     {11, "0.8.0"}}};
+                                                                     {11, "0.8.0"},
+                                                                     {12, "0.9.0"}}};
 static_assert(released_versions.back().version + 1 >= version_supported, "the last release is missing");
 
 /// The error for a command that needs a version which the cluster has not enabled.

@@ -20,7 +20,7 @@ const char* oldest_release_for(std::uint16_t version) {
 }
 
 // Extend the features with each release that raises queue::version_supported.
-static_assert(queue::version_supported == 12);
+static_assert(queue::version_supported == 13);
 
 struct versioned_feature {
   std::uint16_t version;
