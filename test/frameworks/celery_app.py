@@ -35,6 +35,19 @@ def throttled():
     record_run('throttled')
 
 
+@shared_task(name='finish')
+def finish(reaction, gate):
+    """If it is interrupted, it `raises` another error, or `ignores` that and finishes."""
+    try:
+        record_run(reaction, gate)
+    except BaseException:
+        if reaction == 'raises':
+            raise ConnectionError('the rollback has failed')
+        if reaction != 'ignores':
+            raise
+    record_run(f'{reaction}-finished')
+
+
 @shared_task(name='add')
 def add(a, b):
     return a + b

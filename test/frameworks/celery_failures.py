@@ -71,24 +71,6 @@ def sigterm(checks):
                          [(each['claims'], each['hide']) for each in site.messages('celery')], [(0, 0)] * 3)
 
 
-def cold_shutdown(checks):
-    """Newer releases of Celery cancel the consumer in a signal handler, which gevent runs in its hub."""
-    with CeleryDeployment() as site:
-        site.configure(task_acks_late=True)
-        for index in range(4):
-            run.delay(index, 'stop')
-        worker = site.worker('gevent', '-c', '1')
-        site.wait_for_run('0')
-        wait(lambda: all(each['claims'] for each in site.messages('celery')), 'the prefetch')
-        worker.process.send_signal(signal.SIGQUIT)
-        wait(lambda: 'Cold shutdown' in worker.output() or worker.process.poll() is not None, 'the signal to be handled')
-        site.open_gate('stop')  # older releases wait for the running task
-        worker.exit_code()
-        visible = [each for each in site.messages('celery') if not each['hide']]
-        checks.check('the tasks that have not started have returned', len(visible) >= 4 - len(site.runs()), (site.messages('celery'), site.runs()))
-        checks.check('the transport raises nothing', 'in basic_cancel' not in worker.output(), worker.output())
-
-
 def body_without_callbacks(checks):
     with CeleryDeployment() as site:
         app = site.configure(task_acks_late=True, worker_deduplicate_successful_tasks=True)

@@ -8,6 +8,7 @@ parse_url                                         wrong_settings of celery_setti
 call_soon, call_soon_ack                          prompt_acknowledgements, acknowledged_in_outage
 submit, _process_task, on_task_request            removed_tasks, many_removed_tasks
 add_task_queue                                    forbidden_consumer
+cancel, on_success                                celery_cancellations.py
 on_failure, on_timeout, send_event                kept_failures of celery_incidents.py, and celery_kept.py
 """
 import contextlib

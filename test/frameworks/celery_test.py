@@ -5,6 +5,7 @@ usage: celery_test.py [--full] [--newest [--pre | --previous]] [CASE...]
   --previous  takes Celery 5.6 instead"""
 import sys
 
+from frameworks import celery_cancellations as cancellations
 from frameworks import celery_contracts as contracts
 from frameworks import celery_failures as failures
 from frameworks import celery_features as features
@@ -22,7 +23,8 @@ QUICK = (features.features, features.foreign_messages, settings.schemes, setting
          patches.removed_tasks, contracts.lone_waiter, contracts.many_waiters, contracts.shared_claims,
          incidents.kept_failures, incidents.on_call, workers.running_times, workers.retries_and_run_now)
 FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_account, features.large_chord,
-        failures.longer_than_hide, failures.sigterm, failures.cold_shutdown, failures.body_without_callbacks,
+        failures.longer_than_hide, failures.sigterm, failures.body_without_callbacks,
+        cancellations.cold_shutdown, cancellations.cancelled_at_connection_loss, cancellations.terminated_tasks,
         failures.node_killed, failures.chord_faults, failures.outage,
         failures.worker_cut_off, failures.children_replaced, failures.quota_exceeded, failures.task_kills_workers,
         features.settings_return, features.production, features.readme, settings.wrong_access, settings.entry_point,

@@ -22,7 +22,7 @@ from typing import Any
 from .credentials import Token
 from .errors import BurrowError
 from .forks import PerProcess
-from .greenlets import adapt_to_patches, socket_owner
+from .greenlets import adapt_to_patches, shut_down, socket_owner
 from .proxy import Proxy, proxy_note
 from .values import path_segment
 
@@ -68,8 +68,7 @@ class Interrupter:
         with self._lock, contextlib.suppress(OSError):
             self.is_interrupted = True
             if self._socket:
-                # SSLSocket.shutdown() would discard the TLS state, which the other thread is using.
-                socket.socket.shutdown(self._socket, socket.SHUT_RDWR)
+                shut_down(self._socket)
 
     def watch(self, connection: socket.socket | None) -> None:
         with self._lock:

@@ -1,9 +1,9 @@
 """Finds out what gevent or eventlet has patched. An application can do that at any time."""
 from __future__ import annotations
 
+import _thread
 import socket
 import ssl
-import sys
 import threading
 import types
 from collections.abc import Callable
@@ -20,13 +20,20 @@ def locks_block_greenlets() -> bool:
     return socket.socket.__module__.startswith(PATCHING_PACKAGES) and not threads_are_greenlets()
 
 
-def call_outside_hub(function: Callable[[], object]) -> None:
-    """gevent runs signal handlers in its hub, which must not wait. There, the function runs just afterwards."""
-    gevent = sys.modules.get('gevent')
-    if gevent and threads_are_greenlets() and gevent.getcurrent() is gevent.get_hub():
-        gevent.spawn(function)
+def call_in_own_greenlet(function: Callable[[], object]) -> None:
+    """A signal handler must not wait if it interrupts any greenlet, or the hub. With real threads, this is a call."""
+    if threads_are_greenlets():
+        _thread.start_new_thread(function, ())  # `Thread.start` would wait
     else:
         function()
+
+
+def shut_down(connection: socket.socket) -> None:
+    """`SSLSocket.shutdown` would discard the TLS state, which another thread is using."""
+    if socket.socket.__module__.startswith('eventlet.'):  # its class lacks the method, and wraps a plain socket
+        socket.SocketType.shutdown(getattr(connection, 'fd', connection), socket.SHUT_RDWR)
+    else:
+        socket.socket.shutdown(connection, socket.SHUT_RDWR)
 
 
 def socket_owner() -> threading.Thread | None:

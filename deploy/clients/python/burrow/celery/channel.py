@@ -1,10 +1,12 @@
 """kombu's channel. Exchanges and bindings exist only in the process; a node stores queues and messages."""
 from __future__ import annotations
 
+import atexit
 import functools
 import operator
 import os
 import time
+import weakref
 from collections.abc import Callable, Mapping
 from typing import Any, NoReturn
 
@@ -19,7 +21,6 @@ from ..errors import BurrowError, Outcome, Reject, Retry
 from ..frameworks.account import AccountQueue
 from ..frameworks.advice import warn_once
 from ..frameworks.records import record_name
-from ..greenlets import call_outside_hub
 from ..sending import KEY_REUSED
 from ..worker_names import chosen_name
 from . import context, envelopes, failures, retries, revocations
@@ -72,6 +73,7 @@ class Channel(virtual.Channel):  # type: ignore[misc]
         self._bindings: dict[str, list[Binding]] = connection.broadcast_bindings
         self._prefetch = Prefetch()
         self._readers: dict[str, list[Reader]] = {}  # by consumer tag
+        self._task_readers: weakref.WeakSet[TaskReader] = weakref.WeakSet()  # also those that are stopping
         self._claims: set[Claims] = set()
         self._routed_exchanges: set[str] = set()
         self._durable_queues: set[str] = set()
@@ -163,6 +165,7 @@ class Channel(virtual.Channel):  # type: ignore[misc]
             task_reader = TaskReader(self._service, queue, inbox, self._prefetch, worker_name, receive)
             self._claims.add(task_reader.claims)
             self._prefetch.is_shared = len(self._claims) > 1
+            self._task_readers.add(task_reader)
             readers.append(task_reader)
         self._readers[consumer_tag] = readers
         for reader in readers:
@@ -170,7 +173,7 @@ class Channel(virtual.Channel):  # type: ignore[misc]
 
     def basic_cancel(self, consumer_tag: str) -> None:
         for reader in self._readers.pop(consumer_tag, ()):
-            call_outside_hub(reader.stop)  # a cold shutdown cancels from a signal handler
+            reader.stop()
 
     def basic_get(self, queue: str, no_ack: bool = False, **kwargs: Any) -> NoReturn:
         raise NotImplementedError('Burrow does not support basic_get; use a kombu Consumer')
@@ -195,6 +198,8 @@ class Channel(virtual.Channel):  # type: ignore[misc]
         if not self.closed and self._process == os.getpid():  # a forked child must not release its parent's tasks
             for consumer_tag in list(self._readers):
                 self.basic_cancel(consumer_tag)
+            for reader in context.members(self._task_readers):
+                reader.end_request()
             if self.connection.is_reconnecting:
                 self._release_all_but_running()
             else:
@@ -221,8 +226,11 @@ class Channel(virtual.Channel):  # type: ignore[misc]
     def _release_all(self) -> None:
         if self._prefetch.claims():
             time.sleep(POLL_CLOSE_TIME)
-        for tag in self._prefetch.claims():
-            self.settle(tag, RELEASE)
+        for tag, claim in self._prefetch.claims().items():
+            if not claim.is_in_thread:
+                self.settle(tag, RELEASE)
+        if self._prefetch.claims():  # a cold shutdown does not wait for the pool `threads`
+            atexit.register(self._release_all)
         give_up_at = time.monotonic() + self._service.options.deadline
         for claims in self._claims:
             claims.flush(give_up_at - time.monotonic())

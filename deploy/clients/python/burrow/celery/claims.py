@@ -46,6 +46,8 @@ class Claim:
         self.started_at: float | None = None  # when the pool got the task
         self.ran_ms: int | None = None  # if it is done
         self.is_dropped = False  # it was lost before its task started
+        self.is_in_thread = False  # nothing can interrupt its task, and Python waits for it before it exits
+        self.is_cancelled = False  # Celery has interrupted its task, and may yet report a success or failure
         self.on_dropped: Callable[[], None] | None = None
         self.is_needed: Callable[[], bool] = lambda: True
         self.on_expired: Callable[[], None] | None = on_expired  # until it has been called
@@ -58,7 +60,7 @@ class Claim:
         return self.owner.start(self)
 
     def settle(self, outcome: Outcome) -> None:
-        self.owner.settle(self, outcome)
+        self.owner.settle(self, RELEASE if self.is_cancelled else outcome)
 
     def running_ms(self) -> int | None:
         """None until the pool has accepted the task. Celery notes that on the wall clock, which can jump."""

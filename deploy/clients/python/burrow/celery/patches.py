@@ -16,7 +16,9 @@ from typing import Any
 import celery
 import kombu.connection
 from celery.app import utils as app_utils
-from celery.exceptions import Reject, TaskPredicate, TimeLimitExceeded
+from celery.concurrency import solo
+from celery.exceptions import Ignore, Reject, Retry, TaskPredicate, TimeLimitExceeded, WorkerTerminate
+from celery.platforms import EX_FAILURE
 from celery.result import AsyncResult
 from celery.utils import functional
 from celery.worker import state
@@ -26,8 +28,9 @@ from kombu.exceptions import OperationalError
 from ..frameworks.advice import warn_once
 from ..frameworks.urls import http_scheme_of, without_passwords
 from . import context, failures
-from .backend import Backend, is_chord_part, skipped_in_outage
+from .backend import Backend, skipped_in_outage
 from .channel import Delivery
+from .claims import Claim
 from .options import hiding_variables, parse_broker_url
 from .service import ConnectionLost
 
@@ -50,11 +53,14 @@ def patch_libraries() -> None:
 
 def watch_failures(request: Any, **kwargs: Any) -> None:
     """Celery derives a class from each task's own `Request`. Its signal `task_failure` is sent in another process."""
-    claim, request_class = getattr(getattr(request, 'message', None), 'claim', None), type(request)
+    claim, request_class = _claim_of(request), type(request)
     if claim and claim.keep_copy:
         failures.expect_reports(request)
-    if claim and request_class not in _watched_classes and (claim.keep_copy or is_chord_part(request)):
+    if claim and request_class not in _watched_classes:
         _watched_classes.add(request_class)
+        effect = 'a cold shutdown can delete running tasks'
+        if _replace(request_class, 'on_success', _on_success, effect):
+            _replace(request_class, 'cancel', _cancel, effect)
         effect = '`keep_failed` can miss failed tasks, and a chord the part of a lost child'
         _replace(request_class, 'on_failure', _on_failure, effect)
         _replace(request_class, 'on_timeout', _on_timeout, effect)
@@ -204,10 +210,34 @@ def _call_soon(defer: Method, callback: Method, /, *args: Any, **kwargs: Any) ->
     return defer(callback, *args, **kwargs)
 
 
+def _cancel(cancel: Method, request: Any, /, pool: Any, *args: Any, **kwargs: Any) -> Any:
+    """No signal announces this, and eventlet reports the task as a success before Celery notes its cancellation."""
+    if not (claim := _claim_of(request)):
+        return cancel(request, pool, *args, **kwargs)
+    claim.is_cancelled = True
+    try:
+        return cancel(request, pool, *args, **kwargs)
+    except NotImplementedError:
+        if isinstance(pool, solo.TaskPool) and request.task.acks_late:  # the task would fail with that error
+            raise WorkerTerminate(EX_FAILURE) from None
+        claim.is_cancelled = False  # this pool lets it finish
+        raise
+
+
+def _on_success(handle: Method, request: Any, result: tuple[Any, Any, Any], /, **kwargs: Any) -> Any:
+    """gevent and eventlet report a task that they have killed as a success without a running time."""
+    has_failed, _, running_time = result
+    if not has_failed and running_time is not None and (claim := _claim_of(request)):
+        claim.is_cancelled = False
+    return handle(request, result, **kwargs)
+
+
 def _on_failure(handle: Method, request: Any, /, exc_info: Any, *args: Any, **kwargs: Any) -> Any:
     error = exc_info.exception
     if type(error).__name__ == 'ExceptionWithTraceback':  # of billiard 4, which has carried it from a child
         error = error.exc
+    if isinstance(error, (Ignore, Retry)) and (claim := _claim_of(request)):
+        claim.is_cancelled = False  # any other error may come from the cancellation
     is_rejected = isinstance(error, Reject) and not error.requeue  # which has no event before 5.7
     has_raised = kwargs.get('return_ok', False) and not isinstance(error, TaskPredicate)  # nor has this in a cold stop
     with failures.handling(request, error, exc_info.tb, is_final=is_rejected or has_raised):
@@ -231,19 +261,30 @@ def _start(start: Method, request: Any) -> None:
         if _begin(request):
             start(request)
     except Exception as error:
-        claim = getattr(request.message, 'claim', None)
+        claim = _claim_of(request)
         if not claim or not claim.failure or isinstance(error, MemoryError):
             raise
         log.exception('Celery could not handle the failure of task %s', request.id)
 
 
 def _run_in_thread(request: Any, run: Method, /, *args: Any, **kwargs: Any) -> Any:
-    return run(*args, **kwargs) if _begin(request) else None
+    if not (claim := _claim_of(request)):
+        return run(*args, **kwargs)
+    claim.is_in_thread = True
+    try:
+        return run(*args, **kwargs) if _begin(request) else None
+    finally:
+        claim.is_in_thread = False
+
+
+def _claim_of(request: Any) -> Claim | None:
+    """A broadcast has none, nor has a task of another broker."""
+    return getattr(getattr(request, 'message', None), 'claim', None)
 
 
 def _begin(request: Any) -> bool:
     """Returns False, and makes Celery forget the request, if its task no longer belongs to this worker."""
-    claim = getattr(getattr(request, 'message', None), 'claim', None)
+    claim = _claim_of(request)
     if not claim or claim.start():
         return True
     state.reserved_requests.discard(request)

@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 
 from ..claim_protocol import POLL_INTERVAL, POLL_OPEN_TIME, RELEASE, SLOT_WAIT_TIME, Timing, poll_time
 from ..errors import BurrowError, Outcome, Release
+from ..greenlets import call_in_own_greenlet
 from ..messages import ReceivedMessage
 from ..values import MAX_BATCH_ENTRIES, new_idempotency_key, parse_time
 from . import envelopes, failures, revocations
@@ -54,8 +55,11 @@ class TaskReader(Reader):
         self._rate_checked_at = -math.inf
 
     def stop(self) -> None:
-        """Closing a request would lose a response that is on its way, so only an idle poll is closed at once."""
         self._stopping.set()
+        call_in_own_greenlet(self.end_request)  # a cold shutdown stops it from a signal handler
+
+    def end_request(self) -> None:
+        """Closing a request would lose a response that is on its way, so only an idle poll is closed at once."""
         self._prefetch.wake_readers()
         patience = POLL_OPEN_TIME if self._wait else RESPONSE_TIME
         self._thread.join(max(self._sent_at + patience - time.monotonic(), 0))
