@@ -37,7 +37,7 @@ jobs:
         with:
           persist-credentials: false
       # The tests take Python and PostgreSQL from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none

@@ -63,7 +63,7 @@ jobs:
           path: /var/cache/ci
           key: ci-${{ github.sha }}
           restore-keys: ci-
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
