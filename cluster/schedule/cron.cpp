@@ -26,6 +26,8 @@ constexpr std::array cron_fields = {cron_field{"minute", 0, 59, {}, &cron_expres
                                     cron_field{"day of the month", 1, 31, {}, &cron_expression::days},
                                     cron_field{"month", 1, 12, month_names, &cron_expression::months},
                                     cron_field{"day of the week", 0, 7, weekday_names, &cron_expression::weekdays}};
+/// A step without a range, such as `mon/2`, ends here. 7 is only another way to write Sunday.
+constexpr int cron_saturday = 6;
 
 constexpr std::array<std::array<std::string_view, 2>, 7> cron_macros = {{{"@hourly", "0 * * * *"},
                                                                          {"@daily", "0 0 * * *"},
@@ -170,7 +172,7 @@ class cron_field_parser {
       if (step < 1 || step > step_max)
         return failure(step_at, "expected a step from 1 to " + std::to_string(step_max) +
                                     "; for other intervals use `every` instead of `cron`");
-      if (is_single) last = field_.high;
+      if (is_single) last = is_weekday() ? std::max(first, cron_saturday) : field_.high;
     }
     for (int value = first; value <= last; value += step) cron_.*field_.bits |= cron_bit(value);
     return {};

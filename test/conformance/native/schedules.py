@@ -42,6 +42,13 @@ def lifecycle(t):
         want(response, 404, 'schedule-not-found')
 
 
+@check('a step from a weekday ends on Saturday, unless its range includes Sunday')
+def weekday_steps(t):
+    for weekdays, wanted in ('fri/2', {'Fri'}), ('5-7/2', {'Fri', 'Sun'}):
+        times = put(t, cron='0 0 * * ' + weekdays).json()['next']
+        eq({datetime.datetime.fromisoformat(due).strftime('%a') for due in times}, wanted)
+
+
 @check('the message of a schedule is shown as a PUT reads it')
 def messages(t):
     largest = base64.b64encode(b'\xff' * 65536).decode()
