@@ -73,6 +73,26 @@ def content_codings(node: Node, receiver: Receiver) -> None:
     checks.equal('only content codings become Content-Encoding', received, expected)
 
 
+def hanging_up(node: Node) -> None:
+    def with_idle_connections(receiver: Receiver, name: str) -> Hook:
+        hook = Hook(node, receiver, name, lambda _: receiver.wait(8, '/' + name) and 204, max_attempts=1)
+        hook.send(8)
+        hook.wait(8)
+        hook.wait_until_empty()
+        receiver.forget(hook.path)
+        return hook
+
+    for name, fresh_reply, status in ('always', 'hang up', None), ('stale', 202, 202):
+        with Receiver() as receiver:
+            hook = with_idle_connections(receiver, name)
+            hook.reply(lambda request, reply=fresh_reply: 'hang up' if request.is_on_reused_connection else reply)
+            hook.send()
+            hook.wait_until_empty()
+            checks.equal(f'a receiver hangs up ({name}): one repetition, on a new connection',
+                         [(one.is_on_reused_connection, one.body) for one in hook.requests()], [(True, b'0'), (False, b'0')])
+            checks.equal('whose outcome is that of the attempt', hook.last_attempt(lambda last: last['status'] != 204)['status'], status)
+
+
 def one_node() -> None:
     port, = free_ports(1)
     with Receiver() as receiver, Node([*ALLOW_RECEIVER, '--zaqar', f'127.0.0.1:{port}'], sqs=True) as node:
@@ -80,6 +100,7 @@ def one_node() -> None:
         large_retries(node, receiver, Client(port))
         unfinished_responses(node, receiver)
         content_codings(node, receiver)
+        hanging_up(node)
 
 
 def stalled(cluster: Cluster, receiver: Receiver) -> None:

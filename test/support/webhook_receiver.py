@@ -28,10 +28,12 @@ class Request:
 
 class _Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = 'HTTP/1.1'
+    is_reused = False
 
     def do_POST(self):
         receiver = self.server.receiver
         request = Request(self.path, self.headers, self.rfile.read(int(self.headers.get('Content-Length', 0))))
+        request.is_on_reused_connection, self.is_reused = self.is_reused, True
         if not receiver.keeps_bodies:
             request.body = None
         with receiver.changed:
@@ -39,6 +41,9 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             receiver.changed.notify_all()
         reply = receiver.replies.get(self.path, 204)
         reply = reply(request) if callable(reply) else reply
+        if reply == 'hang up':
+            self.close_connection = True
+            return
         status, headers, *chunks = reply if isinstance(reply, tuple) else (reply, {})
         self.send_response(status)
         for name, value in {**headers, **({'Connection': 'close'} if chunks else {'Content-Length': '0'})}.items():
@@ -63,7 +68,7 @@ class _Server(http.server.ThreadingHTTPServer):
 
 class Receiver:
     """Use as a context manager. `replies` maps a path to a status, (status, headers), (status, headers, chunks of the
-    body), or a function of the Request that returns one of these. The default is 204.
+    body), 'hang up', or a function of the Request that returns one of these. The default is 204.
 
     `certificates` is a directory of `burrow cert server`: then it speaks HTTPS."""
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cctype>
 #include <fstream>
+#include <utility>
 
 namespace burrow {
 
@@ -21,7 +22,7 @@ void curl_request::begin(const std::string& url, response_limit limit) {
   remaining_ = limit;
   response_ = {};
   is_interim_ = true;
-  has_all_headers_ = is_body_truncated_ = false;
+  has_started_ = has_all_headers_ = is_body_truncated_ = false;
   detail_[0] = '\0';
   headers_.reset();
   set(CURLOPT_ERRORBUFFER, detail_.data());
@@ -43,6 +44,19 @@ void curl_request::connect_directly() {
   set(CURLOPT_PROXY, "");
   set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
   set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
+}
+
+void curl_request::send_only_once() {
+  has_started_ = false;
+  set(CURLOPT_PREREQFUNCTION, allow_first_attempt);
+  set(CURLOPT_PREREQDATA, this);
+}
+
+/// libcurl replaces a connection that it finds closed before it calls this.
+int curl_request::allow_first_attempt(void* data, char* /*remote_ip*/, char* /*local_ip*/, int /*remote_port*/,
+                                      int /*local_port*/) {
+  auto& self = *static_cast<curl_request*>(data);
+  return std::exchange(self.has_started_, true) ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
 }
 
 void curl_request::trust(const std::string& ca_file) {

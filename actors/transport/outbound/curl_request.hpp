@@ -35,6 +35,10 @@ class curl_request {
   }
   /// Allows only HTTP/1.1, plain or over TLS 1.2 or later, and ignores the proxy variables.
   void connect_directly();
+  /// If a reused connection closes before the response begins, libcurl sends the request again, whatever its method,
+  /// on up to five other connections (Curl_retry_request). After this call, the transfer fails instead, with
+  /// CURLE_ABORTED_BY_CALLBACK. Call it again before another transfer of the same request.
+  void send_only_once();
   /// Trusts the CAs in a PEM file that a user supplied.
   void trust(const std::string& ca_file);
   /// In libcurl's syntax, where "Name:" suppresses a header that libcurl would add.
@@ -47,6 +51,8 @@ class curl_request {
   /// The first failure of the functions above. Unless it is CURLE_OK, the transfer must not start.
   [[nodiscard]] CURLcode setup() const { return setup_; }
 
+  /// With send_only_once(): a connection was ready, so the server may have received the request.
+  [[nodiscard]] bool has_started() const { return has_started_; }
   [[nodiscard]] bool has_all_headers() const { return has_all_headers_; }
   [[nodiscard]] bool is_body_truncated() const { return is_body_truncated_; }
   [[nodiscard]] outbound_response take_response();
@@ -54,6 +60,7 @@ class curl_request {
   [[nodiscard]] std::string describe(CURLcode code) const;
 
  private:
+  static int allow_first_attempt(void* data, char* remote_ip, char* local_ip, int remote_port, int local_port);
   static std::size_t store_header(char* bytes, std::size_t one, std::size_t size, void* data);
   static std::size_t store_body(char* bytes, std::size_t one, std::size_t size, void* data);
   [[nodiscard]] bool reserve(std::size_t bytes);
@@ -61,7 +68,7 @@ class curl_request {
   CURLcode setup_ = CURLE_FAILED_INIT;
   response_limit remaining_;
   outbound_response response_;
-  bool is_interim_ = true, has_all_headers_ = false, is_body_truncated_ = false;
+  bool has_started_ = false, is_interim_ = true, has_all_headers_ = false, is_body_truncated_ = false;
   std::array<char, CURL_ERROR_SIZE> detail_{};
   std::unique_ptr<curl_slist, decltype(&::curl_slist_free_all)> headers_{nullptr, ::curl_slist_free_all};
   /// Last, because it points to the members above.

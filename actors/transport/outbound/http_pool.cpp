@@ -49,6 +49,18 @@ class outbound_transfer {
     curl_.set(CURLOPT_FRESH_CONNECT, seconds == 0 ? 1L : 0L);
   }
 
+  /// Whether the transfer ended because its reused connection closed before the response began.
+  [[nodiscard]] bool should_repeat(CURLcode code) const { return code == CURLE_ABORTED_BY_CALLBACK && !is_repetition_; }
+
+  /// The other idle connections may be just as stale, so the repetition opens a new one.
+  void prepare_repetition() {
+    is_repetition_ = true;
+    const auto left = std::chrono::ceil<duration>(deadline_ - std::chrono::steady_clock::now());
+    curl_.set(CURLOPT_TIMEOUT_MS, std::max<long>(left.count(), 1)); // 0: no limit
+    curl_.set(CURLOPT_FRESH_CONNECT, 1L);
+    curl_.send_only_once();
+  }
+
   [[nodiscard]] bool uses_tls() const { return curl_strnequal(request_.url.c_str(), "https:", 6) != 0; }
   [[nodiscard]] curl_request& curl() { return curl_; }
   [[nodiscard]] CURL* handle() const { return curl_.handle(); }
@@ -68,6 +80,7 @@ class outbound_transfer {
  private:
   void set_connection_options(const http_pool_options& options) {
     curl_.connect_directly();
+    curl_.send_only_once();
     // Recent versions of libcurl share TLS sessions within the pool. A resumed session skips the certificate check, so
     // a removed CA would stay trusted.
     curl_.set(CURLOPT_SSL_SESSIONID_CACHE, 0L);
@@ -127,8 +140,9 @@ class outbound_transfer {
   const http_pool_options& options_;
   const outbound_request request_;
   const http_pool::completion done_;
+  const std::chrono::steady_clock::time_point deadline_ = std::chrono::steady_clock::now() + request_.timeout;
   std::optional<error> refusal_; ///< of the last address that was refused
-  bool has_allowed_address_ = false;
+  bool has_allowed_address_ = false, is_repetition_ = false;
   curl_request curl_; ///< last, because it points to the members above
 };
 
@@ -223,6 +237,10 @@ class curl_http_pool final : public http_pool {
 
   void begin(std::unique_ptr<outbound_transfer> transfer) {
     apply_ca_reload(*transfer);
+    add(std::move(transfer));
+  }
+
+  void add(std::unique_ptr<outbound_transfer> transfer) {
     if (transfer->setup() != CURLE_OK) return transfer->complete(transfer->setup());
     auto* const handle = transfer->handle();
     if (curl_multi_add_handle(multi_.get(), handle) != CURLM_OK) return transfer->complete(CURLE_FAILED_INIT);
@@ -231,8 +249,10 @@ class curl_http_pool final : public http_pool {
 
   void finish(CURL* handle, CURLcode code) {
     curl_multi_remove_handle(multi_.get(), handle);
-    const auto finished = transfers_.extract(handle);
-    finished.mapped()->complete(code);
+    auto transfer = std::move(transfers_.extract(handle).mapped());
+    if (!transfer->should_repeat(code)) return transfer->complete(code);
+    transfer->prepare_repetition();
+    add(std::move(transfer));
   }
 
   const http_pool_options options_;

@@ -60,8 +60,8 @@ class http_pool {
   [[nodiscard]] static result<std::unique_ptr<http_pool>> start(http_pool_options options);
   virtual ~http_pool() = default;
 
-  /// If a reused connection closes before the response begins, libcurl sends the request again. The receiver must
-  /// tolerate that.
+  /// If a reused connection closes before the response begins, the request is sent once more, on a new connection.
+  /// The receiver must tolerate that.
   virtual void send(outbound_request request, completion done) = 0;
   /// Runs `task` on the pool's thread after `delay`. Tasks without a delay run in the order of the calls.
   virtual void post(std::function<void()> task, duration delay = duration{0}) = 0;

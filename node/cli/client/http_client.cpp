@@ -32,18 +32,9 @@ thread_local int cancel_descriptor = -1;
 
 /// The state of one request, which libcurl's callbacks fill in.
 struct http_transfer {
-  bool started = false; ///< a connection was ready, so the server may have received the request
-  std::string alert;    ///< the fatal TLS alert that the server sent
+  std::string alert; ///< the fatal TLS alert that the server sent
   bool has_finished_handshake = false;
 };
-
-/// If a reused connection closes before the first byte of the response, libcurl sends the request again on a new one,
-/// whatever its method (Curl_retry_request), and no option disables that. The server may already have applied the
-/// request, so this callback, which runs before each attempt, aborts the second one. libcurl replaces a connection
-/// that it finds closed before the first attempt.
-int allow_one_attempt(void* data, char* /*remote_ip*/, char* /*local_ip*/, int /*remote_port*/, int /*local_port*/) {
-  return std::exchange(static_cast<http_transfer*>(data)->started, true) ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
-}
 
 /// libcurl has no error code for an alert, and reports some as a fault of the server's certificate.
 void store_tls_event(const SSL* connection, int event, int alert) {
@@ -131,7 +122,7 @@ class http_client::session {
   }
 
   [[nodiscard]] error describe(CURLcode code, const std::string& url) const {
-    if (transfer_.started) return transfer_error(code, url);
+    if (request_->has_started()) return transfer_error(code, url);
     const auto detail = one_line(request_->describe(code), 200);
     long tunnel_status = 0;
     curl_easy_getinfo(request_->handle(), CURLINFO_HTTP_CONNECTCODE, &tunnel_status);
@@ -145,7 +136,7 @@ class http_client::session {
   [[nodiscard]] error proxy_error(const std::string& url, long status, const std::string& detail) const {
     const auto text = fmt::format("cannot reach {} through the proxy {}: ", url, proxy_address(proxy));
     if (status == 407) return {errc::config_invalid, text + "it requires a valid user name and password (status 407)"};
-    if (transfer_.started) return {errc::unavailable, text + detail + ". The request may have taken effect"};
+    if (request_->has_started()) return {errc::unavailable, text + detail + ". The request may have taken effect"};
     if (status == 403) return {errc::config_invalid, text + detail};
     return {errc::unavailable, text + detail, error_cause::not_connected};
   }
@@ -173,8 +164,7 @@ class http_client::session {
       request_->set(CURLOPT_NOPROXY, "");    // overrides the variable no_proxy
     }
     request_->set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(timeout.count()));
-    request_->set(CURLOPT_PREREQFUNCTION, allow_one_attempt);
-    request_->set(CURLOPT_PREREQDATA, &transfer_);
+    request_->send_only_once(); // the server may already have applied it
   }
 
   void set_tls_options() {

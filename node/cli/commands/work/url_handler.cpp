@@ -84,12 +84,6 @@ bool is_json_response(const outbound_response& reply) {
   return equal_ignoring_case(type, "application/json") || type.ends_with("+json");
 }
 
-int note_connection(void* is_connected, char* /*remote_ip*/, char* /*local_ip*/, int /*remote_port*/,
-                    int /*local_port*/) {
-  *static_cast<bool*>(is_connected) = true;
-  return CURL_PREREQFUNC_OK;
-}
-
 class url_handler final : public job_handler {
  public:
   url_handler(std::string url, std::string queue)
@@ -99,19 +93,17 @@ class url_handler final : public job_handler {
   /// Each job has its own connection. If a reused one broke, it would be unknown whether the job had started.
   job_result run(std::size_t /*slot*/, const claimed_message& message, const poll_flag& cancel,
                  const progress_sink& /*on_progress*/) override {
-    bool is_connected = false;
     curl_request post;
     post.begin(url_, {response_bytes_max, true});
     post.connect_directly();
     post.set(CURLOPT_CONNECTTIMEOUT, connect_timeout_s);
     post.set(CURLOPT_TCP_KEEPALIVE, 1L);
-    post.set(CURLOPT_PREREQFUNCTION, note_connection);
-    post.set(CURLOPT_PREREQDATA, &is_connected);
+    post.send_only_once();
     for (const char* const line : {"Expect:", "Connection: close"}) post.add_header_line(line);
     post.add_headers(job_headers(message, queue_));
     post.set_body(message.body);
     const auto code = post.setup() == CURLE_OK ? run_transfer(post.handle(), cancel) : post.setup();
-    if (!is_connected)
+    if (!post.has_started())
       return {.kind = outcome::release,
               .error = fmt::format("cannot connect to the server of --url: {}", curl_easy_strerror(code)),
               .never_started = true};
