@@ -482,9 +482,12 @@ def library():
         call(node, 'PUT', hook.source + '/m', '{"name": "Zoë"}'.encode())
         call(node, 'PATCH', hook.resource, {'paused': False})
         request, = hook.wait(1)
+        call(node, 'PUT', hook.source + '/text', b'plain text')
+        text = hook.wait(2)[1]
 
-    def verify(secret, body):
-        return run('node', '-e', script, json.dumps([secret, body.decode(), request.headers]), cwd=folder)
+    def verify(secret, body, headers=request.headers):
+        return run('node', '-e', script, json.dumps([secret, body.decode(), headers]), cwd=folder)
+    checks.check('as the manual says, it throws on a body that is not JSON', 'SyntaxError' in verify(rotated, text.body, text.headers).stderr)
     for name, secret in ('old', hook.secret), ('new', rotated):
         done = verify(secret, request.body)
         checks.check(f'standardwebhooks verifies with the {name} secret', done.stdout == '{"name":"Zoë"}\n', done.stderr)
