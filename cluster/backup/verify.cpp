@@ -1,6 +1,7 @@
 #include "cluster/backup/verify.hpp"
 
 #include "cluster/backup/queue_index.hpp"
+#include "cluster/backup/retention.hpp"
 
 #include <set>
 
@@ -64,6 +65,24 @@ result<std::vector<std::string>> verify(target& from, const manifest& backup, co
                          problem);
   }
   return problems;
+}
+
+result<std::vector<std::string>> unmark_intact(target& in, const manifest& backup) {
+  const auto present = in.list();
+  if (!present) return present.error();
+  std::vector<std::string> unmarked;
+  for (const auto& copy : backup.shards) {
+    for (const auto& object : copy.bodies) { // no other objects are ever marked
+      auto name = body_name(backup.cluster, copy.shard, object);
+      if (!present->contains(corruption_marker(name))) continue;
+      const auto read = fetch_object(in, name, object.content);
+      if (read.code() == errc::corrupt) continue;
+      if (!read) return read.error();
+      if (auto removed = in.remove(corruption_marker(name)); !removed) return removed.error();
+      unmarked.push_back(std::move(name));
+    }
+  }
+  return unmarked;
 }
 
 result<std::map<tenant_id, tenant_census>> take_census(target& from, const manifest& backup, instant now,

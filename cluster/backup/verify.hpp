@@ -10,6 +10,10 @@ namespace burrow::backup {
 [[nodiscard]] result<std::vector<std::string>> verify(target& from, const manifest& backup,
                                                       const read_observer& observer);
 
+/// Reads the objects of the backup that are marked as corrupt, and removes the markers of the intact ones. Returns
+/// their names. Errors: those of the target.
+[[nodiscard]] result<std::vector<std::string>> unmark_intact(target& in, const manifest& backup);
+
 struct tenant_census {
   std::uint64_t queues = 0, messages = 0, bytes = 0;
   std::uint64_t expired = 0; ///< of `messages`, those whose ttl has run out

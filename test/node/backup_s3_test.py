@@ -4,6 +4,7 @@
 usage: backup_s3_test.py [--full] [DRILL...]
 """
 import contextlib
+import json
 import os
 import shutil
 import ssl
@@ -77,6 +78,61 @@ def rules_and_retries():
         store.fault = lambda method, key: not key and (200, b'<ListBucketResult></ListBucketResult>')
         fails(checks, 'an incomplete listing is an error', remote(node, 'backup', 'create'), 1, 'not a complete')
         checks.check('and deletes nothing', set(store.objects) == before)
+
+
+def proxy_responses(responses=((404, b'404 page not found'), (200, b'<html>Back soon</html>'))):
+    """A proxy responds in place of the store, to the first request that matches."""
+    def interrupt(response, method, part):
+        left = [response]
+        store.fault = lambda sent, key: left.pop() if left and sent == method and (part in key if part else not key) else None
+        return left
+
+    with cluster_with_store(1) as (c, store, config):
+        node = c[0]
+        fill(node, 'shop/orders', 100, size=8000)  # large enough to be shared between backups
+        as_json(node, 'backup', 'create')
+        for status, body in responses:
+            left = interrupt((status, body), 'GET', 'bodies/')
+            done = remote(node, 'restore', '--tenant', 'shop', '--as', f'shop{status}', '--accept-loss')
+            checks.check(f'a restore loses nothing to a {status}', done.returncode == 0 and not left
+                         and contents(node, f'shop{status}', 'orders') == contents(node, 'shop', 'orders'), done)
+            for method, part in ('GET', 'bodies/'), ('GET', ''), ('PUT', 'manifest'), ('DELETE', 'manifest'):
+                left = interrupt((status, body), method, part)
+                done = remote(node, 'backup', 'create', '--output', 'json')
+                created = json.loads(done.stdout or '{}')
+                checks.check(f'a backup survives a {status} to {method} {part or "of the listing"}',
+                             done.returncode == 0 and not left and not created.get('damaged_objects') and
+                             [key for key in store.objects if key.endswith(('.json', '.corrupt'))] == [f'burrow/{created["id"]}/manifest.json'], done)
+
+        store.fault = lambda method, key: 'bodies/' in key and (404, b'')
+        impatient = write(c.directory + '/impatient.conf', f'endpoint_url = {store.url}\n{KEY}retry_for = 1\n')
+        restore = 'restore', '--from', TARGET, '--s3-config', impatient, '--data'
+        fails(checks, 'a lasting 404 is a failure, and no loss', offline(*restore, c.directory + '/a', '--accept-loss'), 1, 'not an S3 response')
+        store.fault = lambda method, key: None
+        del store.objects[max(store.objects, key=lambda key: len(store.objects[key]))]
+        fails(checks, "the store's own 404 is a missing object", offline(*restore, c.directory + '/b'), 5, 'is missing')
+
+
+def other_proxy_responses():
+    proxy_responses([(403, b''), (302, b''), (400, b'{"error": "no route"}')])
+
+
+def stale_marker():
+    with cluster_with_store(1) as (c, store, config):
+        as_json(c[0], 'backup', 'create')
+        name = next(key for key in store.objects if 'bodies/' in key)
+        intact, marker = store.objects[name], name + '.corrupt'
+        verify, listing = (('backup', verb, TARGET, '--s3-config', config) for verb in ('verify', 'list'))
+        store.objects.update({name: intact[:-1], marker: b'is missing'})
+        fails(checks, 'a truncated object is damaged', offline(*verify), 5, 'bytes instead of')
+        checks.check('and stays marked', marker in store.objects)
+        store.objects[name] = intact
+        store.fault = lambda method, key: method == 'DELETE' and failure(403, 'AccessDenied')
+        fails(checks, 'a key that cannot delete the marker still verifies', offline(*verify), 0, 'AccessDenied')
+        fails(checks, 'the backup is then listed as damaged', offline(*listing), 8, 'damaged')
+        store.fault = lambda method, key: None
+        fails(checks, 'verify clears the marker of an intact object', offline(*verify), 0, 'unmarked  bodies/')
+        fails(checks, 'and the backup is complete again', offline(*listing), 0, 'complete')
 
 
 def denied_deletes(size=1):
@@ -184,5 +240,5 @@ def ca_bundle() -> None:
 if __name__ == '__main__':
     for name in [name for name in os.environ if name.startswith('AWS_') or name.lower().endswith('_proxy')]:
         del os.environ[name]
-    sys.exit(run_drills(checks, [rules_and_retries, denied_deletes, files_and_credentials, ca_bundle],
-                        [denied_deletes_in_cluster, failing_schedule]))
+    sys.exit(run_drills(checks, [rules_and_retries, proxy_responses, stale_marker, denied_deletes, files_and_credentials, ca_bundle],
+                        [other_proxy_responses, denied_deletes_in_cluster, failing_schedule]))

@@ -39,6 +39,10 @@ bool is_temporary_response(const s3_response& response, int failures) {
          std::ranges::count(codes, std::string_view(response.error_code())) > 0;
 }
 
+bool is_from_server(const s3_request& request, const s3_response& response) {
+  return response.status / 100 == 2 ? request.is_plausible(response) : !response.error_code().empty();
+}
+
 /// S3 and STS nest their errors differently.
 std::string error_field(const boost::property_tree::ptree& tree, const std::string& name) {
   return tree.get<std::string>("Error." + name, tree.get<std::string>("ErrorResponse.Error." + name, ""));
@@ -79,8 +83,12 @@ result<s3_response> s3_connection::exchange(const std::function<result<s3_reques
     if (!request) return request.error();
     s3_response response;
     const auto code = send(*request, response);
-    has_responded_ = has_responded_ || code == CURLE_OK;
-    if (code == CURLE_OK && !is_temporary_response(response, failures)) return response;
+    if (code == CURLE_OK) {
+      const bool is_temporary = is_temporary_response(response, failures), is_own = is_from_server(*request, response);
+      // Any other response may come from a web server at a wrong address.
+      has_responded_ = has_responded_ || is_temporary || is_own;
+      if (is_own && !is_temporary) return response;
+    }
     const auto now = std::chrono::steady_clock::now();
     if (failures == 0) first_failure = now;
     const auto patience = has_responded_ ? config_.retry_for : std::min(config_.retry_for, s3_first_contact_patience);
@@ -120,7 +128,8 @@ CURLcode s3_connection::send(const s3_request& request, s3_response& response) {
   curl_.set(CURLOPT_XFERINFODATA, &options_);
   const auto code = curl_.setup() == CURLE_OK ? curl_easy_perform(curl_.handle()) : curl_.setup();
   auto received = curl_.take_response();
-  response = {received.status, std::move(received.body)};
+  const bool has_etag = !received.header("etag").empty();
+  response = {received.status, std::move(received.body), has_etag};
   return code;
 }
 

@@ -11,15 +11,10 @@
 
 namespace burrow {
 
-struct s3_request {
-  std::string method, url;
-  std::map<std::string, std::string> headers{}; ///< with names in lower case
-  std::string_view body{};
-};
-
 struct s3_response {
   long status = 0;
   std::string body;
+  bool has_etag = false;
 
   /// An empty tree if the body is not XML.
   [[nodiscard]] boost::property_tree::ptree xml() const;
@@ -29,6 +24,14 @@ struct s3_response {
   [[nodiscard]] std::string description() const;
 };
 
+struct s3_request {
+  std::string method, url;
+  /// Whether a response with a status of 2xx can be the server's. A proxy may send a page of its own with that status.
+  std::function<bool(const s3_response&)> is_plausible;
+  std::map<std::string, std::string> headers{}; ///< with names in lower case
+  std::string_view body{};
+};
+
 class s3_connection {
  public:
   /// Both arguments must outlive it.
@@ -36,8 +39,9 @@ class s3_connection {
       : options_(options)
       , config_(config) {}
 
-  /// Sends an idempotent request until the response is final or `retry_for` has passed. `prepare` is called for each
-  /// attempt, because signatures and credentials expire. Errors: io_failed, and those of `prepare`.
+  /// Sends an idempotent request until the response is final or `retry_for` has passed. Only the server's own
+  /// response is final, and never that of a proxy. `prepare` is called for each attempt, because signatures and
+  /// credentials expire. Errors: io_failed, and those of `prepare`.
   [[nodiscard]] result<s3_response> exchange(const std::function<result<s3_request>()>& prepare);
 
  private:

@@ -28,6 +28,8 @@ std::chrono::seconds time_until(const std::string& expiration) {
   return std::chrono::seconds(expires ? expires->ms / 1000 - std::time(nullptr) : 0);
 }
 
+bool has_credentials(const s3_response& response) { return response.body.find("Credentials>") != std::string::npos; }
+
 } // namespace
 
 result<temporary_credentials> assume_role(s3_connection& connection, const web_identity& identity) {
@@ -39,7 +41,11 @@ result<temporary_credentials> assume_role(s3_connection& connection, const web_i
                        "&WebIdentityToken={}",
                        url_segment(identity.role_arn), url_segment(identity.session_name),
                        url_segment(boost::trim_copy(*token)));
-    return s3_request{"POST", identity.sts_endpoint_url, {{"content-type", "application/x-www-form-urlencoded"}}, form};
+    return s3_request{"POST",
+                      identity.sts_endpoint_url,
+                      has_credentials,
+                      {{"content-type", "application/x-www-form-urlencoded"}},
+                      form};
   });
   if (!response) return response.error();
   const auto tree = response->xml();

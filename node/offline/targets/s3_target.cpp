@@ -26,6 +26,11 @@ std::string content_md5(std::string_view bytes) {
   return text;
 }
 
+/// A few servers add a document to their confirmation, and a few proxies remove its ETag.
+bool confirms_s3_change(const s3_response& response) { return response.body.empty() || response.has_etag; }
+
+bool is_s3_listing(const s3_response& response) { return response.body.find("ListBucketResult") != std::string::npos; }
+
 class s3_target final : public backup::target {
  public:
   s3_target(target_options options, s3_config config, std::string bucket, std::string prefix)
@@ -36,7 +41,8 @@ class s3_target final : public backup::target {
       , credentials_(config_.credentials) {}
 
   result<void> put(const std::string& name, std::string_view bytes) override {
-    s3_request upload{"PUT", {}, {{"content-type", "application/octet-stream"}}, bytes};
+    listed_.erase(name);
+    s3_request upload{"PUT", {}, confirms_s3_change, {{"content-type", "application/octet-stream"}}, bytes};
     upload.headers["content-md5"] = content_md5(bytes);
     upload.headers["x-amz-server-side-encryption"] = config_.server_side_encryption;
     upload.headers["x-amz-server-side-encryption-aws-kms-key-id"] = config_.sse_kms_key_id;
@@ -47,7 +53,12 @@ class s3_target final : public backup::target {
   }
 
   result<std::string> get(const std::string& name) override {
-    auto response = request({"GET", {}}, '/' + prefix_ + name);
+    // An object that is really truncated is listed with that size too.
+    const auto has_listed_size = [&](const s3_response& received) {
+      const auto listed = listed_.find(name);
+      return listed == listed_.end() || listed->second == received.body.size();
+    };
+    auto response = request({"GET", {}, has_listed_size}, '/' + prefix_ + name);
     if (!response) return response.error();
     if (is_missing(*response)) return error{errc::corrupt, name + " is missing"};
     if (response->status != 200) return refusal("read", name, *response);
@@ -55,7 +66,7 @@ class s3_target final : public backup::target {
   }
 
   result<void> remove(const std::string& name) override {
-    const auto response = request({"DELETE", {}}, '/' + prefix_ + name);
+    const auto response = request({"DELETE", {}, confirms_s3_change}, '/' + prefix_ + name);
     if (!response) return response.error();
     const bool is_gone = response->status / 100 == 2 || is_missing(*response);
     return is_gone ? result<void>{} : refusal("delete", name, *response);
@@ -66,7 +77,7 @@ class s3_target final : public backup::target {
     std::string continuation;
     for (std::size_t pages = 0; pages < s3_list_pages_max; ++pages) {
       const auto response =
-          request({"GET", {}}, config_.is_virtual_hosted ? "/" : "",
+          request({"GET", {}, is_s3_listing}, config_.is_virtual_hosted ? "/" : "",
                   fmt::format("{}list-type=2&max-keys=1000&prefix={}", continuation, url_segment(prefix_)));
       if (!response) return response.error();
       const auto tree = response->xml();
@@ -81,7 +92,10 @@ class s3_target final : public backup::target {
       }
       const auto truncated = page->get<std::string>("IsTruncated", "");
       const auto token = page->get<std::string>("NextContinuationToken", "");
-      if (truncated == "false") return objects;
+      if (truncated == "false") {
+        listed_ = objects;
+        return objects;
+      }
       if (truncated != "true" || token.empty()) return incomplete_listing();
       continuation = "continuation-token=" + url_segment(token) + '&';
     }
@@ -90,7 +104,7 @@ class s3_target final : public backup::target {
 
  private:
   static bool is_missing(const s3_response& response) {
-    return response.status == 404 && response.error_code() != "NoSuchBucket";
+    return response.status == 404 && response.error_code() == "NoSuchKey";
   }
 
   [[nodiscard]] error incomplete_listing() const {
@@ -140,6 +154,7 @@ class s3_target final : public backup::target {
   const target_options options_;
   const s3_config config_;
   const std::string bucket_, prefix_; ///< the prefix is empty or ends with a slash
+  backup::listing listed_;            ///< the result of the last list()
   aws_credentials credentials_;
   std::chrono::steady_clock::time_point renew_at_;
   s3_connection connection_{options_, config_};

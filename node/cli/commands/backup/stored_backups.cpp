@@ -91,6 +91,14 @@ void print_backup_heading(const backup::manifest& manifest) {
 
 int exit_code_of(const backup::manifest& manifest) { return manifest.missing.empty() ? exit_done : exit_warnings; }
 
+/// A failure is only a warning, because verifying needs no permission to write.
+std::vector<std::string> clear_stale_markers(const opened_backup& opened) {
+  auto unmarked = backup::unmark_intact(*opened.target, opened.manifest);
+  if (unmarked) return std::move(*unmarked);
+  fmt::print(stderr, "warning: intact objects may stay marked as corrupt: {}\n", unmarked.error().context);
+  return {};
+}
+
 } // namespace
 
 cli_failure backup_failure(const error& why) {
@@ -181,11 +189,13 @@ int verify_cluster_backup(const cli_context& context) {
     return or_fail(backup::verify(*opened.target, manifest, observer), backup_failure);
   });
   const int code = problems.empty() ? exit_code_of(manifest) : exit_refused;
+  const auto unmarked = clear_stale_markers(opened);
   auto out = manifest_facts(manifest);
-  out.update({{"good", problems.empty()}, {"problems", problems}});
+  out.update({{"good", problems.empty()}, {"problems", problems}, {"unmarked_objects", unmarked}});
   if (print_json_list(context, out)) return code;
   print_backup_heading(manifest);
   for (const auto& problem : problems) fmt::print("wrong     {}\n", problem);
+  for (const auto& name : unmarked) fmt::print("unmarked  {} is intact\n", name);
   fmt::print("verdict   {}\n", problems.empty() ? "good" : "NOT reliable");
   return code;
 }
