@@ -38,7 +38,10 @@ int bind_error(const std::string& address, std::uint16_t port) {
 }
 
 result<std::string> listen_address(const std::string& host) {
-  if (transport::is_numeric_host(host)) return host;
+  if (transport::is_numeric_host(host)) {
+    if (bind_error(host, 0) != EADDRNOTAVAIL) return host;
+    return error{errc::config_invalid, host + " is not an address of this machine"};
+  }
   auto found = transport::resolve_host(host);
   if (found.addresses.empty()) return error{errc::config_invalid, found.failure};
   // clang 14 cannot compile libstdc++'s subrange, which the ranges version returns.
@@ -58,7 +61,8 @@ result<std::string> await_listen_address(std::string_view setting, const std::st
     const auto why = fmt::format("{}: {}", setting, address.error().context);
     if (asked_to_end()) return error{errc::unavailable, why};
     if (std::chrono::steady_clock::now() >= deadline)
-      return error{errc::config_invalid, why + "; correct the setting or the DNS record"};
+      return error{errc::config_invalid,
+                   why + "; correct the setting" + (transport::is_numeric_host(host) ? "" : " or the DNS record")};
     if (!logged) spdlog::warn("{}; retrying for {} s", why, own_name_patience.count());
     std::this_thread::sleep_for(std::chrono::milliseconds(500));
   }

@@ -9,11 +9,11 @@
 
 namespace burrow {
 
-/// How long a starting node waits for its own name. A container's DNS record often appears after its process starts.
+/// How long a starting node waits for its address. A DNS record or a network interface may appear after it starts.
 inline constexpr std::chrono::seconds own_name_patience{30};
 
-/// Returns a numeric host as it is. Of a name's addresses it returns one that can be bound, loopback only if there is
-/// no other. Blocks on the resolver. Errors: config_invalid.
+/// Returns an address of the host, which may be numeric, that belongs to this machine; loopback only if there is no
+/// other. Blocks on the resolver. Errors: config_invalid.
 [[nodiscard]] result<std::string> listen_address(const std::string& host);
 
 /// The same, but retries for own_name_patience or until the process is asked to stop. Errors name `setting`.
