@@ -1,6 +1,6 @@
 #!/bin/sh
 # The service steps of archive_test.py, run inside its throwaway Debian. /root/first and /root/second hold the same
-# archive under two names. /root/*.manual are the code blocks of install.md. Prints one line per check.
+# archive under two names. /root/*.manual are code blocks of the manual. Prints one line per check.
 # shellcheck disable=SC2016,SC2034 # check evaluates its second argument, and reads part
 [ -f /root/booted_steps.sh ] || { echo "run this through archive_test.py" >&2; exit 2; }
 # shellcheck disable=SC1091
@@ -17,6 +17,10 @@ eventually() {
 }
 restarted() { eventually '[ "$(systemctl show --property NRestarts --value burrow)" = 1 ] && systemctl is-active burrow'; }
 runs_job() { burrow queue put demo/mail "$1" && eventually "grep $1 /var/lib/burrow-worker/mail/jobs"; }
+pid_of() { systemctl show --property MainPID --value "burrow-worker@$1"; }
+user_of() { stat -c %u "/proc/$(pid_of "$1")"; }
+# can_read INSTANCE FILE: as a job of that instance.
+can_read() { nsenter --target "$(pid_of "$1")" --mount --setuid "$(user_of "$1")" --setgid "$(user_of "$1")" cat "$2"; }
 runs_from() { grep " $1/libexec/burrow$" "/proc/$(main_pid)/maps"; }
 
 part=install
@@ -29,9 +33,15 @@ main_pid >/root/pid
 check 'a reload keeps the process' 'systemctl reload burrow && serves && [ "$(main_pid)" = "$(cat /root/pid)" ]'
 check 'systemd restarts it after kill -9' 'systemctl kill --signal=KILL burrow && restarted && serves'
 
+part=settings
+systemctl stop burrow && sed -i '1i nodee = n1' /etc/burrow/burrow.conf
+check 'a typo fails the start' '! systemctl start burrow && eventually "systemctl is-failed burrow"'
+check 'the corrected start works at once' 'sed -i 1d /etc/burrow/burrow.conf && systemctl start burrow && serves'
+systemctl reset-failed burrow && systemctl start burrow
+
 part=worker
 mkdir /etc/burrow-worker
-cp /opt/burrow/share/systemd/burrow-worker@.service /etc/systemd/system
+check "the manual's commands succeed" 'follow worker /opt/burrow/share/systemd'
 printf '%s\n' BURROW_ENDPOINT=http://127.0.0.1:8080 QUEUE=demo/mail 'ARGUMENTS=--hide 3 -- tee -a jobs' >/etc/burrow-worker/mail.conf
 check 'a key is created' 'burrow key create demo --role consumer --out /etc/burrow-worker/mail.key'
 check 'the unit runs a job' 'systemctl start burrow-worker@mail && runs_job first'
@@ -40,6 +50,32 @@ check 'the key is rotated' 'burrow key rotate "$old_id" --overlap 0 --out /root/
 check 'the unit keeps trying' 'eventually "systemctl show --property NRestarts --value burrow-worker@mail | grep -x [6-9]"'
 check 'and continues with the new key' 'mv /root/new.key /etc/burrow-worker/mail.key && runs_job second'
 check 'it stops cleanly' 'systemctl stop burrow-worker@mail && ! systemctl is-failed burrow-worker@mail'
+
+part='several workers'
+long=a-name-that-is-longer-than-that-of-any-user
+others="root shop.mail $long-1 $long-2 $(printf %028d 0) $(printf %029d 0)"
+for name in $others; do
+  sed s,demo/mail,demo/idle, /etc/burrow-worker/mail.conf >"/etc/burrow-worker/$name.conf"
+  cp /etc/burrow-worker/mail.key "/etc/burrow-worker/$name.key"
+done
+each_other() { for name in $others; do eval "$1" || return; done; }
+units=$(for name in mail $others; do echo "burrow-worker@$name"; done)
+# Until 0.9.0, all instances had this user.
+mkdir /etc/systemd/system/burrow-worker@.service.d
+printf '[Service]\nUser=burrow-worker\n' >/etc/systemd/system/burrow-worker@.service.d/override.conf
+check 'User= overrides the user of each' \
+  'systemctl enable --now $units && runs_job shared && each_other "[ \$(user_of \$name) = $(user_of mail) ]"'
+each_other 'install -m 600 -o "$(stat -L -c %u "/var/lib/burrow-worker/$name")" /etc/hostname "/var/lib/burrow-worker/$name/old"'
+rm -r /etc/systemd/system/burrow-worker@.service.d
+check 'they restart without it' 'systemctl daemon-reload && systemctl restart $units && runs_job apart'
+check 'each has its own user, and none is root' '[ "$({ echo 0; user_of mail; each_other "user_of \$name"; } | sort -u | wc -l)" = 8 ]'
+check 'each reads its key and its old files' \
+  'each_other "can_read \$name /run/credentials/burrow-worker@\$name.service/key && can_read \$name /var/lib/burrow-worker/\$name/old"'
+for file in /run/credentials/burrow-worker@mail.service/key /var/lib/burrow-worker/mail/jobs; do
+  check "only its owner reads $file" \
+    'can_read mail $file && each_other "! can_read \$name $file && ! can_read \$name /proc/$(pid_of mail)/root$file"'
+done
+check 'they stop' 'systemctl stop $units'
 
 part=upgrade
 echo '# edited' >>/etc/burrow/burrow.conf

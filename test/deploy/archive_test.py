@@ -129,6 +129,7 @@ def service(suite, archive):
         for name, text in (('unpack', FOREGROUND), ('service', 'systemd-sysusers'), ('upgrade', 'daemon-reload')):
             block, = (block for block in code if text in block)
             (home / f'{name}.manual').write_text(block.replace(FOREGROUND, ''))
+        (home / 'worker.manual').write_text(block_with('deploy/manual/worker-service.md', 'system-generators'))
         for version in ('first', 'second'):
             directory, name = home / version, f'burrow-{version}.tar.gz'
             directory.mkdir()

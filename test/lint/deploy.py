@@ -160,7 +160,7 @@ CHECKS = [(UNIT, 'systemd-analyze', unit_verified), (UNIT, 'systemd-analyze', un
           (COMPOSE, 'yamllint', compose_style), (COMPOSE, 'docker-compose', compose_read),
           (ONE_NODE, 'yamllint', compose_style), (ONE_NODE, 'docker-compose', compose_read),
           (IMAGE, 'true', dockerfile), ('deploy/systemd/install', 'shellcheck', scripts),
-          (CONTROL, 'true', package_name)]
+          ('deploy/systemd/burrow-worker-generator', 'shellcheck', scripts), (CONTROL, 'true', package_name)]
 
 
 def main():
