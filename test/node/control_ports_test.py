@@ -7,6 +7,7 @@ import sys
 
 from support.burrow_cluster import Cluster
 from support.burrow_node import Checks, Client
+from support.cli_run import cli
 from support.control_links import PATIENCE, await_links, by_id, doctor, link_warnings, missing_links
 from support.isolation import enter_loopback_namespace
 from support.waiting import eventually
@@ -71,22 +72,41 @@ def check_doctor_at_leader(cluster):
     checks.check('the leader of shard 0 does not ask to repair nodes', all('control connections' in one for one in advice), advice)
 
 
+def check_views(cluster):
+    """Every shard has a leader, but only the leader of shard 0 has any report. The others wait 3 s for each view."""
+    leader, = (one for one in cluster.members if one.ready())
+    for member in leader, next(one for one in cluster.members if one is not leader):
+        text = cli(member, 'status').stdout
+        checks.check(f'the status of {member.name} does not count what it cannot see', '? without leader, ? short of replicas' in text, text)
+        checks.check('it blames the links', 'can lose  unknown: control connections are missing' in text and '   ok   ' not in text
+                     and text.count('no control connection: cannot connect') == 2 and 'no leader' not in text, text)
+        shards = cli(member, 'shards')
+        checks.check('shards are unknown', 'unknown' in shards.stdout and 'no leader' not in shards.stdout + shards.stderr, shards)
+    load = leader.ask('/admin/v1/load', 30)
+    checks.check('top and the dashboard blame the links', load['can_lose'] == 'unknown' and 'control connections' in load['hint'], load)
+    checks.equal('the members have no count of leaders', [one['leads'] for one in leader.ask('/admin/v1/members', 30)['members']], [None] * 3)
+    checks.equal('the metric counts no shard as leaderless', metric(leader, 'burrow_shards_without_leader'), 0)
+
+
 def main():
     enter_loopback_namespace(lambda: None)
     with Cluster(3, ['--shards', '2', '--auth', 'keys', '--auth-stale', '5']) as cluster:
         cluster.form()
         await_links(cluster, 'the cluster to form')
         token, members = create_key(cluster), by_id(cluster)
+        cluster.wait(lambda: all(one['leads'] for one in cluster[0].ask('/admin/v1/members', 30)['members']), PATIENCE, 'every node to lead')
         for member in cluster.members:
             firewall('-A', member)
         check_warnings(cluster)
         check_doctor(cluster, check_readiness(cluster, token))
         check_doctor_at_leader(cluster)
+        check_views(cluster)
         for member in members[:2]:  # the third is the one that both others would dial
             firewall('-D', member)
         await_links(cluster, 'the links to return, with one open port for each pair')
         checks.equal('all nodes accept the key again', [key_status(one, token) for one in cluster.members], [200] * 3)
         checks.check('the metric returns to 0', eventually(lambda: missing_links(cluster) == [0, 0, 0]))
+        checks.check('the status sees every shard again', eventually(lambda: '0 without leader' in cli(cluster[0], 'status').stdout))
         checks.equal('no warning was repeated', [len(link_warnings(one)) for one in cluster.members], [2, 2, 2])
     return checks.finish()
 

@@ -4,6 +4,7 @@
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_request.hpp"
+#include "node/admin/api/view_gaps.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/common/zone_views.hpp"
@@ -24,7 +25,9 @@ using json = nlohmann::ordered_json;
 constexpr auto answer_time = std::chrono::seconds(8);
 constexpr std::uint64_t events_shown_max = 1000;
 
-json member_json(const cluster_groups& seen, const placement::node_entry& n) {
+json member_json(const cluster_groups& seen, const view_gaps& gaps, const placement::node_entry& n) {
+  // With all links, a report is missing only for a moment, after a change of leader.
+  const bool knows_leaders = seen.whole && (gaps.shards.empty() || gaps.missing_links.empty());
   std::size_t holds = 0, votes = 0, leads = 0;
   for (const auto& place : seen.view.map.shards) {
     votes += static_cast<std::size_t>(std::ranges::count(place.voters, n.node, &raft::member::node));
@@ -33,15 +36,24 @@ json member_json(const cluster_groups& seen, const placement::node_entry& n) {
   }
   for (const auto& s : seen.view.shards) leads += s.leader == n.node ? 1 : 0;
   const auto up = answers_text(seen, n.node);
-  json out{{"node", n.name}, {"id", id_text(n.node)}, {"zone", n.zone}, {"state", state_text(seen, n)}, {"answers", up},
-           {"role", to_string(n.state)}, {"voters", votes}, {"newcomers", holds},
-           {"leads", seen.whole ? json(leads) : json()}, {"cluster", n.cluster}, {"http", n.http}, {"admin", n.admin},
+  json out{{"node", n.name},
+           {"id", id_text(n.node)},
+           {"zone", n.zone},
+           {"state", state_text(seen, n)},
+           {"answers", up},
+           {"role", to_string(n.state)},
+           {"voters", votes},
+           {"newcomers", holds},
+           {"leads", knows_leaders ? json(leads) : json()},
+           {"cluster", n.cluster},
+           {"http", n.http},
+           {"admin", n.admin},
            {"version", n.version}};
   out["disk"] = to_string(disk_of(seen.view, n.node));
   return out;
 }
 
-json shard_json(const placement::cluster_view& view, std::size_t i) {
+json shard_json(const placement::cluster_view& view, const view_gaps& gaps, std::size_t i) {
   const auto& place = view.map.shards[i];
   json out{{"shard", i}};
   const auto seen =
@@ -65,7 +77,8 @@ json shard_json(const placement::cluster_view& view, std::size_t i) {
     out["changing"] = seen->changing;
     out["bytes"] = seen->bytes;
   }
-  out["state"] = !led ? "no leader" : problem ? "warn" : "ok";
+  const bool is_unknown = gaps.shards.contains({static_cast<std::uint16_t>(i)});
+  out["state"] = is_unknown ? "unknown" : !led ? "no leader" : problem ? "warn" : "ok";
   add_leader_zone(out, view, {static_cast<std::uint16_t>(i)});
   return out;
 }
@@ -163,9 +176,10 @@ http_response submit_change(const admin_context& admin, const admin_request& req
 http_response serve_members(admin_context& admin, const admin_request& request) {
   const auto seen = admin.cluster();
   if (!seen) return actors_timed_out(request);
+  const auto gaps = find_view_gaps(admin, *seen);
   json list = json::array();
   for (const auto& n : seen->view.nodes)
-    if (n.state != placement::node_state::gone) list.push_back(member_json(*seen, n));
+    if (n.state != placement::node_state::gone) list.push_back(member_json(*seen, gaps, n));
   std::sort(list.begin(), list.end(), [](const json& a, const json& b) {
     return a["node"].get_ref<const std::string&>() < b["node"].get_ref<const std::string&>();
   });
@@ -178,12 +192,13 @@ http_response serve_shards(admin_context& admin, const admin_request& request) {
   const queue_ref only{query_value(request.query, "account"), query_value(request.query, "queue")};
   if (only.tenant.empty() != only.queue.empty())
     return admin_error(request, problem_type::malformed, "Give both \"account\" and \"queue\", or neither.");
+  const auto gaps = find_view_gaps(admin, *seen);
   json list = json::array();
   if (only.queue.empty()) {
-    for (std::size_t i = 0; i < seen->view.map.shards.size(); ++i) list.push_back(shard_json(seen->view, i));
+    for (std::size_t i = 0; i < seen->view.map.shards.size(); ++i) list.push_back(shard_json(seen->view, gaps, i));
   } else {
     for (const auto shard : shards_of_queue(admin, seen->view, only))
-      if (shard.value < seen->view.map.shards.size()) list.push_back(shard_json(seen->view, shard.value));
+      if (shard.value < seen->view.map.shards.size()) list.push_back(shard_json(seen->view, gaps, shard.value));
   }
   return json_response(200, {{"epoch", seen->view.map.epoch}, {"complete", seen->whole}, {"shards", list}});
 }

@@ -3,6 +3,7 @@
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_request.hpp"
+#include "node/admin/api/view_gaps.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/common/zone_views.hpp"
@@ -127,13 +128,15 @@ http_response serve_load(admin_context& admin, const admin_request& request) {
   });
   const auto loss = placement::can_lose(seen->view);
   const bool lone = !admin.facts.cluster;
+  const auto gaps = find_view_gaps(admin, *seen);
+  const bool is_known = gaps.reason.empty();
   return json_response(200, {{"at", at_text(read_clocks().wall)},
                              {"complete", seen->whole},
-                             {"can_lose", !seen->whole ? "unknown"
-                                          : lone       ? "nothing"
-                                                       : loss.text},
-                             {"can_lose_text", seen->whole ? loss.said : "unknown"},
-                             {"hint", lone || !seen->whole ? std::string{} : loss.hint},
+                             {"can_lose", !is_known ? "unknown"
+                                          : lone    ? "nothing"
+                                                    : loss.text},
+                             {"can_lose_text", is_known ? loss.said : "unknown"},
+                             {"hint", lone || !is_known ? gaps.reason : loss.hint},
                              {"nodes", std::move(nodes)}});
 }
 

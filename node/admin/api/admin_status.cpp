@@ -2,6 +2,7 @@
 #include "node/admin/api/admin_context.hpp"
 #include "node/admin/api/admin_handlers.hpp"
 #include "node/admin/api/admin_request.hpp"
+#include "node/admin/api/view_gaps.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/metrics/cluster_health.hpp"
 #include "node/base/resource_usage.hpp"
@@ -95,10 +96,9 @@ void describe_cluster(const admin_context& admin, json& out) {
   const auto* const own = placement::find(seen->view.nodes, admin.facts.identity.node);
   if (own != nullptr && own->state == placement::node_state::gone)
     add_problem(out, "failing", "this node was replaced or decommissioned, and stores nothing; see burrow doctor");
-  const auto loss = placement::can_lose(seen->view);
-  out["can_lose"] = seen->whole ? loss.text : "unknown: the metadata shard has no leader";
-  out["can_lose_text"] = seen->whole ? json(loss.said) : out["can_lose"];
-  out["hint"] = seen->whole ? loss.hint : "";
+  const auto gaps = find_view_gaps(admin, *seen);
+  for (const auto& link : gaps.missing_links) add_problem(out, "warn", link);
+  const bool is_known = gaps.reason.empty();
   std::set<zone_id> zones;
   std::size_t nodes = 0, up = 0, without = seen->view.map.shards.size() - seen->view.shards.size();
   for (const auto& n : seen->view.nodes) {
@@ -108,13 +108,19 @@ void describe_cluster(const admin_context& admin, json& out) {
     const auto m = std::ranges::find(seen->members, n.node, &membership::member::id);
     up += m != seen->members.end() && m->state == membership::member_state::alive ? 1 : 0;
   }
+  // Just after a node has failed, the report of a new leader can be late. The failure is then the better explanation.
+  const bool shows_loss = is_known || (seen->whole && gaps.missing_links.empty() && up < nodes);
+  const auto loss = placement::can_lose(seen->view);
+  out["can_lose"] = shows_loss ? loss.text : "unknown: " + gaps.reason;
+  out["can_lose_text"] = shows_loss ? json(loss.said) : out["can_lose"];
+  out["hint"] = shows_loss ? loss.hint : "";
   out["cluster"] = {{"nodes", nodes},
                     {"up", up},
                     {"zones", zones.size()},
                     {"epoch", seen->view.map.epoch},
                     {"shards", seen->view.map.shards.size()},
-                    {"without_leader", seen->whole ? json(without) : json()},
-                    {"short_of_replicas", seen->whole ? json(count_under_replicated(*seen)) : json()}};
+                    {"without_leader", is_known ? json(without) : json()},
+                    {"short_of_replicas", is_known ? json(count_under_replicated(*seen)) : json()}};
   auto& catching_up = out["cluster"]["catching_up"] = json::array();
   for (const auto& one : placement::nodes_catching_up(seen->view))
     catching_up.push_back({{"node", one.node},

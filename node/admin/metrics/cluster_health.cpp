@@ -1,6 +1,7 @@
 #include "node/admin/metrics/cluster_health.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace burrow {
 namespace {
@@ -16,6 +17,7 @@ std::set<node_id> nodes_up(const cluster_groups& cluster) {
 struct shard_voters {
   std::size_t all = 0;
   std::vector<node_id> available;
+  [[nodiscard]] bool has_majority() const { return 2 * available.size() > all; }
 };
 
 /// By shard number. A leader's report is more recent than the map, and knows which replicas respond.
@@ -80,21 +82,44 @@ std::uint64_t largest_voter_lag(const cluster_groups& cluster, node_id leader) {
   return out;
 }
 
+std::set<shard_id> reported_shards(const cluster_groups& cluster) {
+  std::set<shard_id> out;
+  for (const auto& report : cluster.view.shards) out.insert(report.shard);
+  return out;
+}
+
 } // namespace
 
-std::set<shard_id> shards_without_leader(const cluster_groups& cluster, const node_status& own, node_id self) {
-  std::set<shard_id> out, reported;
-  for (const auto& report : cluster.view.shards) reported.insert(report.shard);
+std::set<shard_id> shards_with_unknown_leader(const cluster_groups& cluster, const node_status& own, node_id self,
+                                              bool lacks_control_links) {
+  const auto up = nodes_up(cluster);
+  std::map<shard_id, bool> is_led_locally;
+  for (const auto& shard : own.shards) {
+    if (!shard.running) continue;
+    const auto& leader = shard.replica.leader;
+    is_led_locally[shard.shard] = shard.replica.leads || (leader && leader->node != self && up.contains(leader->node));
+  }
+  const auto reported = reported_shards(cluster);
   const auto voters = voters_by_shard(cluster, membership::disk_condition::hung);
+  std::set<shard_id> out;
   for (std::size_t number = 0; number < voters.size(); ++number) {
     const shard_id shard{static_cast<std::uint16_t>(number)};
     // An idle shard sends no heartbeats, so its replicas may still name a leader after the majority is gone.
-    const bool has_majority = 2 * voters[number].available.size() > voters[number].all;
-    if (!has_majority || (cluster.whole && !reported.contains(shard))) out.insert(shard);
+    if (reported.contains(shard) || !voters[number].has_majority()) continue;
+    const auto local = is_led_locally.find(shard);
+    if (local != is_led_locally.end() ? local->second : !cluster.whole || lacks_control_links) out.insert(shard);
   }
-  if (cluster.whole) return out;
-  for (const auto& replica : own.shards)
-    if (replica.running && !replica.led(self)) out.insert(replica.shard);
+  return out;
+}
+
+std::set<shard_id> shards_without_leader(const cluster_groups& cluster, const node_status& own, node_id self) {
+  const auto reported = reported_shards(cluster), unknown = shards_with_unknown_leader(cluster, own, self, false);
+  const auto voters = voters_by_shard(cluster, membership::disk_condition::hung);
+  std::set<shard_id> out;
+  for (std::size_t number = 0; number < voters.size(); ++number) {
+    const shard_id shard{static_cast<std::uint16_t>(number)};
+    if (!voters[number].has_majority() || (!reported.contains(shard) && !unknown.contains(shard))) out.insert(shard);
+  }
   return out;
 }
 

@@ -8,6 +8,11 @@
 
 namespace burrow {
 
+/// The shards that may have a leader, although no report of one has arrived: a majority is up, and this node's replica
+/// follows a node that is up. Without such a replica, it depends on whether reports are known to get lost.
+[[nodiscard]] std::set<shard_id> shards_with_unknown_leader(const cluster_groups& cluster, const node_status& own,
+                                                            node_id self, bool lacks_control_links);
+
 /// Does not need a leader of shard 0: without its reports, the result comes from the map and from membership.
 [[nodiscard]] std::set<shard_id> shards_without_leader(const cluster_groups& cluster, const node_status& own,
                                                        node_id self);

@@ -27,7 +27,7 @@ cli_json read_all(cli_client& client, const std::string& target, json_shape list
     if (page.is_object() && !page.value("exact", true))
       throw cli_failure(exit_unreachable, "some shards did not respond; retry when burrow status shows no problem");
     if (page.is_object() && !page.value("complete", true))
-      fmt::print(stderr, "warning: the cluster's metadata has no leader; showing this node's view\n");
+      fmt::print(stderr, "warning: the metadata shard did not respond (see burrow doctor); showing this node's view\n");
     for (const auto& item : page.is_array() ? page : page.at(std::string(list))) all.push_back(item);
     return true;
   });

@@ -49,6 +49,21 @@ TEST_CASE("scrape: shards without a majority are leaderless, whatever their idle
   CHECK(shards_without_leader(three_scraped_nodes(3), own, {1}) == std::set{shard_id{1}});
 }
 
+TEST_CASE("scrape: a shard without a report is not leaderless if the local replica follows a node that is up") {
+  node_status own;
+  auto& local = own.shards.emplace_back();
+  local.shard = {1};
+  local.running = true;
+  local.replica.leader = raft::member{{3}, {3}};
+  auto cluster = three_scraped_nodes(3);
+  cluster.whole = true;
+  CHECK(shards_without_leader(cluster, own, {1}) == std::set{shard_id{0}});
+  CHECK(shards_with_unknown_leader(cluster, own, {1}, false) == std::set{shard_id{1}});
+  CHECK(shards_with_unknown_leader(cluster, own, {1}, true) == std::set{shard_id{0}, shard_id{1}});
+  CHECK(shards_with_unknown_leader(three_scraped_nodes(2), own, {1}, true) == std::set{shard_id{0}});
+  CHECK(shards_with_unknown_leader(three_scraped_nodes(1), own, {1}, true).empty());
+}
+
 TEST_CASE("scrape: a slow computation yields the previous value, and runs only once") {
   const auto patiently = job::clock::now() + std::chrono::minutes(1);
   std::promise<void> release;

@@ -109,8 +109,7 @@ std::function<std::optional<std::uint64_t>()> counted(cli_client& client, const 
     const auto page = reads.get("the members", "/admin/v1/members", "members").value;
     if (page.is_null()) return std::nullopt;
     if (!page.value("complete", true)) {
-      if (!has_warned)
-        fmt::print(stderr, "warning: the cluster's metadata has no leader, so the progress is unknown\n");
+      if (!has_warned) fmt::print(stderr, "warning: the metadata shard did not respond, so the progress is unknown\n");
       has_warned = true;
       return std::nullopt;
     }

@@ -190,7 +190,7 @@ export function cluster(at: Place) {
     zones.set(names.map(zone => [zone, members.filter(m => m.zone === zone)]));
     rebalance.hidden = members.length < 2;
     const [lose, kind] = safety(load);
-    say(safe, `${lose}${seen.complete ? "" : " The metadata shard has no leader, so this page may be out of date."}`);
+    say(safe, `${lose}${seen.complete ? "" : " This page may be out of date."}`);
     tone(safe, kind);
   });
   return (
