@@ -39,8 +39,9 @@ def built(version):
     if os.path.exists(path):
         return path
     extract(version, source)
-    subprocess.run([f'{source}/deploy/build', 'first', 'burrow'], check=True)
-    shutil.copy(f'{source}/build/first/burrow', path + '.new')
+    preset = 'dev' if os.path.exists(f'{source}/deploy/presets/dev.cmake') else 'first'
+    subprocess.run([f'{source}/deploy/build', preset, 'burrow'], check=True)
+    shutil.copy(f'{source}/build/{preset}/burrow', path + '.new')
     os.replace(path + '.new', path)
     shutil.rmtree(source)
     return path
