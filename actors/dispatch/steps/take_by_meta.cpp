@@ -74,6 +74,7 @@ step take_by_meta(const dispatch_request& request) {
   const auto& take = std::get<queue::take>(original.what);
   queue::list_messages list;
   list.limit = std::min<std::uint32_t>(take.limit, limits::list_items_max);
+  list.bytes_max = take.bytes_max; // or the cursor would pass matches for which the take has no room
   list.match_hidden = take.match_hidden;
   list.taking = take.action;
   list.order = take.order;
