@@ -60,6 +60,7 @@ actor_metrics::actor_metrics(std::shared_ptr<prometheus::Registry> registry)
   bytes_ = add_counter(r, "burrow_log_written_bytes_total");
   proposals_ = add_counter(r, "burrow_shard_proposals_total");
   questions_ = add_counter(r, "burrow_shard_questions_total");
+  read_pauses_ = add_counter(r, "burrow_shard_read_pauses_total");
   sync_seconds_ =
       add_histogram(r, "burrow_log_sync_seconds", {1e-5, 1e-4, 3e-4, 1e-3, 3e-3, 1e-2, 3e-2, 0.1, 0.3, 1, 3});
   batch_persists_ = add_histogram(r, "burrow_log_batch_persists", {1, 2, 4, 8, 16, 32, 64, 128, 256, 1024, 4096});
@@ -120,6 +121,7 @@ void actor_metrics::shard_took(std::size_t proposals, std::size_t questions) {
   if (proposals > 0) proposals_->Increment(static_cast<double>(proposals));
   if (questions > 0) questions_->Increment(static_cast<double>(questions));
 }
+void actor_metrics::reads_paused(std::uint64_t times) { read_pauses_->Increment(static_cast<double>(times)); }
 void actor_metrics::queue_actors(int change) { queue_actors_->Increment(change); }
 void actor_metrics::held(held_kind kind, int change) { held_.at(static_cast<std::size_t>(kind))->Increment(change); }
 void actor_metrics::refused(refusal why) { refused_.at(static_cast<std::size_t>(why))->Increment(); }

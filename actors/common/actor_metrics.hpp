@@ -51,6 +51,7 @@ public:
   void synced(double seconds);
   void disk_free(std::uint64_t bytes);
   void shard_took(std::size_t proposals, std::size_t questions);
+  void reads_paused(std::uint64_t times);
   void queue_actors(int change);
   void held(held_kind kind, int change);
   void refused(refusal why);
@@ -98,7 +99,7 @@ public:
 private:
  std::shared_ptr<prometheus::Registry> registry_;
  prometheus::Counter *writes_, *persists_, *bytes_, *proposals_, *questions_, *moves_left_, *moves_resent_;
- prometheus::Counter* peer_refused_;
+ prometheus::Counter *peer_refused_, *read_pauses_;
  prometheus::Histogram *sync_seconds_, *batch_persists_;
  prometheus::Gauge *disk_free_, *queue_actors_;
  prometheus::Gauge *damaged_, *quarantined_, *time_ahead_, *moves_open_;

@@ -18,6 +18,8 @@ constexpr std::array rows{
     metric_row{"burrow_disk_free_bytes", gauge, "bytes", "", "Free space on the file system of the data directory."},
     metric_row{"burrow_shard_proposals_total", counter, "", "", "Commands submitted to replicas."},
     metric_row{"burrow_shard_questions_total", counter, "", "", "Reads submitted to replicas."},
+    metric_row{"burrow_shard_read_pauses_total", counter, "", "",
+               "Times that the reads of a shard paused, because they had used their share of its time."},
     metric_row{"burrow_queue_actors", gauge, "", "", "Open queues. Each has one actor."},
     metric_row{"burrow_waiters", gauge, "", "", "Long polls that are waiting for a message."},
     metric_row{"burrow_job_waiters", gauge, "", "",

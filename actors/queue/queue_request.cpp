@@ -110,6 +110,11 @@ std::optional<queue::query> query_of(const queue_request& r) {
     list.from = r.list_cursor->from();
     return queue::query{r.what->queue, std::move(list), r.what->layout_revision};
   }
+  if (const auto* const waiting = std::get_if<queue::list_messages>(&r.what->what); waiting && can_wait(*r.what)) {
+    auto list = *waiting;
+    list.searched = r.searched;
+    return queue::query{r.what->queue, std::move(list), r.what->layout_revision};
+  }
   return std::visit(
       [&]<class T>(const T& body) -> std::optional<queue::query> {
         constexpr auto row = queue::traits<T>;

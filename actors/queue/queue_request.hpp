@@ -41,6 +41,7 @@ struct queue_request {
   std::optional<place> below;   ///< in steps: the bound that the first one set
   std::optional<bool> lifo;     ///< in steps: the order that the first one found
   std::optional<queue::message_cursor> list_cursor; ///< of a list whose pages were empty so far
+  queue::search_mark searched;                      ///< of a held list, if its last result had one
   bool further = false;         ///< `next` counts
   std::vector<queue::unclaim> claimed; ///< in steps: by those so far
   std::size_t claimed_places = 0;

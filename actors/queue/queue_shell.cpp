@@ -300,6 +300,7 @@ void queue_shell::on_answer(answer_effect& m) {
   auto& answer = m.outcome.value();
   if (const auto* seen = std::get_if<queue::look_answer>(&answer)) return on_look(k, *seen);
   if (const auto* list = std::get_if<queue::messages_answer>(&answer)) {
+    r.searched = list->searched.value_or(queue::search_mark{});
     if (continue_list(r, *list)) return ask(k, *query_of(r));
     if (is_to_wait(*r.what, *list)) return hold(k);
   }

@@ -52,6 +52,8 @@ void replica_shell::tell_counts() {
                           did.rejected - told_.rejected});
     told_ = did;
   }
+  if (const auto pauses = core_->read_pauses(); pauses != read_pauses_)
+    o_.metrics->reads_paused(pauses - std::exchange(read_pauses_, pauses));
   const auto now_is = core_->moves();
   if (now_is == counted_) return;
   o_.metrics->moves(static_cast<std::int64_t>(now_is.open) - static_cast<std::int64_t>(counted_.open),

@@ -106,6 +106,7 @@ private:
   std::map<raft::member, distrust_effect::reason> distrusted_; ///< by this leader, since this life began
   move_counts counted_;                   ///< as metrics were told
   queue::activity told_;                  ///< likewise, of messages
+  std::uint64_t read_pauses_ = 0;         ///< likewise
   std::optional<duration> wanted_, armed_; ///< when the core wants a tick; when the ticker was asked for one
   persist_ticket sent_, persisted_;
   disk_state disk_;

@@ -114,6 +114,7 @@ void replica::impl::note_applied(const raft::entry& e, instant at, queue::delta 
   applied.index = e.index;
   applied.term = e.term;
   applied.time = at;
+  reads.note_applied(changes);
   unflushed.add(applied, std::move(changes));
   if (!delta_since) delta_since = now.steady;
   ++counted.entries_applied;
@@ -137,7 +138,7 @@ void replica::impl::finish_entry(const local_entry& local, queue::outcome& out) 
     moves.expect(local.origins[i].from, out.replies[i]);
     reply_effect reply{local.origins[i].from, std::move(out.replies[i]), {}, repeated};
     if (local.origins[i].want_bodies)
-      respond_with_bodies(std::move(reply), local.origins[i].by_ref_above);
+      respond_with_bodies(std::move(reply), commands[i].queue.tenant, local.origins[i].by_ref_above);
     else
       moves.reply(std::move(reply));
   }

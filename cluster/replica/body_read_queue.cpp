@@ -7,7 +7,8 @@
 namespace burrow {
 
 void body_read_queue::add(duration now, body_read what) {
-  if (waiting_.size() >= limits::questions_waiting_max) return effects_.push_back(bodies_effect{what.from, errc::busy});
+  if (waiting_.size() >= limits::body_reads_waiting_max)
+    return effects_.push_back(bodies_effect{what.from, errc::busy});
   log_index needs;
   for (const auto& ref : what.refs) needs = std::max(needs, ref.index);
   waiting_.push_back({std::move(what), needs, now + wait_max});

@@ -55,7 +55,7 @@ struct replica::impl : replica_context {
   void answer_reads();
   void loaded(load_id id, std::vector<loaded_item> values);
   void serve_body_reads();
-  void respond_with_bodies(response what, std::uint32_t by_ref_above);
+  void respond_with_bodies(response what, const tenant_id& tenant, std::uint32_t by_ref_above);
   void respond(response_bodies::outcome what);
   void respond(response what);
   void respond_without_bodies(const response& what);
@@ -93,8 +93,8 @@ struct replica::impl : replica_context {
   stored_log log;
   core_ticks ticks{*this};
   proposal_queue proposals{*this};
-  read_queue reads{*this};
   response_bodies with_bodies{*this};
+  read_queue reads{*this, with_bodies};
   move_driver moves{*this, reads};
   due_work due{*this};
   peer_reports reports{*this};

@@ -51,7 +51,7 @@ void replica::impl::fail(error why) {
   receiver.drop();
   catch_up.give_back();
   outbox.drop_all();
-  for (const auto& waits : loads.drop_all()) respond_without_bodies(waits);
+  for (const auto& waits : with_bodies.drop_all()) respond_without_bodies(waits);
   body_reads.refuse_all();
   effects.push_back(damaged_effect{std::move(why)});
 }
@@ -115,7 +115,7 @@ void replica::impl::drain_core() {
     to_apply.entries.push_back(std::move(e));
   }
   for (const auto& r : out.reads) {
-    if (auto refused = reads.indexed(r)) respond(*std::move(refused));
+    for (auto& refused : reads.indexed(r)) respond(std::move(refused));
   }
   if (out.fetch) catch_up.want(*out.fetch);
   for (const auto to : out.installs) sender.open(to);
@@ -216,6 +216,7 @@ std::vector<replica_effect> replica::take_effects() {
     r.drain_core();
     r.apply_committed();
     r.follow_clock();
+    r.reads.begin_turn();
     r.answer_reads();
     r.serve_body_reads();
     r.check_due();
@@ -238,6 +239,8 @@ std::vector<replica_effect> replica::take_effects() {
 move_counts replica::moves() const {
   return {impl_->due.found().moving, impl_->counted.moves_left, impl_->counted.arrivals_resent};
 }
+
+std::uint64_t replica::read_pauses() const { return impl_->reads.pauses(); }
 
 const queue::activity& replica::did() const { return impl_->did; }
 

@@ -118,6 +118,8 @@ public:
   [[nodiscard]] replica_status status() const;
   /// As in status(), but cheap.
   [[nodiscard]] move_counts moves() const;
+  /// How often reads have paused since this life began (read_turns.hpp).
+  [[nodiscard]] std::uint64_t read_pauses() const;
   /// The caller has refused an insert without proposing it. `refused_by` has bits of queue::room_limit.
   void note_refusal(clock_reading now, const queue_ref& name, std::uint8_t refused_by);
   /// What happened to messages since this life began, while it led.

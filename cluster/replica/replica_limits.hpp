@@ -5,16 +5,24 @@
 
 namespace burrow::limits {
 
-// Commands and queries.
+// Commands.
 inline constexpr std::size_t inflight_entries_max = 1000;
 inline constexpr std::size_t inflight_bytes_max = 32 * mib;
 /// Of a shard, not yet in an entry. A tenant may use half, which holds the wide windows of many queues.
 inline constexpr std::size_t waiting_commands_max = 65'536, waiting_bytes_max = 96 * mib;
 inline constexpr std::size_t flight_commands_max = 4096;       ///< of a shard, in entries not yet applied
 inline constexpr std::size_t entry_joined_bytes_max = 1 * mib; ///< commands joined; a larger one stands alone
-inline constexpr std::size_t questions_waiting_max = 4096;     ///< of a shard
-inline constexpr std::size_t questions_loading_max = 64;       ///< of these, with pages read for them in memory
 inline constexpr std::size_t rated_queues_max = 16'384;        ///< of a shard, with anything in the last minute
+
+// Reads of a shard (reads.hpp).
+inline constexpr std::size_t questions_waiting_max = 65'536; ///< a tenant may use half
+inline constexpr std::size_t body_reads_waiting_max = 4096;
+inline constexpr std::size_t read_turn_pairs_max = 8192; ///< a few milliseconds; the last read of a turn may pass it
+/// Reads that have pairs loaded for them. A search can have 10 000.
+inline constexpr std::size_t questions_loading_max = 64, tenant_questions_loading_max = 32,
+                             tenant_pages_loading_max = 4;
+/// A tenant's bodies that are with the reader. One more response may pass it.
+inline constexpr std::size_t tenant_body_load_bytes_max = 4 * mib;
 
 // Caches.
 inline constexpr std::size_t body_cache_bytes_max = 4 * mib;    ///< of a busy shard: bodies of its last entries

@@ -10,7 +10,7 @@ void replica::impl::ask(question what) {
   const auto refuse = [&](errc why) { effects.push_back(answer_effect{what.from, why, {}}); };
   if (damaged) return refuse(errc::unavailable);
   if (!leads && !is_alone()) return refuse(errc::not_leader);
-  if (reads.size() >= limits::questions_waiting_max) return refuse(errc::busy);
+  if (!reads.has_room_for(what.what)) return refuse(errc::busy);
   active = now.steady;
   reads.add(std::move(what));
 }
@@ -21,7 +21,6 @@ void replica::impl::answer_reads() {
     drain_core();
   }
   if (!serves) return;
-  reads.begin_pass();
   while (!damaged) {
     auto next = reads.next_answer();
     if (!next) return fail(next.error());
@@ -41,7 +40,7 @@ void replica::impl::answer_reads() {
     to_dates(found, steps.offsets().date);
     answer_effect answer{asked.from, std::move(found), {}};
     if (asked.want_bodies)
-      respond_with_bodies(std::move(answer), asked.by_ref_above);
+      respond_with_bodies(std::move(answer), tenant_of(asked.what), asked.by_ref_above);
     else
       respond(std::move(answer));
   }
@@ -121,8 +120,8 @@ void replica::impl::loaded(load_id id, std::vector<loaded_item> values) {
 
 // ---- responses --------------------------------------------------------------------------------------------------
 
-void replica::impl::respond_with_bodies(response what, std::uint32_t by_ref_above) {
-  if (auto done = with_bodies.add_to(std::move(what), by_ref_above)) respond(*std::move(done));
+void replica::impl::respond_with_bodies(response what, const tenant_id& tenant, std::uint32_t by_ref_above) {
+  if (auto done = with_bodies.add_to(std::move(what), tenant, by_ref_above)) respond(*std::move(done));
 }
 
 void replica::impl::respond(response_bodies::outcome what) {

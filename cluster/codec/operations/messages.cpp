@@ -252,7 +252,8 @@ queue::position read(reader& r, const proto::position& in) {
 
 void write(proto::query& out, const queue::list_messages& in) {
   const auto& [limit, bytes_max, match_hidden, lifo, from, match_meta, examine_max, taking, order, idempotency_key,
-               filter] = in;
+               filter, searched, written] = in;
+  stays_local(searched, written);
   auto& encoded = *out.mutable_list_messages();
   encoded.set_limit(limit);
   encoded.set_bytes_max(bytes_max);
@@ -306,7 +307,8 @@ queue::get_claim read(const proto::get_claim& in) { return {{in.claim()}}; }
 
 void write(proto::answer& out, const queue::messages_answer& in) {
   const auto& [items, last, more, queue_exists, revision, now, lifo, by_priority, last_priority, problem, remembered,
-               claim] = in;
+               claim, searched] = in;
+  stays_local(searched);
   auto& encoded = *out.mutable_messages();
   for (const auto& item : items) write(*encoded.add_items(), item);
   encoded.set_last(last.value);

@@ -4,6 +4,7 @@
 #include "cluster/queue/commands/commands.hpp"
 #include "cluster/queue/commands/ending_list.hpp"
 #include "cluster/queue/commands/job_lookup.hpp"
+#include "cluster/queue/commands/message_list.hpp"
 #include "cluster/queue/commands/moves/tasks.hpp"
 #include "cluster/queue/commands/partitions/layout_changes.hpp"
 #include "cluster/queue/commands/partitions/revision_check.hpp"
@@ -28,113 +29,8 @@ namespace burrow::queue {
 
 namespace {
 
-bool matches(const message& m, const std::vector<std::pair<std::string, std::string>>& wanted) {
-  return std::all_of(wanted.begin(), wanted.end(), [&](const auto& pair) {
-    const auto at = m.attributes.meta.find(pair.first);
-    return at != m.attributes.meta.end() && at->second == pair.second;
-  });
-}
-
-/// Takes the message from as_seen().
-bool passes(const message& m, const message_filter& filter, instant now) {
-  if (!filter.not_sender.empty() && m.attributes.sender == filter.not_sender) return false;
-  return m.hidden_until <= now || !(m.claimed ? filter.skips_claimed : filter.skips_delayed);
-}
-
-// A walk of visible messages does not have to step over hidden ones.
-bool wants_hidden(const queue_record& r, const list_messages& what) {
-  const auto& filter = what.filter;
-  if (!filter.skips_claimed && !filter.skips_delayed) return what.match_hidden;
-  return what.match_hidden && ((r.claimed > 0 && !filter.skips_claimed) || (r.delayed > 0 && !filter.skips_delayed));
-}
-
-/// Whether it looks for a take that obeys the limits of groups, as counts_towards_rate() decides.
-bool skips_waiting_groups(const list_messages& query) {
-  return query.taking == take_action::claim || (query.taking == take_action::remove && !query.match_hidden);
-}
-
-void add_by_ids(work& w, queue_state& q, const list_messages& what, messages_answer& a) {
-  std::uint64_t bytes = 0;
-  for (const auto& id : what.filter.ids) {
-    auto h = find(w, q, id);
-    if (!h) continue;
-    message seen = as_seen(q.record, std::move(h->item()), w.now());
-    if (!passes(seen, what.filter, w.now()) || (!what.match_hidden && !seen.is_visible(w.now()))) continue;
-    bytes += seen.body.size;
-    a.more = !a.items.empty() && (a.items.size() >= what.limit || (what.bytes_max > 0 && bytes > what.bytes_max));
-    if (a.more) return;
-    a.items.push_back(std::move(seen));
-  }
-}
-
-// Time alone changes what a list shows only when something is due: then no tag is the same as another.
-std::uint64_t revision_at(const queue_state& q, bool had_due, instant now) {
-  return had_due ? q.before.revision + static_cast<std::uint64_t>(now.ms) : q.before.revision;
-}
-
-bool is_remembered(work& w, queue_state& q, const std::string& key) {
-  return !key.empty() && recall(w, q, key).is_repeat;
-}
-
-answer read_queue(work& w, queue_state& q, const list_messages& what) {
-  messages_answer a;
-  a.now = w.now();
-  a.revision = revision_at(q, q.changed, w.now());
-  a.queue_exists = q.exists();
-  a.remembered = is_remembered(w, q, what.idempotency_key);
-  if (a.remembered) return a;
-  if (!what.filter.ids.empty()) {
-    add_by_ids(w, q, what, a);
-    return a;
-  }
-  a.lifo = what.lifo;
-  if (what.taking) {
-    const taking_order order = order_of(q.record, *what.taking, what.order, what.from);
-    a.lifo = order.lifo;
-    a.by_priority = order.by_priority;
-    a.problem = order.problem;
-    if (a.problem != errc::ok) return a;
-  }
-  const auto [from, to, priority] = range_of(w, q, what.from, a.lifo);
-  if (!w.ok() || !q.exists()) return a;
-  const std::size_t limit = std::max<std::size_t>(what.limit, 1);
-  // Where there is an order, a take finds only what comes next.
-  const bool in_line =
-      what.taking && *what.taking != take_action::change && !a.lifo && q.record.rules.grouping() == group_mode::fifo;
-  if (in_line && q.record.sorts_first()) return a;
-  walk messages(w, q,
-                {.match_hidden = wants_hidden(q.record, what),
-                 .lifo = a.lifo,
-                 .by_priority = a.by_priority,
-                 .priority = priority,
-                 .in_line = in_line,
-                 .from = from,
-                 .to = to,
-                 .page = std::min<std::size_t>(limit, 255) + 1});
-  std::uint64_t bytes = 0;
-  while (a.items.size() < limit) {
-    auto h = messages.next();
-    if (!h) break;
-    message m = as_seen(q.record, std::move(h->item()), w.now());
-    const bool wanted = matches(m, what.match_meta) && passes(m, what.filter, w.now()) &&
-                        !(skips_waiting_groups(what) && is_group_waiting(w, q, m.attributes.group));
-    if (wanted && what.bytes_max > 0 && !a.items.empty() && bytes + m.body.size > what.bytes_max) {
-      a.more = true;
-      return a;
-    }
-    a.last = messages.last();
-    a.last_priority = messages.last_priority();
-    if (!wanted) continue;
-    bytes += m.body.size;
-    a.items.push_back(std::move(m));
-  }
-  if (messages.stopped()) {
-    a.last = messages.last();
-    a.last_priority = messages.last_priority();
-  }
-  a.more = messages.stopped() || (a.items.size() == limit && messages.more());
-  a.queue_exists = q.exists();
-  return a;
+answer read_queue(work& txn, queue_state& queue, const list_messages& request) {
+  return read_messages(txn, queue, request);
 }
 
 answer read_queue(work& w, queue_state& q, const get_message& what) {

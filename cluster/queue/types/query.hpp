@@ -16,6 +16,12 @@ struct message_filter {
   bool skips_claimed = false, skips_delayed = false; ///< with match_hidden: the hidden messages to leave out
   bool operator==(const message_filter&) const = default;
 };
+/// The state in which a list has examined its whole queue, and found nothing.
+struct search_mark {
+  std::uint64_t queue_number = 0, settings_revision = 0;
+  log_index index{}; ///< the replica sets it
+  bool operator==(const search_mark&) const = default;
+};
 /// GET on a queue: the first `limit` matches in insert order (lifo: reversed). Changes nothing.
 struct list_messages {
   std::uint32_t limit = 1000;
@@ -30,6 +36,11 @@ struct list_messages {
   take_order order = take_order::queue_default;
   std::string idempotency_key; ///< of the claim that this looks for; if it is remembered nothing else is looked for
   message_filter filter{};
+  // For a list that waits. Never forwarded.
+  /// From its last result, or a default one if that had none. If it is set, an empty result may have a new mark.
+  std::optional<search_mark> searched{};
+  /// The messages that were written since that mark, ascending. Nothing if the replica does not know them.
+  std::optional<std::vector<place>> written{};
   bool operator==(const list_messages&) const = default;
 };
 /// A named claim and the messages that it still holds. Answer: messages_answer, with `claim` if it exists.
@@ -190,6 +201,8 @@ struct messages_answer {
   errc problem = errc::ok;           ///< queue_paused, invalid_cursor, when taking
   bool remembered = false;           ///< the claim with this key was made before
   std::optional<claim_view> claim{}; ///< of get_claim
+  /// Only of a list that asked for it, and had many messages to examine. Never forwarded.
+  std::optional<search_mark> searched{};
   bool operator==(const messages_answer&) const = default;
 };
 struct message_answer {

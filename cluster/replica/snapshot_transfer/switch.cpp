@@ -20,11 +20,10 @@ void replica::impl::begin_switch() {
 void replica::impl::finish_switch() {
   const auto done = std::move(switching);
   proposals.give_up(true);
-  for (const auto& waits : loads.drop_all()) respond_without_bodies(waits);
+  for (const auto& waits : with_bodies.drop_all()) respond_without_bodies(waits);
   catch_up.drop_load();
   apply_loads = {};
   due.drop_loads();
-  with_bodies.unpin_all();
   bodies.clear();
   to_apply = {};
   log.switched();

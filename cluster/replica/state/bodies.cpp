@@ -7,6 +7,8 @@ namespace {
 
 /// More bodies, and those behind one that is not in memory, the reader has cheaper together.
 constexpr std::size_t looked_up_max = 4;
+/// The memory of a message in a response, apart from its body.
+constexpr std::size_t message_overhead_bytes = 1024;
 
 struct references {
   std::vector<queue::body_ref> bodies;
@@ -66,10 +68,17 @@ std::vector<shared_bytes>& bodies_in(response& what) {
 
 } // namespace
 
-std::optional<response_bodies::outcome> response_bodies::add_to(response what, std::uint32_t by_ref_above) {
+std::size_t body_bytes_of(const queue::answer& found) {
+  std::size_t bytes = 0;
+  for (const auto& body : bodies_of(found).bodies) bytes += body.size;
+  return bytes;
+}
+
+std::optional<response_bodies::outcome> response_bodies::add_to(response what, const tenant_id& tenant,
+                                                                std::uint32_t by_ref_above) {
   auto refs = bodies_of(what);
   if (refs.bodies.empty()) return outcome{std::move(what), {}};
-  return fill({std::move(what), refs.replayed, std::move(refs.bodies), {}}, by_ref_above);
+  return fill({std::move(what), refs.replayed, std::move(refs.bodies), {}, tenant}, by_ref_above);
 }
 
 std::optional<response_bodies::outcome> response_bodies::serve(body_read what) {
@@ -94,6 +103,7 @@ std::optional<response_bodies::outcome> response_bodies::fill(body_load load, st
       items.reserve(load.bodies.size());
       items.push_back({family::body, std::move(key), ref.size});
       load.asked.push_back(i);
+      load.bytes += ref.size + message_overhead_bytes;
       pins_.insert(key_of(ref));
     } else {
       return outcome{std::move(load.what), got.error()};
@@ -103,12 +113,48 @@ std::optional<response_bodies::outcome> response_bodies::fill(body_load load, st
   if (items.empty()) {
     return outcome{std::move(load.what), {}};
   }
-  in_.loads.start(std::move(items), std::move(load));
+  tenant_loads& loads = tenants_[load.tenant];
+  if (std::holds_alternative<answer_effect>(load.what)) loads.read_bytes += load.bytes;
+  loads.deferred.push_back({std::move(items), std::move(load)});
+  start_deferred(loads);
   return std::nullopt;
+}
+
+void response_bodies::start_deferred(tenant_loads& loads) {
+  for (; !loads.deferred.empty() && loads.started_bytes < limits::tenant_body_load_bytes_max;
+       loads.deferred.pop_front()) {
+    auto& [items, load] = loads.deferred.front();
+    loads.started_bytes += load.bytes;
+    in_.loads.start(std::move(items), std::move(load));
+  }
+}
+
+void response_bodies::release_share(const body_load& load) {
+  const auto found = tenants_.find(load.tenant);
+  BURROW_ASSERT(found != tenants_.end());
+  tenant_loads& loads = found->second;
+  loads.started_bytes -= load.bytes;
+  if (std::holds_alternative<answer_effect>(load.what)) loads.read_bytes -= load.bytes;
+  start_deferred(loads);
+  if (loads.started_bytes == 0) tenants_.erase(found);
+}
+
+bool response_bodies::has_backlog(const tenant_id& tenant) const {
+  const auto found = tenants_.find(tenant);
+  return found != tenants_.end() && found->second.read_bytes >= limits::tenant_body_load_bytes_max;
+}
+
+std::vector<response> response_bodies::drop_all() {
+  pins_.clear();
+  auto dropped = in_.loads.drop_all();
+  for (auto& [tenant, loads] : std::exchange(tenants_, {}))
+    for (auto& deferred : loads.deferred) dropped.push_back(std::move(deferred.load.what));
+  return dropped;
 }
 
 response_bodies::outcome response_bodies::loaded(body_load load, std::vector<loaded_item> values) {
   BURROW_ASSERT(values.size() == load.asked.size());
+  release_share(load);
   auto& found = bodies_in(load.what);
   for (std::size_t i = 0; i < values.size(); ++i) {
     const auto& ref = load.bodies[load.asked[i]];

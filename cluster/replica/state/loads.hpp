@@ -36,6 +36,8 @@ struct body_load {
   bool may_be_gone = false;
   std::vector<queue::body_ref> bodies; ///< all of the response, in order
   std::vector<std::size_t> asked;      ///< which of them are being read
+  tenant_id tenant{};                  ///< whose share of the reader it uses
+  std::size_t bytes = 0;               ///< of that share
 };
 /// An append waits for bodies that are on disk only.
 struct send_load {

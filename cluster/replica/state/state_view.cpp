@@ -106,6 +106,12 @@ std::optional<scan_page> loaded_set::piece(const scan_request& request) const {
 // ---- state_view -------------------------------------------------------------------------------------------------
 
 queue::view::lookup state_view::get(std::string_view key) {
+  auto found = find(key);
+  count(found.value);
+  return found;
+}
+
+queue::view::lookup state_view::find(std::string_view key) {
   const auto changed = overlay_.map().find(key);
   if (changed != overlay_.map().end()) {
     const auto& value = changed->second.latest->value;
@@ -225,7 +231,9 @@ struct state_view::merge {
 };
 
 queue::view::page state_view::scan(const scan_request& request) {
-  return overlay_.scans().scan(request, [this](const scan_request& rest) { return skipping_gaps(rest); });
+  auto found = overlay_.scans().scan(request, [this](const scan_request& rest) { return skipping_gaps(rest); });
+  for (const auto& [key, value] : found.items) count(value);
+  return found;
 }
 
 queue::view::page state_view::skipping_gaps(const scan_request& request) {

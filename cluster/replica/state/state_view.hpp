@@ -49,11 +49,15 @@ public:
   [[nodiscard]] bool wants() const { return !wanted_.empty(); }
   /// Adds what the machine knows that it will read.
   void want(const queue::load_request& request);
+  /// A measure of the work done so far. A long value counts as several pairs.
+  [[nodiscard]] std::size_t pairs_read() const { return pairs_read_; }
   /// Set if the store said corrupt or io_failed: the result of the call must not be used.
   [[nodiscard]] const std::optional<error>& failure() const { return failure_; }
 
 private:
   struct merge;
+  [[nodiscard]] lookup find(std::string_view key);
+  void count(std::string_view value) { pairs_read_ += 1 + value.size() / 1024; }
   /// True if the message of that key may be in the overlay's cache now, with those that follow it.
   [[nodiscard]] bool read_ahead(std::string_view key);
   [[nodiscard]] page merged(const scan_request& request);
@@ -69,6 +73,7 @@ private:
   const std::string& prefix_;
   std::vector<load_item> wanted_;
   std::optional<error> failure_;
+  std::size_t pairs_read_ = 0;
   std::uint64_t last_stored_ = 0; ///< place of the last message that the store was asked for
 };
 

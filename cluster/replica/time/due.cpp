@@ -122,6 +122,7 @@ std::optional<duration> replica::impl::next_wake() {
   }
   // The step of a task starts with a read that the next turn answers. On an idle shard no input would cause one.
   if (serves && reads.has_new()) by(now.steady);
+  by(reads.wake());
   by(moves.wake(serves && !draining));
   if (serves && follows_steps) by(steps.wake());
   by(body_reads.wake());

@@ -31,7 +31,8 @@ struct task_bench : test::replica_part {
   }
   void pass(duration time) { in.now.steady += time; }
 
-  read_queue reads{in};
+  response_bodies bodies{in};
+  read_queue reads{in, bodies};
   move_driver moves{in, reads};
   queue::pending_work due;
 };

@@ -95,7 +95,7 @@ TEST_CASE_FIXTURE(serving_group, "a body read fails if the follower stays behind
 
 TEST_CASE_FIXTURE(serving_group, "the number of waiting body reads is limited") {
   const queue::body_ref future{{1'000'000}, 0, 1, {}};
-  for (std::size_t i = 0; i < limits::questions_waiting_max; ++i)
+  for (std::size_t i = 0; i < limits::body_reads_waiting_max; ++i)
     g.subject(follower).read_bodies(g.now(g.at(follower)), {{1000 + i}, {future}});
   const auto read = g.read_bodies(follower, {future});
   REQUIRE(g.at(follower).served.size() == 1);
