@@ -192,6 +192,7 @@ list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
 # These measure resident memory, which grows when jemalloc overwrites buffers that the node never touched.
 set(environment_connections MALLOC_CONF=junk:false)
+set(environment_heavy_reads MALLOC_CONF=junk:false)
 set(environment_floods MALLOC_CONF=junk:false)
 foreach(suite ${node_suites})
   set(part node)
@@ -259,6 +260,10 @@ foreach(world raft replicas partitions)
 endforeach()
 burrow_test(last_long_run PART sim COST 240 COMMAND burrow_sim --sampled test/sim/last_run.json)
 
+burrow_test(heavy_reads PART scenarios COST 240 ALONE ENVIRONMENT MALLOC_CONF=junk:false
+  COMMAND test/python test/node/heavy_reads_test.py --full)
+burrow_test(heavy_reads PART timing COST 120 ALONE COMMAND test/python test/node/heavy_reads_test.py --timing
+  many_searches takes_beside_searches)
 burrow_test(references PART scenarios COST 30 COMMAND test/python test/node/references_test.py --full)
 burrow_test(apply_files PART scenarios COST 20 COMMAND test/python test/node/apply_files_test.py --full)
 burrow_test(cli_failures PART scenarios COST 70 COMMAND test/python test/node/cli_failures_test.py --full)

@@ -17,6 +17,7 @@ struct resumer {
 struct client_call : call {
   burrow::plan plan;               ///< io_thread::submit() copies its operation and options for the dispatcher
   std::unique_ptr<resumer> resume; ///< null once it was resumed
+  std::size_t expected_bytes = 0;  ///< expected_response_bytes() of its outcome, from its delivery on
 };
 using client_call_ptr = std::shared_ptr<client_call>;
 

@@ -67,6 +67,11 @@ prometheus::Histogram& request_histogram(prometheus::Registry& registry) {
                                                        1, 2.5, 10, 30, 120});
 }
 
+prometheus::Counter* buffer_wait_counter(prometheus::Registry& registry) {
+  return plain_counter(registry, "burrow_http_buffer_waits_total",
+                       "Times that a read or take waited, because its account had too many unread responses.");
+}
+
 } // namespace
 
 gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
@@ -74,8 +79,10 @@ gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
     : registry_(registry ? std::move(registry) : std::make_shared<prometheus::Registry>())
     , routes_(all_routes(dialect_routes))
     , requests_(routes_.size())
+    , seconds_(&request_histogram(*registry_))
     , insert_seconds_(&insert_histogram(*registry_))
-    , warnings_(&warning_counters(*registry_)) {
+    , warnings_(&warning_counters(*registry_))
+    , room_waits_(buffer_wait_counter(*registry_)) {
   auto& requests = prometheus::BuildCounter()
                        .Name("burrow_http_requests_total")
                        .Help("Requests answered, by route and class of status.")
@@ -105,7 +112,6 @@ gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
                     .Register(*registry_);
   for (std::size_t i = 0; i < rate_limited_.size(); ++i)
     rate_limited_[i] = &rates.Add({{"reason", std::string{to_string(static_cast<identity::rate_kind>(i))}}});
-  seconds_ = &request_histogram(*registry_);
   auto& bytes = prometheus::BuildCounter()
                     .Name("burrow_http_bytes_total")
                     .Help("Bytes of requests and answers.")
@@ -169,6 +175,7 @@ void gateway_metrics::would_turn_away(identity::refusal why) {
 }
 void gateway_metrics::pipelined(std::size_t requests) { pipelined_->Increment(static_cast<double>(requests)); }
 void gateway_metrics::refusal_delayed() { refusals_delayed_->Increment(); }
+void gateway_metrics::waits_for_room() { room_waits_->Increment(); }
 void gateway_metrics::refused(reason why) { refused_[static_cast<std::size_t>(why)]->Increment(); }
 
 std::string gateway_metrics::page() const { return prometheus::TextSerializer().Serialize(registry_->Collect()); }

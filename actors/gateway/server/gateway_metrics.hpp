@@ -55,6 +55,8 @@ class gateway_metrics {
   void rate_limited(identity::rate_kind kind);
   /// One of these had to wait for its turn.
   void refusal_delayed();
+  /// A request has begun to wait for a buffer for its response.
+  void waits_for_room();
   /// Pipelined requests that were merged into the operation of an earlier one.
   void pipelined(std::size_t requests);
   /// One that is served, since auth = none, and would be refused with keys.
@@ -74,7 +76,7 @@ class gateway_metrics {
   prometheus::Counter *bytes_in_ = nullptr, *bytes_out_ = nullptr, *accepted_ = nullptr, *events_ = nullptr,
                       *closed_for_room_ = nullptr, *refusals_delayed_ = nullptr, *reload_failures_ = nullptr;
   prometheus::Family<prometheus::Counter>* warnings_ = nullptr;
-  prometheus::Counter* pipelined_ = nullptr;
+  prometheus::Counter *pipelined_ = nullptr, *room_waits_ = nullptr;
   prometheus::Gauge *connections_ = nullptr, *connections_max_ = nullptr, *streams_ = nullptr, *expires_ = nullptr;
 };
 

@@ -3,6 +3,7 @@
 #include "actors/common/loop_scheduler.hpp"
 #include "actors/gateway/server/connection/connection.hpp"
 #include "actors/dispatch/dispatcher.hpp"
+#include "actors/gateway/server/response_size.hpp"
 #include "cluster/base/time_format.hpp"
 
 #include <boost/asio/dispatch.hpp>
@@ -148,7 +149,16 @@ void io_thread::unclaim(client_call_ptr pending) {
   flush_soon();
 }
 
+bool io_thread::is_behind() const {
+  return answer_bytes_ > shared_.buffers.bytes_max() / std::max(1U, shared_.options.threads);
+}
+
 void io_thread::deliver(std::vector<call_ptr> done) {
+  for (const auto& one : done) {
+    auto& delivered = static_cast<client_call&>(*one);
+    delivered.expected_bytes = expected_response_bytes(*delivered.outcome);
+    answer_bytes_ += delivered.expected_bytes;
+  }
   answers_.push_front({std::move(done)});
   if (!std::exchange(answering_, true)) answer_some();
 }
@@ -160,9 +170,10 @@ void io_thread::answer_some() {
   while (!answers_.empty()) {
     auto next = std::move(answers_.front());
     answers_.pop_front();
-    auto one = std::move(next.calls[next.answered++]);
+    auto one = std::static_pointer_cast<client_call>(std::move(next.calls[next.answered++]));
+    answer_bytes_ -= one->expected_bytes;
     if (next.answered < next.calls.size()) answers_.push_back(std::move(next));
-    resume(std::static_pointer_cast<client_call>(std::move(one)));
+    resume(std::move(one));
     // Pause after the last response too: more deliveries may already be queued ahead of the sockets.
     if (std::chrono::steady_clock::now() >= until) return net::post(io_, [this] { answer_some(); });
   }

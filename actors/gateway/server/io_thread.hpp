@@ -36,7 +36,7 @@ using io_executor = net::io_context::executor_type;
 using tcp_socket = net::basic_stream_socket<net::ip::tcp, io_executor>;
 using steady_time = std::chrono::steady_clock::time_point;
 using steady_timer =
-  net::basic_waitable_timer<std::chrono::steady_clock, net::wait_traits<std::chrono::steady_clock>, io_executor>;
+    net::basic_waitable_timer<std::chrono::steady_clock, net::wait_traits<std::chrono::steady_clock>, io_executor>;
 
 class connection;
 class loop_unit;
@@ -64,7 +64,7 @@ struct gateway_shared {
 };
 
 class io_thread {
-public:
+ public:
   io_thread(gateway_shared& shared, caf::actor_system& system, caf::actor supervisor);
   ~io_thread();
   io_thread(const io_thread&) = delete;
@@ -87,6 +87,8 @@ public:
   void unclaim(client_call_ptr pending);
   /// For long work in slices: of all who wait here, one goes on in each turn of the loop.
   void yield(std::unique_ptr<resumer> who);
+  /// Whether the results that wait for this thread have more bytes than its part of the buffers.
+  [[nodiscard]] bool is_behind() const;
   void forget(connection* one);
   /// Connections that may be closed when there are too many: those without a request, the one idle for longest first.
   [[nodiscard]] std::list<connection*>& idle() { return idle_; }
@@ -105,7 +107,7 @@ public:
   /// After stop(), once run() has returned: the dispatcher calls into this object, so its end is waited for.
   void await_dispatcher();
 
-private:
+ private:
   void start_dispatcher();
   void dispatcher_lost();
   void flush_soon();
@@ -138,6 +140,7 @@ private:
     std::size_t answered = 0;
   };
   std::deque<delivery> answers_; ///< with calls that are not answered yet
+  std::size_t answer_bytes_ = 0; ///< client_call::expected_bytes of those calls
   bool answering_ = false;       ///< answer_some() is running or posted
   std::deque<std::unique_ptr<resumer>> yielded_;
   std::deque<std::weak_ptr<connection>> overflow_; ///< oldest first

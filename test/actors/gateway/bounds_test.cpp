@@ -49,17 +49,41 @@ TEST_CASE("accounts share buffers: one may hold what is free, and leaves room fo
   CHECK(all.take("d", 1));
 }
 
-TEST_CASE("of answers that cannot be refused each may bring less than the one before") {
+TEST_CASE("of pages that are under way each may bring less than the one before") {
   buffer_budget all{320};
-  removal_share first{all, "a"};
+  page_share first{all, "a"};
   CHECK(first.bytes_max() == 80);
   {
-    const removal_share second{all, "a"}, third{all, "a"}, other{all, "b"};
+    const page_share second{all, "a"}, third{all, "a"}, other{all, "b"};
     CHECK(second.bytes_max() == 40);
     CHECK(third.bytes_max() == 26);
     CHECK(other.bytes_max() == 80);
   }
-  CHECK(removal_share{all, "a"}.bytes_max() == 40);
+  CHECK(page_share{all, "a"}.bytes_max() == 40);
+}
+
+TEST_CASE("responses wait for room in order, and one that gives up lets the next pass") {
+  buffer_budget all{12};
+  buffer_share holder{all}, large{all}, small{all}, other{all};
+  std::string served;
+  CHECK(holder.take("a", 4));
+  large.request("a", 8, [&] { served += "large "; });
+  small.request("a", 1, [&] { served += "small "; });
+  other.request("b", 2, [&] { served += "other "; });
+  CHECK(served == "other ");
+  CHECK(all.is_crowded("a"));
+  CHECK_FALSE(all.is_crowded("b"));
+  SUBCASE("room is given back") {
+    holder.release();
+    CHECK(served == "other large ");
+    CHECK(large.end_request());
+    large.release();
+  }
+  SUBCASE("the first gives up") { CHECK_FALSE(large.end_request()); }
+  CHECK(served.ends_with("small "));
+  CHECK(small.end_request());
+  holder.release();
+  CHECK_FALSE(all.is_crowded("a"));
 }
 
 TEST_CASE("the account of a path is its second segment") {
@@ -163,21 +187,35 @@ struct large_world : gateway_world {
   }
 };
 
-TEST_CASE("answers that are not read take the room of their own account") {
+TEST_CASE("answers that are not read take the room of their own account, whose requests wait for it") {
   auto options = options_for_tests();
-  options.buffered_bytes_max = 40 * mib;
+  options.buffered_bytes_max = 32 * mib;
+  options.unread_max = std::chrono::milliseconds{1500};
   large_world world{std::move(options)};
-  std::vector<std::unique_ptr<raw_client>> sleepers;
-  // Each response has begun before the next request, so that no other request takes the room meant for a sleeper.
-  for (int i = 0; i < 4; ++i) sleepers.emplace_back(world.sleeper("GET /v1.0/a/q?detail=body"))->read_some(1);
-  CHECK(eventually([&] { return world.get("/v1.0/a/q?detail=body").status == 503; }));
+  std::vector<std::unique_ptr<raw_client>> slow;
+  // Each response has begun before the next request, so that no other request takes the room meant for it.
+  for (int i = 0; i < 2; ++i) slow.emplace_back(world.sleeper("GET /v1.0/a/q?detail=body"))->read_some(1);
+  std::jthread reader([&slow](const std::stop_token& stop) {
+    for (int round = 0; round < 100 && !stop.stop_requested(); ++round) {
+      for (const auto& one : slow) one->read_some(32 * limits::kib);
+      std::this_thread::sleep_for(std::chrono::milliseconds{50});
+    }
+  });
+  const auto list = world.sleeper("GET /v1.0/a/q?detail=body");
+  const auto claim = world.sleeper("POST /v1.0/a/q?hide=60&detail=body");
   CHECK(world.put("/v1.0/b/q/more", std::string(mib, 'x')).status == 201);
   CHECK(world.get("/v1.0/b/q?detail=body").status == 200);
-  // A claim is refused as well, and nothing stays claimed.
-  CHECK(world.ask(bare_request("POST /v1.0/a/q?hide=60&detail=body")).status == 503);
-  CHECK(world.get("/v1.0/a/q?detail=id").body.find("\"0\"") != std::string::npos);
-  sleepers.clear();
-  CHECK(eventually([&] { return world.get("/v1.0/a/q?detail=body").status == 200; }));
+  SUBCASE("they are refused if none comes in time, and nothing stays claimed") {
+    CHECK(list->receive().status == 503);
+    CHECK(claim->receive().status == 503);
+    CHECK(world.get("/v1.0/a/q?detail=id").body.find("\"0\"") != std::string::npos);
+  }
+  SUBCASE("they are served if it does") {
+    reader = {};
+    slow.clear();
+    CHECK(list->receive().status != 503); // the claim may come first
+    CHECK(claim->receive().status == 200);
+  }
 }
 
 TEST_CASE("many DELETEs at once take less each, and what they have taken is kept for who reads late") {

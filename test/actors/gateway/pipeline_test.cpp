@@ -104,8 +104,9 @@ TEST_CASE("a claim that the account has no room for does not hide the acknowledg
   auto options = options_for_tests();
   options.buffered_bytes_max = 8 * limits::kib;
   gateway_world world{std::move(options)};
+  // As JSON even one of these needs a buffer.
   for (const std::string name : {"done", "a", "b", "c"})
-    REQUIRE(world.put("/v1.0/a/q/" + name, std::string(10 * limits::kib, 'x')).status == 201);
+    REQUIRE(world.put("/v1.0/a/q/" + name, std::string(10 * limits::kib, '"')).status == 201);
   const auto got = world.ask(ack_and_take);
   CHECK(got.status == 200);
   CHECK(got.body.starts_with(R"({"failed": 0, "results": [{"id": "done", "status": 204}], "messages": [], )"

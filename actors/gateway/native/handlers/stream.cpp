@@ -38,6 +38,7 @@ struct message_events {
     read->wait = duration{0};
     auto& list = std::get<queue::list_messages>(read->what);
     list.limit = static_cast<std::uint32_t>(std::min(events_left, page_items));
+    if (read->want_bodies) list.bytes_max = page_bytes; // the first page may have been shortened
     if (outcome.cursor || found->last.value != 0) {
       read->cursor = outcome.cursor;
       list.from = {};

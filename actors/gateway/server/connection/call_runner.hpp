@@ -40,6 +40,8 @@ class call_runner {
   void client_gone();
   /// Fails the call that is_waiting(), if any, with an unknown outcome.
   void dispatcher_lost();
+  /// The messages of the calls so far will not be sent.
+  void forget_messages() { traffic_.forget(traffic_kind::messages_out); }
   /// Charges the request's account with these amounts, and with the messages of the calls since the last time.
   void charge_traffic(const dialect& spoken, int status, std::uint64_t requests, std::size_t bytes_in,
                       std::size_t bytes_out);

@@ -56,6 +56,7 @@ void connection::set_deadline(phase now, duration from_now) {
 void connection::check(steady_time now) {
   if (!closed_ && pipeline_.current().is_revoked_stream()) return close();
   if (phase_ == phase::busy) {
+    pipeline_.current().room().forget_idle_poll(now);
     if (data_ahead_ && pipeline_.calls().is_waiting() && !is_established()) pipeline_.calls().client_gone();
     if (pipeline_.calls().is_revoked_long_poll()) close();
     return;

@@ -89,6 +89,7 @@ http_exchange::http_exchange(io_thread& home, connection& owner, const connectio
     , access_(home, peer, request_)
     , calls_(home, owner, request_, access_, call_)
     , held_(home.shared().buffers)
+    , room_(home, owner, access_, held_)
     , is_overflow_(peer.is_overflow) {}
 
 io_task<bool> http_exchange::serve() {
@@ -109,6 +110,8 @@ io_task<bool> http_exchange::serve() {
   const bool whole = co_await write_answer();
   if (call_ && is_claim(*call_->plan.operation)) connection_.track_claim(std::move(call_), whole);
   call_.reset();
+  // A closing connection stays until its client has read everything, and these are no longer charged.
+  for (auto* text : {&out_, &answer_.body}) free_if_large(*text);
   uncharge();
   co_return whole;
 }
@@ -133,7 +136,7 @@ bool http_exchange::charge(std::size_t bytes) {
 }
 
 void http_exchange::uncharge() {
-  held_.release();
+  room_.release();
   body_read_ = 0;
 }
 
@@ -171,7 +174,7 @@ io_task<bool> http_exchange::read_request() {
   bool continued = false, has_headers = false;
   if (input.unread().empty() && !parser_->begun()) {
     input.shrink();
-    for (auto* text : {&out_, &answer_.body, &request_.body}) free_if_large(*text);
+    free_if_large(request_.body);
   }
   connection_.await_request();
   for (;;) {

@@ -4,6 +4,7 @@
 
 #include "actors/gateway/server/connection/call_runner.hpp"
 #include "actors/gateway/server/connection/request_access.hpp"
+#include "actors/gateway/server/connection/response_room.hpp"
 #include "actors/gateway/server/connection/suspend.hpp"
 #include "actors/gateway/server/http_parser.hpp"
 
@@ -23,6 +24,7 @@ class http_exchange final : private parser_host {
   /// No request is read after the current one.
   void end_keep_alive() { keep_ = false; }
   [[nodiscard]] call_runner& calls() { return calls_; }
+  [[nodiscard]] response_room& room() { return room_; }
 
   [[nodiscard]] bool is_revoked_stream() const { return streaming_ && access_.is_revoked(); }
   [[nodiscard]] bool is_refused() const { return access_.is_refused(); }
@@ -70,6 +72,8 @@ class http_exchange final : private parser_host {
   io_task<bool> ask_dialect();
   /// Asks the dialect what the request means, unless that was done ahead.
   void plan_call();
+  /// Plans the request and runs it. Sets `missing_bytes_` if it can be run again when there is room.
+  io_task<bool> run_request();
   /// Runs the authorized plan, and creates the response.
   io_task<bool> run_plan();
   /// Follows the steps from the outcome of the first operation to the response. Leaves no call after a refusal.
@@ -77,8 +81,8 @@ class http_exchange final : private parser_host {
 
   // Writing (http_exchange_write.cpp).
   void hold_answer();
-  /// Refuses the call after it was carried out, if that loses nothing: a read, or a claim, which is undone.
-  [[nodiscard]] bool give_up_answer();
+  /// Drops the call's outcome, if that loses nothing: a read, or a claim, which is undone. `bytes` is what it needs.
+  [[nodiscard]] bool give_up_answer(std::size_t bytes);
   void refuse_for_room();
   /// False if it could not be written whole.
   io_task<bool> write_answer();
@@ -91,9 +95,6 @@ class http_exchange final : private parser_host {
   // Event streams (http_exchange_stream.cpp).
   /// Sends the call's outcome as events, then those that follow, until the client goes or the node stops.
   io_task<void> stream();
-  io_task<bool> write_events(std::string text, bool last);
-  /// Writes no faster than the account's byte rate allows. False: the stream is over.
-  io_task<bool> write_paced(std::array<net::const_buffer, 2> parts);
 
   io_thread& home_;
   connection& connection_;
@@ -111,7 +112,10 @@ class http_exchange final : private parser_host {
   steady_time began_{};
   std::size_t body_read_ = 0;
   buffer_share held_;
-  const bool is_overflow_; ///< the connection serves one health probe, and nothing else
+  response_room room_;
+  std::size_t missing_bytes_ = 0; ///< of the outcome that was given up; 0 = the request is not to be run again
+  bool is_repeatable_ = false;    ///< the request has changed nothing before its current operation
+  const bool is_overflow_;        ///< the connection serves one health probe, and nothing else
   bool keep_ = true;
   bool is_ahead_ = false; ///< read_ahead() has begun the request
   bool headers_checked_ = false;

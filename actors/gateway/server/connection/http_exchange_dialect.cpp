@@ -56,6 +56,21 @@ io_task<bool> http_exchange::ask_dialect() {
     refuse_sender();
     co_return true;
   }
+  for (;;) { // room_.wait() has one deadline for all rounds
+    const bool connected = co_await run_request();
+    if (connected && is_repeatable_ && missing_bytes_ == 0) hold_answer();
+    is_repeatable_ = false;
+    const auto bytes = std::exchange(missing_bytes_, 0);
+    if (!connected || bytes == 0) co_return connected;
+    const bool has_room = co_await room_.wait(access_.payer(*dialect_), bytes);
+    if (connection_.is_closed()) co_return false;
+    if (has_room) continue;
+    refuse_for_room();
+    co_return true;
+  }
+}
+
+io_task<bool> http_exchange::run_request() {
   plan_call();
   if (call_->plan.response) {
     answer_ = std::move(*call_->plan.response);
@@ -78,11 +93,17 @@ io_task<bool> http_exchange::ask_dialect() {
 }
 
 io_task<bool> http_exchange::run_plan() {
-  auto& buffers = home_.shared().buffers;
   const auto account = access_.payer(*dialect_);
   auto& requested = *call_->plan.operation;
   // Nothing is taken for a client that lets its account's answers lie.
-  const bool has_room = !requested.want_bodies || !buffers.is_full(account);
+  bool has_room = !requested.want_bodies || !room_.is_lacking(account);
+  // The client of a preceding operation must not wait for that outcome.
+  is_repeatable_ = !call_->plan.preceding;
+  if (!has_room && is_repeatable_) {
+    has_room = co_await room_.wait(account, 0);
+    if (connection_.is_closed()) co_return false;
+  }
+  room_.begin_page(account, requested);
   if (call_->plan.preceding) {
     const bool connected = co_await calls_.carry_out_preceding(has_room);
     if (!connected) co_return false;
@@ -97,13 +118,6 @@ io_task<bool> http_exchange::run_plan() {
     call_.reset();
     co_return true;
   }
-  std::optional<removal_share> removal;
-  if (auto* take = std::get_if<queue::take>(&requested.what);
-      take != nullptr && requested.want_bodies && take->action == queue::take_action::remove) {
-    removal.emplace(buffers, account);
-    const auto most = removal->bytes_max();
-    take->bytes_max = take->bytes_max == 0 ? most : std::min<std::uint64_t>(take->bytes_max, most);
-  }
   if (is_mergeable(call_->plan)) connection_.pipeline().gather(requested);
   const bool has_client = co_await calls_.carry_out_all();
   if (!has_client) co_return false; // the outcome may be under way: it is not ours to look at
@@ -114,16 +128,15 @@ io_task<bool> http_exchange::run_plan() {
 io_task<bool> http_exchange::follow_steps() {
   const bool node_runs_tasks = home_.shared().options.redrive_part != nullptr;
   for (;;) {
+    room_.end_page();
     // The room may have run out meanwhile. The next step must not build a response that could only be thrown away.
-    const bool lacks_room =
-        call_->plan.operation->want_bodies && home_.shared().buffers.is_full(access_.payer(*dialect_));
-    if (lacks_room && give_up_answer()) {
-      call_.reset();
-      co_return true;
-    }
+    const auto bytes = std::min(expected_response_bytes(*call_->outcome), home_.shared().buffers.bytes_max());
+    if (room_.should_give_up(access_.payer(*dialect_), bytes) && give_up_answer(bytes)) co_return true;
+    const bool has_only_read = is_read(*call_->plan.operation);
     const bool continues = prepare_resubmission(call_->plan, *call_->outcome, node_runs_tasks) ||
                            call_->plan.resume(request_, *call_->outcome);
     if (!continues) break;
+    is_repeatable_ = is_repeatable_ && has_only_read;
     auto following = std::make_shared<client_call>();
     following->plan = std::move(call_->plan);
     call_ = std::move(following);
@@ -135,6 +148,7 @@ io_task<bool> http_exchange::follow_steps() {
       refuse_sender();
       co_return true;
     }
+    room_.begin_page(access_.payer(*dialect_), *call_->plan.operation);
     const bool connected = co_await calls_.carry_out_all();
     if (!connected) co_return false;
   }

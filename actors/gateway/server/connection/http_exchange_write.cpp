@@ -80,26 +80,32 @@ void http_exchange::tell_answered(double seconds, std::size_t bytes_out) const {
   if (administrative) to.administrative(told);
 }
 
-/// An answer that its account has no room for is refused if that loses nothing.
 void http_exchange::hold_answer() {
   const auto size = answer_.body.size();
   const auto account = access_.payer(*dialect_);
-  if (size <= limits::http_uncharged_bytes || held_.take(account, size)) return;
-  if (!give_up_answer()) held_.take_anyway(account, size);
+  if (!room_.hold(account, size) && !give_up_answer(size)) room_.hold_anyway(account, size);
 }
 
-bool http_exchange::give_up_answer() {
-  const bool claims = call_ && is_claim(*call_->plan.operation);
-  if (!claims && !(call_ && is_read(*call_->plan.operation))) return false;
-  refuse_for_room();
-  if (claims) home_.unclaim(std::exchange(call_, nullptr));
+bool http_exchange::give_up_answer(std::size_t bytes) {
+  if (!call_) return false;
+  const bool claims = is_claim(*call_->plan.operation);
+  if (!claims && !is_read(*call_->plan.operation)) return false;
+  if (is_repeatable_) {
+    missing_bytes_ = bytes;
+    std::string{}.swap(answer_.body);
+    calls_.forget_messages();
+  } else {
+    refuse_for_room();
+  }
+  if (claims) home_.unclaim(call_);
+  call_.reset();
   return true;
 }
 
 void http_exchange::refuse_for_room() {
   constexpr const char* detail = "This account has too many unread responses. Read them, then retry.";
   home_.shared().metrics.refused(gateway_metrics::reason::buffers);
-  if (!call_->plan.preceding) {
+  if (!call_ || !call_->plan.preceding) {
     answer_ = dialect_->refuse(request_, {problem_type::overloaded, detail, {}});
     return;
   }
