@@ -34,7 +34,8 @@ def one_node(*arguments, listeners=()):
 
 @contextlib.contextmanager
 def three_nodes(*arguments, listeners=()):
-    with Cluster(3, ['--shards', '4', *arguments]) as cluster:
+    # A leader that follows its clients would look like an election.
+    with Cluster(3, ['--shards', '4', '--leaders-follow', 'false', *arguments]) as cluster:
         cluster[0].arguments += listeners
         cluster.form()
         cluster.wait(lambda: cluster.settled() and cluster[0].leaders_at_rest(), 120, 'three voters')
@@ -161,7 +162,8 @@ def flood(checks, nodes, name, ports, request, accepted=frozenset({200})):
         crowd.send(ports, *request)
         responses = crowd.responses()
     statuses = collections.Counter(status for status, _, _ in responses)
-    checks.check(f'{name}: all are served', set(statuses) <= accepted, statuses)
+    checks.check(f'{name}: all are served', set(statuses) <= accepted,
+                 (statuses, next((body for status, _, body in responses if status not in accepted), None)))
     peak = max(process_figure(node, 'status', 'VmHWM') for node in nodes) * 1024
     checks.check(f'{name}: the memory stays within its limit ({peak // MIB} MiB)', peak < MEMORY)
     return [headers for _, headers, _ in responses]

@@ -196,7 +196,7 @@ TEST_CASE("answers that are not read take the room of their own account, whose r
   // Each response has begun before the next request, so that no other request takes the room meant for it.
   for (int i = 0; i < 2; ++i) slow.emplace_back(world.sleeper("GET /v1.0/a/q?detail=body"))->read_some(1);
   std::jthread reader([&slow](const std::stop_token& stop) {
-    for (int round = 0; round < 100 && !stop.stop_requested(); ++round) {
+    for (int round = 0; round < 200 && !stop.stop_requested(); ++round) {
       for (const auto& one : slow) one->read_some(32 * limits::kib);
       std::this_thread::sleep_for(std::chrono::milliseconds{50});
     }

@@ -49,8 +49,8 @@ bool response_room::is_lacking(std::string_view account) const {
 io_task<bool> response_room::wait(std::string_view account, std::size_t bytes) {
   auto& shared = home_.shared();
   if (bytes > shared.buffers.bytes_max()) co_return false;
-  // By then the clients that do not read have been cut off.
-  if (!deadline_) deadline_ = std::chrono::steady_clock::now() + shared.options.unread_max;
+  // The clients that do not read are cut off in the first half of this time.
+  if (!deadline_) deadline_ = std::chrono::steady_clock::now() + 2 * shared.options.unread_max;
   const steady_time deadline = *deadline_;
   shared.metrics.waits_for_room();
   connection_.enter(connection::phase::busy);
