@@ -24,6 +24,8 @@ def create(settings):
         news = Exchange('news', 'topic')
         created.conf.task_queues = [Queue('celery'), Queue('sport', news, 'sport.#'), Queue('local', news, '*.local'),
                                     Broadcast('everyone')]
+    for name in settings.get('without_tasks', ()):  # as before a deployment
+        created.tasks.unregister(name)
     return created
 
 

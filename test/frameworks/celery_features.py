@@ -169,14 +169,14 @@ def foreign_messages(checks):
         worker = site.worker('solo')
         site.call('PUT', 'celery.control/foreign', 'hello')
         site.wait_for_run('sqs')
-        checks.check('foreign messages and early tasks stay, delayed',
-                     eventually(lambda: ['due' in each for each in site.messages('celery')] == [True] * (len(foreign) + 1)))
-        checks.check('the log says what to do', 'dead_letter.queue=' in worker.output(), worker.output())
-        checks.check('and what is wrong', 'is not JSON' in worker.output() and "no field 'properties'" in worker.output(), worker.output())
-        site.call('PATCH', 'celery/~settings', {'dead_letter': {'queue': 'celery.dead', 'max_claims': 10}})
-        site.call('POST', 'celery/~retry')
+        checks.check('an early task stays, delayed', eventually(lambda: ['due' in each for each in site.messages('celery')] == [True]))
+        checks.check('foreign messages are dead letters',
+                     eventually(lambda: len(site.messages('celery.dead') + site.messages('celery-dead')) == len(foreign)))
+        checks.check('the log says what is wrong', 'is not JSON' in worker.output() and "no field 'properties'" in worker.output(), worker.output())
+        site.call('PATCH', 'celery/~settings', {'dead_letter': {'queue': 'ruled', 'max_claims': 10}})
+        site.call('PUT', 'celery/foreign', 'hello')
         rejected.delay()
-        checks.check('a rule receives them, and rejected tasks', eventually(lambda: len(site.messages('celery.dead')) == len(foreign) + 1))
+        checks.check('a rule receives them, and rejected tasks', eventually(lambda: len(site.messages('ruled')) == 2))
         checks.equal('a requeued task runs again', site.runs(), ['sqs', 'rejected', 'rejected'])
         checks.check('commands still arrive', site.app.control.ping(timeout=TIMEOUT, limit=1))
 

@@ -127,7 +127,7 @@ def automatic_rule(checks):
         tasks.fragile.apply_async(['raise'], task_id='failed')
         rule, dead = settings('celery')['dead_letter'], settings('celery.dead')
         checks.equal('a new queue has a rule, and its dead-letter queue none',
-                     (rule['queue'], rule['max_claims'], dead['dead_letter'], dead['default_ttl']), ('celery.dead', 1000, None, 30 * 86400))
+                     (rule['queue'], rule['max_claims'], dead['dead_letter'], dead['default_ttl']), ('celery.dead', 1000, None, 0))
         site.call('PUT', 'old/~settings', {'priorities': 10})
         worker = site.worker('threads', '-Q', 'celery,old')
         wait(lambda: dead_errors(site), 'the dead letter')
@@ -152,7 +152,7 @@ def automatic_rule(checks):
         checks.equal('if it is refused, the rest is set', (settings('a.loop')['dead_letter'], settings('a.loop')['priorities']), (None, 10))
         site.configure(options={'keep_failed': 'graves'})
         site.app.send_task('add', queue='graves')
-        checks.equal('the dead-letter queue gets no rule as a task queue', (settings('graves')['dead_letter'], settings('graves')['default_ttl']), (None, 30 * 86400))
+        checks.equal('the dead-letter queue gets no rule as a task queue', (settings('graves')['dead_letter'], settings('graves')['default_ttl']), (None, 0))
         site.configure().send_task('add', queue='plain')
         checks.equal('nor does a queue without keep_failed', settings('plain')['dead_letter'], None)
 

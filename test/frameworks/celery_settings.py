@@ -216,7 +216,7 @@ def warnings(checks):
         checks.check('Celery warns of result_compression', any('The Burrow result backend' in str(each.message) for each in caught))
     with logged_warnings() as logged:
         create_worker(create({'broker_url': url, 'task_acks_on_failure_or_timeout': False}))
-    checks.check('a worker that rejects failed tasks names the dead-letter rule', 'dead-letter rule' in str(logged), logged)
+    checks.check('a worker that rejects failed tasks says where they go', 'becomes a dead letter' in str(logged), logged)
     for version, count in (((5, 7, 9), 0), ((5, 8, 0), 1)):
         with mock.patch('celery.VERSION', version), logged_warnings() as logged:
             warn_once.cache_clear()

@@ -7,6 +7,7 @@ import sys
 
 from frameworks import celery_cancellations as cancellations
 from frameworks import celery_contracts as contracts
+from frameworks import celery_defaults as defaults
 from frameworks import celery_failures as failures
 from frameworks import celery_features as features
 from frameworks import celery_incidents as incidents
@@ -21,7 +22,8 @@ QUICK = (features.features, features.foreign_messages, settings.schemes, setting
          settings.warnings, contracts.results_cross_processes, contracts.limited_lookups, patches.declarations, patches.hidden_keys,
          contracts.lowered_priorities, patches.sender_in_outage, patches.prompt_acknowledgements, patches.acknowledged_in_outage,
          patches.removed_tasks, contracts.lone_waiter, contracts.many_waiters, contracts.shared_claims,
-         incidents.kept_failures, incidents.on_call, workers.running_times, workers.retries_and_run_now)
+         incidents.kept_failures, incidents.on_call, workers.running_times, workers.retries_and_run_now,
+         defaults.rejected_tasks)
 FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_account, features.large_chord,
         failures.longer_than_hide, failures.sigterm, failures.body_without_callbacks,
         cancellations.cold_shutdown, cancellations.cancelled_at_connection_loss, cancellations.terminated_tasks,
@@ -34,6 +36,7 @@ FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_
         contracts.fifo_queue, contracts.shared_sets, patches.many_removed_tasks, patches.forbidden_consumer, patches.missing_methods,
         incidents.kept_failures_elsewhere, incidents.rerun_with_worker_key,
         kept.failing_hooks, kept.failing_hooks_elsewhere, kept.eventlet_pool, kept.memory_errors, kept.result_backend_down, kept.uncounted_parts,
+        defaults.refused_copies,
         kept.automatic_rule, kept.rule_beyond_limits, kept.fifo_with_worker_key,
         workers.running_times_elsewhere, workers.early_acknowledgement, workers.unnamed_worker, workers.names_on_previous_release,
         incidents.failures_on_previous_release, incidents.incidents)

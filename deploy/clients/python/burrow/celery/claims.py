@@ -5,6 +5,7 @@ shutdown. Claims belong to the process, so that a running task keeps its claim w
 """
 from __future__ import annotations
 
+import functools
 import logging
 import threading
 import time
@@ -23,11 +24,14 @@ from .reader import MAX_PAUSE, RESPONSE_TIME
 
 REPORT_INTERVAL = 0.02  # so that the outcomes of a busy worker share requests
 
+OnCopied = Callable[[bool], None]  # is told whether a node has stored the copy
+KeepCopy = Callable[[Outcome, OnCopied], None]
+
 log = logging.getLogger('burrow')
 
 
 class Unreadable(Reject):
-    """Without a dead-letter rule, such a message stays in its queue. A task that Celery rejects is deleted."""
+    """Celery does not log such a message, or does not say what has become of it."""
 
 
 class Claim:
@@ -51,7 +55,10 @@ class Claim:
         self.on_dropped: Callable[[], None] | None = None
         self.is_needed: Callable[[], bool] = lambda: True
         self.on_expired: Callable[[], None] | None = on_expired  # until it has been called
-        self.keep_copy: Callable[[Outcome], None] | None = None  # with `keep_failed`; likewise
+        self.keep_copy: KeepCopy | None = None  # likewise
+        self.keeps_failed = False  # the option `keep_failed`
+        self.lacks_rule = False  # its queue had no dead-letter rule
+        self.is_copying = False  # its outcome is a rejection, which waits for the copy
         self.failure: Outcome | None = None  # with `keep_failed`, the first error that is known to be final
         self.is_retried = False  # its next attempt was sent as another message
 
@@ -78,11 +85,11 @@ class Claim:
     def extension_entry(self) -> dict[str, object]:
         return self.entry(self.running_ms() if self.timing.in_extensions and not self.outcome else None)
 
-    def copy_once(self, failure: Outcome) -> None:
+    def copy_once(self, failure: Outcome, on_copied: OnCopied = lambda is_stored: None) -> None:
         """Celery can report one failure twice, as a timeout and as an exception."""
         keep_copy, self.keep_copy = self.keep_copy, None
         if keep_copy:
-            keep_copy(failure)
+            keep_copy(failure, on_copied)
 
 
 class Claims:
@@ -101,7 +108,7 @@ class Claims:
         claim = Claim(self, message, claimed_at, timing, on_expired)
         with self._changed:
             earlier = self._held.get(claim.identity)
-            if earlier and earlier.outcome in (None, DONE):
+            if earlier and (earlier.outcome in (None, DONE) or earlier.is_copying):
                 earlier.receipt, earlier.expires_at, earlier.is_lost = claim.receipt, claim.expires_at, False
                 earlier.timing = timing
                 return None
@@ -147,15 +154,18 @@ class Claims:
     def _settled(self) -> list[Claim]:
         return [claim for claim in self._held.values() if claim.outcome]
 
+    def _reportable(self) -> list[Claim]:
+        return [claim for claim in self._settled() if not claim.is_copying]
+
     def _run(self) -> None:
         failures = 0
         while True:  # for the life of the process
             with self._changed:
-                self._changed.wait_for(self._settled, 0 if failures else min(self._interval / 4, 1))
+                self._changed.wait_for(self._reportable, 0 if failures else min(self._interval / 4, 1))
                 held = list(self._held.values())
             self._review(held)
             errors = self._send(self._extend, self._due_for_extension(held))
-            errors += self._send(self._report, [claim for claim in held if claim.outcome])
+            errors += self._send(self._report, self._prepare_report())
             if errors and not failures:
                 log.warning('%s: cannot extend or acknowledge tasks: %s; retrying', self._queue.name, errors[0])
             time.sleep(min(back_off(failures), self._interval / 2, MAX_PAUSE) if errors else REPORT_INTERVAL)
@@ -215,6 +225,14 @@ class Claims:
         log.warning('%s: lost the claim on task %r (message %r), which %s',
                     self._queue.name, claim.task_id, claim.id, effect)
 
+    def _prepare_report(self) -> list[Claim]:
+        """Without a rule, a node could move a rejected task elsewhere than to the queue of `keep_failed`."""
+        with self._changed:
+            for claim in self._reportable():
+                if isinstance(claim.outcome, Reject) and claim.keeps_failed and claim.lacks_rule:
+                    self._copy_rejected(claim)
+            return self._reportable()
+
     def _report(self, claims: list[Claim]) -> list[BurrowError]:
         entries = [each.entry(each.ran_ms) | each.outcome.fields for each in claims if each.outcome]
         try:
@@ -227,7 +245,7 @@ class Claims:
         with self._changed:
             for claim, entry, error in zip(claims, entries, errors):
                 if error and error.type == '/problems/no-dead-letter':
-                    claim.outcome = self._instead_of_rejection(claim)
+                    self._copy_rejected(claim)
                 elif error and error.status not in GONE_STATUSES:
                     unresolved.append(error)
                 elif claim.receipt == entry['receipt'] and self._held.get(claim.identity) is claim:
@@ -235,13 +253,20 @@ class Claims:
             self._changed.notify_all()
         return unresolved
 
-    def _instead_of_rejection(self, claim: Claim) -> Outcome:
-        if not isinstance(claim.outcome, Unreadable):
-            claim.copy_once(claim.outcome or Reject())
-            return DONE
-        log.warning('%r is retried in an hour, because no dead-letter queue accepts it. To set one, run: %s',
-                    claim.id, settings_command(self._queue.name, {'dead_letter': self._queue.advised['dead_letter']}))
-        return Retry(REJECT_RETRY_TIME, claim.outcome)
+    def _copy_rejected(self, claim: Claim) -> None:
+        if claim.outcome and not claim.is_copying:
+            claim.is_copying = True
+            claim.copy_once(claim.outcome, functools.partial(self._on_copied, claim))
+
+    def _on_copied(self, claim: Claim, is_stored: bool) -> None:
+        if not is_stored:
+            rule = {name: value for name, value in self._queue.advised.items() if name == 'dead_letter'}
+            remedy = f'. To set a rule, run: {settings_command(self._queue.name, rule)}' if rule else ''
+            log.warning('%r is retried in an hour, because no dead-letter queue accepts it%s', claim.id, remedy)
+        with self._changed:
+            claim.outcome = DONE if is_stored else Retry(REJECT_RETRY_TIME, claim.outcome)
+            claim.is_copying = False
+            self._changed.notify_all()
 
 
 _claims: PerProcess[dict[AccountQueue, Claims]] = PerProcess(dict)

@@ -6,7 +6,7 @@ queues:
   - queue: shop/celery
     settings: {priorities: 10, max_body: 16MiB, dead_letter: {queue: celery.dead, max_claims: 10}}
   - queue: shop/celery.dead
-    settings: {priorities: 10, max_body: 16MiB, default_ttl: 30d}
+    settings: {priorities: 10, max_body: 16MiB, default_ttl: 0}
   - queue: shop/celery.chords
     settings: {max_body: 16MiB, labels: {workers: none}}
   # Without a limit, drop_oldest drops nothing. It tells `burrow doctor` that these messages are meant to expire.

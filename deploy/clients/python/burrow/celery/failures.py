@@ -10,12 +10,13 @@ import collections
 import contextlib
 import contextvars
 import dataclasses
+import functools
 import hashlib
 import json
 import logging
 import threading
 import weakref
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from datetime import datetime, timezone
 from types import TracebackType
 from typing import Any
@@ -34,7 +35,7 @@ from ..sending import KEY_REUSED
 from ..values import timestamp
 from .attempts import Report, Reporter, rejection, sent_task_id
 from .backend import count_stored_part
-from .claims import Claim
+from .claims import Claim, OnCopied
 from .retries import without_failure_labels
 
 MAX_UNSENT_BYTES = 64 << 20
@@ -91,7 +92,7 @@ def handling(request: Any, error: BaseException, frames: TracebackType | None, i
         if current.has_succeeded:
             if not count_stored_part(request):
                 current.outcome = Retry(error='its chord could not count it')
-        elif claim.keep_copy and (current.is_final or claim.failure):
+        elif claim.keeps_failed and (current.is_final or claim.failure):
             claim.failure = claim.failure or rejection(error, frames)
             current.outcome = _final_outcome(request, current.outcome)
         if current.outcome:
@@ -149,13 +150,16 @@ def defer_settlement(delivery_tag: str, outcome: Outcome) -> bool:
     return True
 
 
-def keep_copy(target: AccountQueue, source: AccountQueue, message: Mapping[str, Any], failure: Outcome) -> None:
+def keep_copy(target: AccountQueue, source: AccountQueue, message: Mapping[str, Any], failure: Outcome,
+              on_copied: OnCopied) -> None:
     """Any thread can call it, and it does not wait."""
     task_id = (message['meta'] or {}).get('task-id', message['id'])
+    copy = Copy(target, task_id, len(message['body']),
+                functools.partial(_dead_letter_request, source.name, message, failure), on_copied)
     if target.name == source.name:  # its worker would run the copy, for ever
-        log.error('task %s has failed in the dead-letter queue %s, and is not kept again', task_id, target.name)
+        copy.fail('it has failed in that queue')
     else:
-        _copiers.get().send(Copy(target, task_id, _dead_letter_request(source.name, message, failure)))
+        _copiers.get().send(copy)
 
 
 def _dead_letter_request(source: str, message: Mapping[str, Any], failure: Outcome) -> Request:
@@ -182,11 +186,22 @@ def _dead_letter_request(source: str, message: Mapping[str, Any], failure: Outco
 class Copy:
     target: AccountQueue
     task_id: str
-    request: Request
+    size: int
+    create_request: Callable[[], Request]  # which can refuse the metadata of a foreign message
+    on_copied: OnCopied
 
-    @property
-    def size(self) -> int:
-        return len(self.request.body or b'')
+    def store(self) -> None:
+        try:
+            self.target.store(self.create_request())
+        except Exception as error:  # no response, however strange, may end the thread
+            if not isinstance(error, BurrowError) or error.type != KEY_REUSED:  # otherwise it has failed twice
+                self.fail(error)
+                return
+        self.on_copied(True)
+
+    def fail(self, cause: object) -> None:
+        self.log_loss(cause)
+        self.on_copied(False)
 
     def log_loss(self, cause: object) -> None:
         log.error('the failed task %s is not kept in %s: %s', self.task_id, self.target.name, cause)
@@ -202,10 +217,10 @@ class Copier:
         self._thread: threading.Thread | None = None
 
     def send(self, copy: Copy) -> None:
+        if self._unsent_bytes > MAX_UNSENT_BYTES:
+            copy.fail('too many others wait for a node')  # without the lock, because `Claims` takes its own first
+            return
         with self._changed:
-            if self._unsent_bytes > MAX_UNSENT_BYTES:
-                copy.log_loss('too many others wait for a node')
-                return
             if not self._thread:
                 self._thread = threading.Thread(target=self._run, name='burrow-failures', daemon=True)
                 self._thread.start()
@@ -224,11 +239,7 @@ class Copier:
             with self._changed:
                 self._changed.wait_for(lambda: self._unsent)
                 copy = self._unsent[0]
-            try:
-                copy.target.store(copy.request)
-            except Exception as error:  # no response, however strange, may end the thread
-                if not isinstance(error, BurrowError) or error.type != KEY_REUSED:  # otherwise it has failed twice
-                    copy.log_loss(error)
+            copy.store()
             with self._changed:
                 self._unsent_bytes -= self._unsent.popleft().size
                 self._changed.notify_all()

@@ -54,7 +54,7 @@ def patch_libraries() -> None:
 def watch_failures(request: Any, **kwargs: Any) -> None:
     """Celery derives a class from each task's own `Request`. Its signal `task_failure` is sent in another process."""
     claim, request_class = _claim_of(request), type(request)
-    if claim and claim.keep_copy:
+    if claim and claim.keeps_failed:
         failures.expect_reports(request)
     if claim and request_class not in _watched_classes:
         _watched_classes.add(request_class)

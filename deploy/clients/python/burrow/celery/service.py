@@ -18,7 +18,7 @@ MAX_CLAIMS = 1000  # the most that a rule allows, so that it hardly limits reque
 BRIEF_DEADLINE = 3  # enough to try three nodes
 # Only advised, because applications rely on priorities and countdowns in such queues, and `groups` changes both.
 FIFO_SETTINGS = {'priorities': 1, 'groups': 'fifo'}
-DEAD_SETTINGS = TASK_SETTINGS | {'default_ttl': 30 * 24 * 3600}
+DEAD_SETTINGS = TASK_SETTINGS | {'default_ttl': 0}
 CHORD_SETTINGS = STORAGE_SETTINGS | {'overflow': 'reject'}  # an expired chord deserves a warning
 BUILT_IN_EXCHANGES = {'celery.pidbox': 'control', 'reply.celery.pidbox': 'replies', 'celeryev': 'events'}
 

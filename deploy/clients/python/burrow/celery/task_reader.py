@@ -11,8 +11,9 @@ import time
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
-from ..claim_protocol import POLL_INTERVAL, POLL_OPEN_TIME, RELEASE, SLOT_WAIT_TIME, Timing, poll_time
+from ..claim_protocol import POLL_INTERVAL, POLL_OPEN_TIME, RELEASE, SLOT_WAIT_TIME, poll_time
 from ..errors import BurrowError, Outcome, Release
+from ..frameworks.account import Claimed
 from ..greenlets import call_in_own_greenlet
 from ..messages import ReceivedMessage
 from ..values import MAX_BATCH_ENTRIES, new_idempotency_key, parse_time
@@ -74,8 +75,9 @@ class TaskReader(Reader):
             self._unreserve()
         self._idempotency_key = new_idempotency_key()
         try:
-            messages, timing = self._retry(functools.partial(self._claim, limit))
-            self._distribute(collections.deque(task for message in messages if (task := self._admit(message, timing))))
+            claimed = self._retry(functools.partial(self._claim, limit))
+            messages = claimed.messages
+            self._distribute(collections.deque(task for message in messages if (task := self._admit(message, claimed))))
         finally:
             self._unreserve()
         if self._wait and not messages:
@@ -95,7 +97,7 @@ class TaskReader(Reader):
         self._prefetch.unreserve(self._reserved)
         self._reserved = 0
 
-    def _claim(self, limit: int) -> tuple[list[Any], Timing]:
+    def _claim(self, limit: int) -> Claimed:
         try:
             if self.claims.has_overdue():  # a claim could return a task whose acknowledgement is on its way
                 raise BurrowError(0, {'detail': 'no node has confirmed the earlier claims'})
@@ -109,12 +111,13 @@ class TaskReader(Reader):
             self._unreserve()  # for the other queues, while this one is paused or has no leader
             raise
 
-    def _admit(self, message: Mapping[str, Any], timing: Timing) -> Task | None:
-        claim = self.claims.add(message, min(time.monotonic(), self._sent_at + self._wait), timing, self._on_expired)
+    def _admit(self, message: Mapping[str, Any], claimed: Claimed) -> Task | None:
+        claimed_at = min(time.monotonic(), self._sent_at + self._wait)
+        claim = self.claims.add(message, claimed_at, claimed.timing, self._on_expired)
         if not claim:
             return None
-        if self._service.options.keep_failed:
-            claim.keep_copy = functools.partial(failures.keep_copy, self._service.failed_tasks(), self._queue, message)
+        claim.keep_copy = functools.partial(failures.keep_copy, self._service.failed_tasks(), self._queue, message)
+        claim.keeps_failed, claim.lacks_rule = bool(self._service.options.keep_failed), claimed.lacks_rule
         try:
             envelope = envelopes.decode(ReceivedMessage(message).body)
         except ValueError as error:

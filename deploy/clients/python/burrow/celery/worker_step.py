@@ -30,8 +30,7 @@ class WorkerStep(bootsteps.StartStopStep):  # type: ignore[misc]
         refuse_published_keys(consumer.app.conf)
         if any(map(_rejects_failures, consumer.app.tasks.values())):
             warn_once('with `task_acks_on_failure_or_timeout=False`, Burrow does not deliver a failed task again. It '
-                      "becomes a dead letter, or is deleted if its queue has no dead-letter rule. Use Celery's "
-                      '`autoretry_for`, or set the rule and redrive')
+                      "becomes a dead letter. Use Celery's `autoretry_for`, or redrive it")
         if tuple(celery.VERSION[:2]) > NEWEST_TESTED:
             warn_once(f'Celery {celery.__version__} is newer than {NEWEST_TESTED[0]}.{NEWEST_TESTED[1]}, the last that '
                       "was tested with this burrow-queue, which replaces some of Celery's methods; look for an upgrade")

@@ -6,7 +6,7 @@ import logging
 import time
 import urllib.parse
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 from .. import values
 from ..claim_protocol import Timing, claim_request, claimed_messages, extend_request, rate_limit_end, settle_request
@@ -38,6 +38,12 @@ log = logging.getLogger('burrow')
 
 # The queues that this process has set up, each with the time before which a lowered priority does not repeat that.
 _set_up: dict[AccountQueue, float] = {}
+
+
+class Claimed(NamedTuple):
+    messages: list[Any]
+    timing: Timing
+    lacks_rule: bool  # for dead letters
 
 
 def forget_set_ups() -> None:
@@ -166,16 +172,17 @@ class AccountQueue:
         return self._transport.attempt(_list_request(parameters), timeout, interrupter).items or []
 
     def claim(self, hide: int, limit: int, wait: int, idempotency_key: str | None, worker_name: str | None,
-              timeout: float, interrupter: Interrupter) -> tuple[list[Any], Timing]:
+              timeout: float, interrupter: Interrupter) -> Claimed:
         request = claim_request(settle_request([]), hide, limit, wait, idempotency_key, worker_name)
         response = self._transport.attempt(request, timeout, interrupter)
         if 'groups' in self.advised and 'Burrow-Groups' in response.headers:
             self._warn_of_missing_groups(response.headers['Burrow-Groups'])
-        if self._dead_letters and response.headers['Burrow-Max-Claims'] == '0':
+        lacks_rule = response.headers['Burrow-Max-Claims'] == '0'
+        if self._dead_letters and lacks_rule:
             command = settings_command(self.name, {'dead_letter': self._settings['dead_letter']})
             warn_once(f'{self.name} has no dead-letter rule, so `queue show`, `kinds` and `why` do not find its failed '
                       f'tasks in {self._dead_letters.name}. As its owner, run: {command}')
-        return claimed_messages(response), Timing.of(response)
+        return Claimed(claimed_messages(response), Timing.of(response), lacks_rule)
 
     def extend(self, entries: Sequence[object], hide: int, timeout: float) -> list[BurrowError | None]:
         return _entry_errors(self._transport.attempt(extend_request(entries, hide), timeout, Interrupter()))

@@ -1,0 +1,79 @@
+"""With only the URL, no task is deleted, stuck or repeated beyond what Celery's own contract says."""
+import contextlib
+import re
+
+from frameworks import celery_app as tasks
+from frameworks.celery_deployment import TIMEOUT, CeleryDeployment, RecordingProxy
+from frameworks.celery_incidents import KEEP
+from frameworks.deployment import NODE_ARGUMENTS
+from support.burrow_cluster import Cluster
+from support.burrow_node import Client
+from support.cli_run import cli
+from support.waiting import eventually, wait
+
+
+def dead_letters(site):
+    """A node can move a rejected task to NAME-dead. Otherwise the worker copies it."""
+    return {message['meta']['task-id']: message for queue in ('celery.dead', 'celery-dead') for message in site.messages(queue)}
+
+
+def redrive(site):
+    for queue in ('celery.dead', 'celery-dead'):
+        if site.messages(queue):
+            cli(site.node, 'queue', 'redrive', f'shop/{queue}', '--wait').check_returncode()
+
+
+def rejected_tasks(checks):
+    with CeleryDeployment() as site:
+        site.configure(task_acks_late=True)
+        old = site.worker('threads', without_tasks=['add'])
+        unknown = tasks.add.apply_async([2, 40], task_id='unknown', priority=7)
+        tasks.ends.apply_async(['reject'], task_id='rejected')
+        tasks.ends.apply_async(['raise'], task_id='failed')
+        site.wait_until_empty('celery')
+        letters = eventually(lambda: len(dead_letters(site)) == 2 and dead_letters(site)) or {}
+        checks.equal('an unknown and a rejected task are dead letters that never expire, and a failed one is acknowledged',
+                     {name: (each['dead_letter']['queue'], each['ttl']) for name, each in letters.items()},
+                     dict.fromkeys(['unknown', 'rejected'], ('celery', 0)))
+        checks.equal('with the reason and the priority', (letters['unknown']['last_error']['text'], letters['unknown']['priority']),
+                     ('task add is not registered', 7))
+        old.stop()
+        site.worker('solo')
+        redrive(site)
+        checks.check('a redrive runs the task', eventually(lambda: unknown.backend.get_task_meta('unknown', cache=False)['result'] == 42, TIMEOUT))
+        site.wait_for_run('reject', 2)
+        checks.check('and one that is rejected again is kept again', eventually(lambda: list(dead_letters(site)) == ['rejected'], TIMEOUT))
+
+
+def refused_copies(checks):
+    """With `keep_failed` and no rule, the worker makes the copy whatever a node would do with a rejection."""
+    def is_delayed_for_an_hour(messages):
+        return [3500 < each['hide'] <= 3600 and 'due' in each for each in messages] == [True]
+
+    with CeleryDeployment() as site, contextlib.closing(RecordingProxy(site.node.http)) as proxy:
+        site.configure(options={**KEEP, 'hide': 3}, task_acks_late=True)
+        site.call('PUT', 'celery/~settings', {'priorities': 10})
+        worker = site.worker('threads', broker_url=proxy.celery_url)
+        proxy.rules['/celery.dead/'] = 503
+        tasks.ends.apply_async(['reject'], task_id='rejected')
+        wait(lambda: any('/celery.dead/' in each for each in proxy.requests), 'the copy')
+        seen = len(proxy.requests)
+        wait(lambda: sum('~extend' in each for each in proxy.requests[seen:]) > 3, 'more than `hide` to pass')
+        checks.equal('a task stays claimed until its copy is stored', [each['claims'] for each in site.messages('celery')], [1])
+        proxy.rules.clear()
+        site.wait_until_empty('celery')
+        checks.equal('and then leaves its queue', (len(site.messages('celery.dead')), site.runs()), (1, ['reject']))
+        worker.stop()
+        site.worker('threads', '-Q', 'celery.dead')
+        checks.check('a task that is rejected in the dead-letter queue is not deleted',
+                     eventually(lambda: is_delayed_for_an_hour(site.messages('celery.dead')), TIMEOUT))
+    with CeleryDeployment(Cluster(1, [*NODE_ARGUMENTS, '--auth=keys'])) as site:
+        key = site.worker_key('celery*')
+        site.configure(f'burrow://:{key}@127.0.0.1:{site.node.http}/v1.0/shop', {'keep_failed': 'forbidden'}, task_acks_late=True)
+        worker = site.worker('threads')
+        tasks.ends.delay('reject')
+        worker.wait_for_output('is retried in an hour')
+        checks.check('the log names the refusal and the remedy', re.search('not kept in shop/forbidden.*403.*dead_letter.queue=', worker.output(), re.DOTALL), worker.output())
+        with contextlib.closing(Client(site.node.http, token=key)) as client:
+            checks.check('a task whose copy is refused stays', eventually(
+                lambda: is_delayed_for_an_hour(client.call('GET', '/v1.0/shop/celery?match_hidden=true&detail=full').json()), TIMEOUT))
