@@ -9,12 +9,11 @@ from unittest import mock
 import celery
 
 from frameworks.celery_app import finish, run
-from frameworks.celery_deployment import POOLS, TIMEOUT, CeleryDeployment
+from frameworks.celery_deployment import ALL_POOLS, TIMEOUT, CeleryDeployment
 from frameworks.celery_incidents import KEEP
 from support.stand_in import StandIn
 from support.waiting import wait
 
-ALL_POOLS = (*POOLS, 'eventlet')
 SIGNALS = {'SIGQUIT': [signal.SIGQUIT], 'two Ctrl-C': [signal.SIGINT] * 2, 'REMAP_SIGTERM': [signal.SIGTERM]}
 CANCEL_TIME = 1  # after which a task that still runs may finish
 

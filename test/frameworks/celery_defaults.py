@@ -3,12 +3,13 @@ import contextlib
 import re
 
 from frameworks import celery_app as tasks
-from frameworks.celery_deployment import TIMEOUT, CeleryDeployment, RecordingProxy
+from frameworks.celery_deployment import ALL_POOLS, TIMEOUT, CeleryDeployment, RecordingProxy
 from frameworks.celery_incidents import KEEP
 from frameworks.deployment import NODE_ARGUMENTS
 from support.burrow_cluster import Cluster
 from support.burrow_node import Client
 from support.cli_run import cli
+from support.ports import free_ports
 from support.waiting import eventually, wait
 
 
@@ -77,3 +78,36 @@ def refused_copies(checks):
         with contextlib.closing(Client(site.node.http, token=key)) as client:
             checks.check('a task whose copy is refused stays', eventually(
                 lambda: is_delayed_for_an_hour(client.call('GET', '/v1.0/shop/celery?match_hidden=true&detail=full').json()), TIMEOUT))
+
+
+def check_unhandled_failures(checks, pool):
+    """Each kind has more tasks than the worker has slots."""
+    def check(name, send, **settings):
+        with CeleryDeployment() as site:
+            site.configure(task_acks_late=True, worker_prefetch_multiplier=1)
+            site.worker(pool, **settings)
+            expected = send()
+            tasks.run.apply_async(['later'], ignore_result=True)
+            eventually(lambda: len(dead_letters(site)) == len(expected) and not site.messages('celery'), TIMEOUT)
+            errors = {name: each['last_error']['text'].split(':')[0].rpartition('.')[2] for name, each in dead_letters(site).items()}
+            checks.equal(f'{pool}: if {name}, the task is a dead letter and the worker continues',
+                         (errors, site.messages('celery'), 'later' in site.runs()), (expected, [], True))
+
+    def send_fragile():
+        tasks.fragile.apply_async(['raise'], task_id='ordinary')
+        return {tasks.FRAGILE_HOOKS['on_failure'].delay('raise').id: 'ValueError' for _ in range(3)}
+
+    def send_with_results():
+        expected = {tasks.fragile.delay(way).id: error for way, error in [('raise', 'ValueError'), ('succeed', 'ConnectionError')] * 2}
+        if pool in ('prefork', 'gevent'):
+            expected[tasks.ends.apply_async(['hard'], time_limit=1).id] = 'TimeLimitExceeded'
+        return expected
+
+    check('on_failure raises', send_fragile)
+    check('the result backend is down', send_with_results, result_backend=f'redis://127.0.0.1:{free_ports(1)[0]}',
+          result_backend_always_retry=False, result_backend_transport_options={'retry_policy': {'max_retries': 0}})
+
+
+def unhandled_failures(checks):
+    for pool in ALL_POOLS:
+        check_unhandled_failures(checks, pool)

@@ -8,6 +8,7 @@ from frameworks.deployment import Deployment
 from support.stand_in import StandIn
 
 POOLS = ('prefork', 'threads', 'solo', 'gevent')
+ALL_POOLS = (*POOLS, 'eventlet')
 TIMEOUT = 60
 
 

@@ -6,7 +6,7 @@
         Follower      a thread that reads commands, replies or events
     Claims            one for each process and queue: a thread that extends claims and reports outcomes
     Copier            one for each process: a thread that stores the dead letters that no node moves
-    Reporter          one for each worker: tells it what happened in a task's process, with `keep_failed`
+    Reporter          one for each worker: tells it what happened in a task's process
     Backend           results, which one `Poller` in each process waits for, and a `Roster` for each chord
 
 The installed package registers the schemes through entry points. A checkout and plain kombu need to import this

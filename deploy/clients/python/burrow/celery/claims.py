@@ -59,7 +59,7 @@ class Claim:
         self.keeps_failed = False  # the option `keep_failed`
         self.lacks_rule = False  # its queue had no dead-letter rule
         self.is_copying = False  # its outcome is a rejection, which waits for the copy
-        self.failure: Outcome | None = None  # with `keep_failed`, the first error that is known to be final
+        self.failure: Outcome | None = None  # the first error that makes it a dead letter
         self.is_retried = False  # its next attempt was sent as another message
 
     def start(self) -> bool:

@@ -1,7 +1,7 @@
-"""The option `keep_failed`, which turns a task that has finally failed into a dead letter.
+"""Turns a task into a dead letter if Celery cannot handle its failure, and with `keep_failed` after any final one.
 
-A task that is acknowledged late is rejected. Any other has left its queue by then, so the worker inserts a copy into
-the dead-letter queue. Keeping its claim instead would run it again after a crash, which Celery's users do not expect.
+A task that is acknowledged late is rejected. Any other has left its queue by then, so with `keep_failed` the worker
+inserts a copy. Keeping its claim instead would run it again after a crash, which Celery's users do not expect.
 """
 from __future__ import annotations
 
@@ -81,10 +81,11 @@ def handling(request: Any, error: BaseException, frames: TracebackType | None, i
         return
     current = Handling(request, is_final)
     previous = _handling.set(current)
+    has_raised = False
     try:
         yield
     except Exception:
-        current.is_final = True
+        has_raised = True
         raise
     finally:
         _handling.reset(previous)
@@ -92,7 +93,7 @@ def handling(request: Any, error: BaseException, frames: TracebackType | None, i
         if current.has_succeeded:
             if not count_stored_part(request):
                 current.outcome = Retry(error='its chord could not count it')
-        elif claim.keeps_failed and (current.is_final or claim.failure):
+        elif has_raised or claim.failure or (current.is_final and claim.keeps_failed):
             claim.failure = claim.failure or rejection(error, frames)
             current.outcome = _final_outcome(request, current.outcome)
         if current.outcome:
@@ -113,7 +114,7 @@ def _final_outcome(request: Any, chosen: Outcome | None) -> Outcome:
         return chosen
     if claim.is_retried or request.id in state.revoked or not claim.failure:
         return DONE
-    if claim.outcome is DONE:
+    if claim.outcome is DONE and claim.keeps_failed:
         claim.copy_once(claim.failure)
     return claim.failure
 

@@ -54,14 +54,14 @@ def patch_libraries() -> None:
 def watch_failures(request: Any, **kwargs: Any) -> None:
     """Celery derives a class from each task's own `Request`. Its signal `task_failure` is sent in another process."""
     claim, request_class = _claim_of(request), type(request)
-    if claim and claim.keeps_failed:
+    if claim:
         failures.expect_reports(request)
     if claim and request_class not in _watched_classes:
         _watched_classes.add(request_class)
         effect = 'a cold shutdown can delete running tasks'
         if _replace(request_class, 'on_success', _on_success, effect):
             _replace(request_class, 'cancel', _cancel, effect)
-        effect = '`keep_failed` can miss failed tasks, and a chord the part of a lost child'
+        effect = 'a failed task can be missing from the dead letters, and a chord the part of a lost child'
         _replace(request_class, 'on_failure', _on_failure, effect)
         _replace(request_class, 'on_timeout', _on_timeout, effect)
         _replace(request_class, 'send_event', _send_event, effect)

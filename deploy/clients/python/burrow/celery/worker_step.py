@@ -34,8 +34,7 @@ class WorkerStep(bootsteps.StartStopStep):  # type: ignore[misc]
         if tuple(celery.VERSION[:2]) > NEWEST_TESTED:
             warn_once(f'Celery {celery.__version__} is newer than {NEWEST_TESTED[0]}.{NEWEST_TESTED[1]}, the last that '
                       "was tested with this burrow-queue, which replaces some of Celery's methods; look for an upgrade")
-        if consumer.app.connection_for_read().transport_options.get('keep_failed'):
-            failures.listen_to_tasks()
+        failures.listen_to_tasks()
         self._patches = WorkerPatches(consumer)
 
     @celery_errors(ConnectionLost)
