@@ -1,6 +1,7 @@
 """With only the URL, no task is deleted, stuck or repeated beyond what Celery's own contract says."""
 import contextlib
 import re
+import time
 
 from frameworks import celery_app as tasks
 from frameworks.celery_deployment import ALL_POOLS, TIMEOUT, CeleryDeployment, RecordingProxy
@@ -111,3 +112,26 @@ def check_unhandled_failures(checks, pool):
 def unhandled_failures(checks):
     for pool in ALL_POOLS:
         check_unhandled_failures(checks, pool)
+
+
+def early_acknowledgement_in_outage(checks):
+    """No worker can know of an outage before a request has failed. So one task starts in it, and one more with eventlet."""
+    count = 8
+    for pool in ALL_POOLS:
+        with CeleryDeployment() as site:
+            site.configure(options={'deadline': 1}, task_ignore_result=True, worker_prefetch_multiplier=count)
+            for index in range(count):
+                tasks.run.delay(index, 'first' if index == 0 else 'second')
+            worker = site.worker(pool, '-c', '1')
+            wait(lambda: [each['claims'] for each in site.messages('celery')] == [1] * (count - 1), 'the prefetch')
+            site.node.kill()
+            site.open_gate('first')
+            worker.wait_for_output('cannot extend or acknowledge')
+            site.open_gate('second')
+            wait(lambda: worker.output().count('] received') == count and worker.output().count('succeeded in') >= 2, 'the handover')
+            time.sleep(1)  # in which the others would run
+            checks.check(f'{pool}: a task does not start while it cannot be acknowledged', len(site.runs()) <= (3 if pool == 'eventlet' else 2), site.runs())
+            site.cluster.grow()
+            site.wait_until_empty('celery')
+            eventually(lambda: len(site.runs()) >= count, TIMEOUT)
+            checks.equal('afterwards, each has run once', sorted(site.runs()), [str(index) for index in range(count)])

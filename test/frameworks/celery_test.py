@@ -36,7 +36,7 @@ FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_
         contracts.fifo_queue, contracts.shared_sets, patches.many_removed_tasks, patches.forbidden_consumer, patches.missing_methods,
         incidents.kept_failures_elsewhere, incidents.rerun_with_worker_key,
         kept.failing_hooks, kept.failing_hooks_elsewhere, kept.eventlet_pool, kept.memory_errors, kept.result_backend_down, kept.uncounted_parts,
-        defaults.refused_copies, defaults.unhandled_failures,
+        defaults.refused_copies, defaults.unhandled_failures, defaults.early_acknowledgement_in_outage,
         kept.automatic_rule, kept.rule_beyond_limits, kept.fifo_with_worker_key,
         workers.running_times_elsewhere, workers.early_acknowledgement, workers.unnamed_worker, workers.names_on_previous_release,
         incidents.failures_on_previous_release, incidents.incidents)

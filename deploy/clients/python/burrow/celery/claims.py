@@ -101,6 +101,7 @@ class Claims:
         self._changed = threading.Condition()
         self._held: dict[tuple[str, str], Claim] = {}  # until a node has confirmed the outcome
         self._thread: threading.Thread | None = None
+        self.is_cut_off = False  # the last request has failed as a whole
 
     def add(self, message: Mapping[str, Any], claimed_at: float, timing: Timing,
             on_expired: Callable[[], None]) -> Claim | None:
@@ -135,10 +136,11 @@ class Claims:
             self._changed.notify_all()
 
     def has_overdue(self) -> bool:
-        """Whether a claim has expired, and no node has said yet if its receipt is still valid."""
+        """Whether no node has said yet if an expired claim is still valid, or a release cannot be reported."""
         now = time.monotonic()
         with self._changed:
-            return any(now >= claim.expires_at and not claim.is_lost for claim in self._held.values())
+            return any((now >= claim.expires_at and not claim.is_lost) or (self.is_cut_off and claim.outcome is RELEASE)
+                       for claim in self._held.values())
 
     def wait_for_reports(self, timeout: float) -> bool:
         """Returns whether a node has confirmed every outcome."""
@@ -186,13 +188,14 @@ class Claims:
         threshold = time.monotonic() + self._hide - self._interval
         return valid if any(claim.expires_at <= threshold for claim in valid) else []
 
-    @staticmethod
-    def _send(request: Callable[[list[Claim]], list[BurrowError]], claims: list[Claim]) -> list[Exception]:
+    def _send(self, request: Callable[[list[Claim]], list[BurrowError]], claims: list[Claim]) -> list[Exception]:
         errors: list[Exception] = []
         try:
             for start in range(0, len(claims), MAX_BATCH_ENTRIES):
                 errors += request(claims[start:start + MAX_BATCH_ENTRIES])
+                self.is_cut_off = False
         except Exception as error:  # no response, however strange, may end the thread
+            self.is_cut_off = True
             errors.append(error)
         return errors
 

@@ -25,6 +25,7 @@ from celery.worker import state
 from kombu import Producer, Queue
 from kombu.exceptions import OperationalError
 
+from ..claim_protocol import RELEASE
 from ..frameworks.advice import warn_once
 from ..frameworks.urls import http_scheme_of, without_passwords
 from . import context, failures
@@ -285,6 +286,8 @@ def _claim_of(request: Any) -> Claim | None:
 def _begin(request: Any) -> bool:
     """Returns False, and makes Celery forget the request, if its task no longer belongs to this worker."""
     claim = _claim_of(request)
+    if claim and claim.owner.is_cut_off and not request.task.acks_late:  # once started, it must never run again
+        request.message.channel.settle(request.message.delivery_tag, RELEASE)
     if not claim or claim.start():
         return True
     state.reserved_requests.discard(request)
