@@ -24,6 +24,8 @@ def create(settings):
         news = Exchange('news', 'topic')
         created.conf.task_queues = [Queue('celery'), Queue('sport', news, 'sport.#'), Queue('local', news, '*.local'),
                                     Broadcast('everyone')]
+    if settings.get('has_durable_fanout'):
+        created.conf.task_queues = [Queue('celery'), Queue('mail', Exchange('orders', 'fanout'))]
     for name in settings.get('without_tasks', ()):  # as before a deployment
         created.tasks.unregister(name)
     return created
@@ -161,6 +163,11 @@ def retries(self, way):
         if way == 'handled' or (way == 'recovered' and is_first):
             raise self.retry(countdown=0 if is_first else 3600)
     raise self.retry()
+
+
+@shared_task(name='log_in', bind=True)
+def log_in(self, retry, user, password):
+    raise self.retry(countdown=3600, **retry or {})
 
 
 def use_database(*_):

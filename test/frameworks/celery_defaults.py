@@ -1,7 +1,10 @@
 """With only the URL, no task is deleted, stuck or repeated beyond what Celery's own contract says."""
 import contextlib
+import json
 import re
 import time
+
+import celery
 
 from frameworks import celery_app as tasks
 from frameworks.celery_deployment import ALL_POOLS, TIMEOUT, CeleryDeployment, RecordingProxy
@@ -135,3 +138,21 @@ def early_acknowledgement_in_outage(checks):
             site.wait_until_empty('celery')
             eventually(lambda: len(site.runs()) >= count, TIMEOUT)
             checks.equal('afterwards, each has run once', sorted(site.runs()), [str(index) for index in range(count)])
+
+
+def masked_retries(checks):
+    masks = {'argsrepr': '(hidden)', 'kwargsrepr': '{hidden}'}
+    with CeleryDeployment() as site:
+        site.configure()
+        site.worker()
+        for name, retry, options in (('same', None, masks), ('changed', {'args': [None, 'other']}, masks), ('own', {'argsrepr': 'own'}, masks),
+                                     ('plain', {'args': [None, 'other']}, {})):
+            tasks.log_in.apply_async([retry, 'ann'], {'password': 'a_secret'}, task_id=name, **options)
+        expected = {'same': ['(hidden)', '{hidden}'], 'changed': ['(hidden)', '{hidden}'], 'own': ['own', '{hidden}'],
+                    'plain': ["(None, 'other')", "{'password': 'a_secret'}"]}
+        if celery.VERSION >= (5, 7):
+            expected[tasks.lost_retried.apply_async(['lost'], **masks).id] = ['(hidden)', '{hidden}']
+        retries = wait(lambda: len(found := [each for each in site.messages('celery') if 'due' in each]) == len(expected) and found, 'the retries')
+        headers = [json.loads(each['body'])['headers'] for each in retries]
+        checks.equal('a retry keeps the masks of its arguments, and otherwise shows its own',
+                     {each['id']: [each['argsrepr'], each['kwargsrepr']] for each in headers}, expected)

@@ -16,7 +16,8 @@ import re
 import types
 
 from celery import Celery, chord
-from kombu import Exchange, Queue
+from kombu import Queue
+from kombu.common import Broadcast
 from kombu.exceptions import OperationalError
 
 from frameworks.celery_app import add, collect, run
@@ -65,7 +66,7 @@ def sender_in_outage(checks):
         for name, result in results.items():
             error = error_of(lambda: result.get(0.1))
             checks.check(f'get() of a {name} waits for its timeout', error.startswith('TimeoutError'), error)
-        check_send('a send that binds a queue', queue=Queue('all', Exchange('all', 'fanout')))
+        check_send('a send that binds a queue', queue=Broadcast('all'))
         check_send('the next send')
         site.configure(url, {**options, 'prefix': 'new.'})
         check_send('a first send')
@@ -98,7 +99,8 @@ def declarations(checks):
 def hidden_keys(checks):
     url = 'burrows://:a_secret@localhost/v1.0/shop'
     app = Celery(set_as_current=False)
-    app.config_from_object(types.SimpleNamespace(CELERY_BROKER_URL=url, CELERY_RESULT_BACKEND=f'{url},{url}', OTHER={'URL': url}), namespace='CELERY')
+    app.config_from_object(types.SimpleNamespace(CELERY_BROKER_URL=url, CELERY_RESULT_BACKEND=f'{url},{url}', OTHER={'URL': url},
+                                                 TASKS={'OPTIONS': {'PROXY': 'http://ann:a_secret@proxy'}}), namespace='CELERY')
     table = str(app.conf.table())
     checks.check("`inspect conf` shows no key of a Django project's settings", 'localhost' in table and 'a_secret' not in table, table)
 

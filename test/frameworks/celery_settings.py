@@ -131,6 +131,10 @@ def wrong_settings(checks):
                 ({'options': {'key_file': 'token = brw_a_secret'}}, '`key_file` contains a key'),
                 ({'url': url, 'options': {'key_file': 'file'}}, 'either the key as the password'),
                 ({'options': {'queue_name_prefix': 'a-'}}, '`prefix`'),
+                ({'options': {'queue_prefix': 'a-'}}, 'rename it to `prefix`'),
+                ({'options': {'priority_steps': [0, 9]}}, 'ImproperlyConfigured: Burrow does not use the transport option `priority_steps`'),
+                ({'options': {'queue_order_strategy': 'priority'}}, 'own workers'),
+                ({'options': {'predefined_queues': {'a': {'url': 'https://localhost/b'}}}}, '`task_routes`'),
                 ({'options': {'hide': 'long'}}, '`hide` must be'),
                 ({'options': {'hide': 0}}, ': `hide` must be at least 1 and at most'),
                 ({'options': {'deadline': 0}}, ': `deadline` must be above 0'),
@@ -206,10 +210,14 @@ def warnings(checks):
     checks.check('a key without TLS gets one warning', len(logged) == 1 and 'burrows://' in logged[0] and KEY not in logged[0], logged)
     for silent in ('burrows' + remote, 'burrow://queue.example.com/v1.0/shop', f'burrow://:{KEY}@localhost/v1.0/a.b', f'burrow://:{KEY}@[::1]/v1.0/shop'):
         checks.equal(f'{silent} gets none', warnings_at_start(silent), [])
-    for options, settings, advice in (({'priority_steps': [0, 9]}, {}, 'priority 9 runs first'), ({'proxy': 'socks5://localhost'}, {}, 'pass `proxy_url`'),
+    for options, settings, advice in (({'visibility_timeout': 5}, {}, 'its options are'), ({'proxy': 'socks5://localhost'}, {}, 'pass `proxy_url`'),
                                       ({}, {'result_chord_expires': 5}, '30 days'), ({}, {'result_cache_max': 'many'}, '`result_cache_max`')):
         logged = warnings_at_start(url, options, **settings)
         checks.check(f'a warning mentions {advice}', advice in str(logged), logged)
+    checks.equal('queues that take turns get none', warnings_at_start(url, {'queue_order_strategy': 'round_robin'}), [])
+    shared = {'priority_steps': [0, 9]}
+    app = create({'broker_url': 'redis://localhost', 'broker_transport_options': shared, 'result_backend': url, 'result_backend_transport_options': shared})
+    checks.check("the backend accepts another broker's options", error_of(lambda: app.backend).startswith('no error'))
     if celery.VERSION >= (5, 7):
         with python_warnings.catch_warnings(record=True) as caught:
             warnings_at_start(url, result_compression='gzip')
@@ -222,12 +230,28 @@ def warnings(checks):
             warn_once.cache_clear()
             create_worker(create({'broker_url': url}))
         checks.equal(f'Celery {version} gets {count} lines about its version', sum('is newer than 5.7' in text for text in logged), count)
-    with CeleryDeployment() as site, logged_warnings() as logged:
+
+
+def durable_fanout(checks):
+    def is_refusal(text):
+        return all(word in text for word in ('NotImplementedError', "'mail'", 'Broadcast', 'topic', "'#'"))
+
+    with CeleryDeployment() as site:
         with site.configure().connection() as connection:
             for queue in (Broadcast('all'), Broadcast('kept', queue='kept', auto_delete=False), site.app.control.mailbox.get_queue('w'),
-                          site.app.events.Receiver(connection).queue, Queue('mail', Exchange('orders', 'fanout'))):
+                          site.app.events.Receiver(connection).queue):
                 queue(connection.default_channel).declare()
-        checks.check('only a durable queue on a fanout exchange is warned of', len(logged) == 1 and "'mail'" in logged[0] and 'topic' in logged[0], logged)
+            error = error_of(Queue('mail', Exchange('orders', 'fanout'))(connection.default_channel).declare)
+        checks.check('only a durable queue on a fanout exchange is refused', is_refusal(error), error)
+        site.configure(has_durable_fanout=True)
+        for route in ({'queue': 'mail'}, {'exchange': 'orders', 'routing_key': 'any', 'declare': []}):
+            error = error_of(lambda: add.apply_async([1, 1], **route))
+            checks.check(f'so is a task for {route}', is_refusal(error), error)
+        checks.check('but not one for another queue', add.delay(1, 1).id)
+        for pool in ('prefork', 'gevent'):
+            worker = site.celery('worker', '-P', pool, '-c', '1')
+            worker.exit_code()
+            checks.check(f'{pool}: a worker does not start', is_refusal(worker.output()), worker.output())
 
 
 def keys_in_frames(checks):
@@ -265,6 +289,10 @@ def proxy(checks):
         checks.check('the error advises the option', 'pass the option `proxy_url`' in error, error)
         site.configure(options={'proxy': f'http://{origin}', 'ca_file': True})
         checks.check('options that had no effect in 0.7.0 still have none', add.apply_async([1, 1], queue='direct').id)
-        site.configure(f'burrow://{origin}/v1.0/shop', {'proxy_url': forwarder.url})
+        site.configure(f'burrow://{origin}/v1.0/shop', {'proxy_url': forwarder.url.replace('//', '//ann:a_secret@')})
         site.worker('solo')
         checks.equal('which the broker and the backend use', run.delay('proxied').get(TIMEOUT), 'proxied')
+        inspect = site.app.control.inspect(timeout=TIMEOUT, limit=1)
+        for name, text in (('inspect conf', inspect.conf()), ('inspect stats', inspect.stats()), ('inspect report', inspect.report()),
+                           ('report', site.app.bugreport())):
+            checks.check(f'{name} shows the proxy without its password', forwarder.url[7:] in str(text) and 'a_secret' not in str(text), text)

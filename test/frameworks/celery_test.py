@@ -23,7 +23,7 @@ QUICK = (features.features, features.foreign_messages, settings.schemes, setting
          contracts.lowered_priorities, patches.sender_in_outage, patches.prompt_acknowledgements, patches.acknowledged_in_outage,
          patches.removed_tasks, contracts.lone_waiter, contracts.many_waiters, contracts.shared_claims,
          incidents.kept_failures, incidents.on_call, workers.running_times, workers.retries_and_run_now,
-         defaults.rejected_tasks)
+         defaults.rejected_tasks, defaults.masked_retries, settings.durable_fanout)
 FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_account, features.large_chord,
         failures.longer_than_hide, failures.sigterm, failures.body_without_callbacks,
         cancellations.cold_shutdown, cancellations.cancelled_at_connection_loss, cancellations.terminated_tasks,

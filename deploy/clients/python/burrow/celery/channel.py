@@ -89,7 +89,7 @@ class Channel(virtual.Channel):  # type: ignore[misc]
         for name in set(kwargs.get('arguments') or ()) - {'x-max-priority', 'x-queue-type'}:
             warn_of_ignored(f'`{name}` in queue_arguments', 'use `burrow queue settings`')
         declared = super().queue_declare(queue, passive, **kwargs)
-        if queue and _is_durable(kwargs):
+        if queue and _is_durable(kwargs, context.declared_queue.get()):
             self._durable_queues.add(queue)
         if not queue or queue in self._bindings or context.declared_queue.get() is not None:
             return declared
@@ -98,12 +98,10 @@ class Channel(virtual.Channel):  # type: ignore[misc]
 
     @celery_errors(ConnectionLost)
     def queue_bind(self, queue: str, exchange: str = '', routing_key: str = '', *args: Any, **kwargs: Any) -> None:
+        if queue in self._durable_queues:
+            self._refuse_fanout(queue, exchange)
         super().queue_bind(queue, exchange, routing_key, *args, **kwargs)
         if self._is_broadcast(exchange) and all(each.exchange != exchange for each in self._bindings.get(queue, ())):
-            if queue in self._durable_queues and not _carries_commands(exchange) and not self._is_expendable(exchange):
-                warn_once(f'the queue {queue!r} on the fanout exchange {exchange!r} is a broadcast with Burrow: each '
-                          'running worker gets every task, and none waits for a worker. To run each task once, use a '
-                          "topic exchange with the binding key '#'")
             router, table = self.typeof(exchange), self.get_table(exchange)
             # A gevent worker would continue without commands after an error.
             last_id = newest_id(self._service.broadcasts(exchange, patient=_carries_commands(exchange)))
@@ -286,8 +284,17 @@ class Channel(virtual.Channel):  # type: ignore[misc]
             for route in (queue, *queue.bindings):
                 if route.exchange and route.exchange.name == exchange:
                     route.exchange.declare(channel=self)
+                    if _is_durable(queue.as_dict(), queue):
+                        self._refuse_fanout(queue.name, exchange)
                     super().queue_bind(queue.name, exchange, route.routing_key)
         self._routed_exchanges.add(exchange)
+
+    def _refuse_fanout(self, queue: str, exchange: str) -> None:
+        """Each running worker would get every task of this durable queue, and none would wait for a worker."""
+        if self._is_broadcast(exchange) and not _carries_commands(exchange) and not self._is_expendable(exchange):
+            raise NotImplementedError(
+                f'Burrow cannot bind the durable queue {queue!r} to the fanout exchange {exchange!r}. To run each task '
+                "once, use a topic exchange with the binding key '#'. To reach every running worker, use `Broadcast`")
 
     def _is_expendable(self, exchange: str) -> bool:
         """Whether it carries replies or events."""
@@ -297,10 +304,10 @@ class Channel(virtual.Channel):  # type: ignore[misc]
         return self._is_expendable(exchange) or self.typeof(exchange).type == 'fanout'
 
 
-def _is_durable(declaration: Mapping[str, Any]) -> bool:
+def _is_durable(declaration: Mapping[str, Any], queue: object) -> bool:
     """Whether another broker would keep the queue's messages for a later worker."""
     is_temporary = declaration.get('auto_delete') or declaration.get('exclusive') or not declaration.get('durable')
-    return not is_temporary and not isinstance(context.declared_queue.get(), Broadcast)
+    return not is_temporary and not isinstance(queue, Broadcast)
 
 
 def _carries_replies(exchange: str) -> bool:

@@ -100,6 +100,11 @@ def handling(request: Any, error: BaseException, frames: TracebackType | None, i
             delivery.channel.settle(delivery.delivery_tag, current.outcome)
 
 
+def handled_request() -> Any:
+    current = _handling.get()
+    return current and current.request
+
+
 def note_event(name: str) -> None:
     """Celery announces a final failure, but no retry, revocation or `Ignore`, even if events are turned off."""
     if current := _handling.get():

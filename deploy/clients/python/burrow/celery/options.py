@@ -16,7 +16,7 @@ from celery.exceptions import ImproperlyConfigured
 
 from ..frameworks import settings
 from ..frameworks.advice import Terms, warn_once
-from ..frameworks.urls import account_urls, http_scheme_of
+from ..frameworks.urls import account_urls, http_scheme_of, without_passwords
 from ..values import MAX_HIDE, path_segment
 from ..worker_names import checked_name_option
 
@@ -29,9 +29,13 @@ DEFAULTS = {'nodes': (), 'key_file': None, 'ca_file': None, 'proxy_url': None, '
 DEAD_QUEUE = 'celery.dead'
 KOMBU_DURATIONS = ('interval_start', 'interval_step', 'interval_max', 'connect_retries_timeout')
 KOMBU_OPTIONS = (*KOMBU_DURATIONS, 'max_retries', 'retry_errors')
-PRIORITY_ADVICE = 'priority 9 runs first and 0 last, which is the reverse of Redis'
-ADVICE = {'priority_steps': PRIORITY_ADVICE, 'queue_order_strategy': f'queues take turns, and {PRIORITY_ADVICE}',
-          'proxy': 'to use a proxy, pass `proxy_url`'}  # applications may still have it, because 0.7.0 ignored it
+ADVICE = {'proxy': 'to use a proxy, pass `proxy_url`'}  # applications may still have it, because 0.7.0 ignored it
+# Ignoring these options of other brokers would run tasks in another order, or from another queue.
+REMEDIES = {
+    'priority_steps': 'remove it, and note that priority 9 runs first and 0 last, which is the reverse of Redis',
+    'queue_order_strategy': 'queues take turns, so remove it, and give urgent tasks a priority or their own workers',
+    'predefined_queues': "remove it, and use the names of Burrow's queues in `task_routes` and `task_default_queue`",
+}
 MAX_RESULT_TTL = 10 * 365 * 24 * 3600
 DEFAULT_RESULT_TTL = 24 * 3600  # as in Celery
 
@@ -68,6 +72,7 @@ def broker_options(scheme: str, connection: Any) -> Options:
         raise ImproperlyConfigured('Burrow takes one URL; list further nodes in the option `nodes`')
     if connection.ssl:
         raise ImproperlyConfigured('Burrow does not use `broker_use_ssl`; use burrows:// and the option `ca_file`')
+    _refuse_foreign_options(connection.transport_options)
     host = connection.hostname or ''
     if '://' in host:  # kombu has split the scheme at a plus sign
         raise ImproperlyConfigured("Burrow's URL must start with burrows://, or with burrow:// for a port without TLS")
@@ -125,6 +130,14 @@ def refuse_published_keys(conf: Any) -> None:
             raise ImproperlyConfigured(f'`inspect conf` would publish the key in `{name}`; use the option `key_file`')
 
 
+def without_secrets(conf: Mapping[Any, Any]) -> dict[Any, Any]:
+    """Masks Burrow's URLs and proxies, also the `PROXY` of a Django project. It does not descend into values."""
+    def has_secret(name: object, value: object) -> bool:
+        return bool(http_scheme_of(value)) or (str(name).lower() in ('proxy', 'proxy_url') and '@' in str(value))
+
+    return {name: without_passwords(str(value)) if has_secret(name, value) else value for name, value in conf.items()}
+
+
 def warn_of_ignored(setting: str, advice: str) -> None:
     warn_once(f'{setting} has no effect with Burrow; {advice}')
 
@@ -157,6 +170,17 @@ def _result_ttl(value: object, setting: str) -> float:
     return min(ttl, MAX_RESULT_TTL)
 
 
+def _refuse_foreign_options(transport_options: Mapping[str, Any]) -> None:
+    """Only for the broker. A backend can share its options with another broker."""
+    for name, remedy in REMEDIES.items():
+        if transport_options.get(name) and not _is_in_effect(name, transport_options[name]):
+            raise ImproperlyConfigured(f'Burrow does not use the transport option `{name}`; {remedy}')
+
+
+def _is_in_effect(name: str, value: object) -> bool:
+    return name == 'queue_order_strategy' and value == 'round_robin'
+
+
 def _convert_kombu_options(transport_options: dict[str, Any]) -> None:
     """kombu would first use them in an outage."""
     for name in (*KOMBU_DURATIONS, 'max_retries'):
@@ -164,13 +188,6 @@ def _convert_kombu_options(transport_options: dict[str, Any]) -> None:
             convert = settings.duration if name in KOMBU_DURATIONS else settings.whole_number
             with _warning_of_errors():
                 transport_options[name] = convert(transport_options.pop(name), name)
-
-
-def _checked_proxy(value: object) -> str | None:
-    proxy = settings.proxy_url(value, 'proxy_url')
-    if proxy and '@' in proxy:
-        warn_once("`inspect conf` and `inspect stats` publish the password in the transport option `proxy_url`")
-    return proxy
 
 
 def _queue_of_failures(value: object) -> str | None:
@@ -196,11 +213,13 @@ def _checked(url: str, user: str | None, key: str | None, transport_options: Map
     if user or 'key' in transport_options:
         raise ValueError(f'pass the key as the password, as in {URL_FORM}, or in a `key_file`. '
                          'Celery would publish a user name or a transport option')
-    for name in ('global_keyprefix', 'queue_name_prefix'):  # ignoring these would mix the tasks of two applications
+    for name in ('global_keyprefix', 'queue_name_prefix', 'queue_prefix'):  # ignoring them would mix two applications
         if transport_options.get(name) and transport_options.get('prefix') is None:
             raise ValueError(f'Burrow does not use the transport option `{name}`; rename it to `prefix`')
     for name in transport_options.keys() - {*DEFAULTS, *KOMBU_OPTIONS}:
-        warn_of_ignored(f'the transport option `{name}`', ADVICE.get(name, f'its options are {", ".join(DEFAULTS)}'))
+        if not _is_in_effect(name, transport_options[name]):
+            advice = ADVICE.get(name, f'its options are {", ".join(DEFAULTS)}')
+            warn_of_ignored(f'the transport option `{name}`', advice)
     settings.refuse_misplaced_keys(transport_options, TERMS)
     chosen: dict[str, Any] = settings.with_defaults(transport_options, DEFAULTS)
     hide, deadline = settings.duration(chosen['hide'], 'hide'), settings.duration(chosen['deadline'], 'deadline')
@@ -212,6 +231,6 @@ def _checked(url: str, user: str | None, key: str | None, transport_options: Map
         path_segment(chosen['prefix'], 'prefix')
     key_file = settings.key_file_or_default(bool(key), settings.file_path(chosen['key_file'], 'key_file'), TERMS)
     return Options(account_urls(url, chosen['nodes'], TERMS), key or None, key_file,
-                   settings.ca_path(chosen['ca_file'], 'ca_file'), _checked_proxy(chosen['proxy_url']),
+                   settings.ca_path(chosen['ca_file'], 'ca_file'), settings.proxy_url(chosen['proxy_url'], 'proxy_url'),
                    math.ceil(hide), deadline, str(chosen['prefix']), _queue_of_failures(chosen['keep_failed']),
                    _worker_name(chosen['worker_name']))

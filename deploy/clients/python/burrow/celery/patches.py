@@ -27,12 +27,12 @@ from kombu.exceptions import OperationalError
 
 from ..claim_protocol import RELEASE
 from ..frameworks.advice import warn_once
-from ..frameworks.urls import http_scheme_of, without_passwords
+from ..frameworks.urls import http_scheme_of
 from . import context, failures
 from .backend import Backend, skipped_in_outage
 from .channel import Delivery
 from .claims import Claim
-from .options import hiding_variables, parse_broker_url
+from .options import hiding_variables, parse_broker_url, without_secrets
 from .service import ConnectionLost
 
 Method = Callable[..., Any]
@@ -47,7 +47,7 @@ def patch_libraries() -> None:
     _replace(Queue, 'declare', _declare, 'each declaration of a queue sends a request')
     _replace(AsyncResult, '_maybe_reraise_parent_error', _check_parents, 'get() can exceed its timeout in an outage')
     _replace(celery.group, '_freeze_group_tasks', _freeze_header, "a chord's header must not be a generator")
-    _replace(app_utils, 'filter_hidden_settings', _hide_keys, '`inspect conf` may publish a key in the URL')
+    _replace(app_utils, 'filter_hidden_settings', _hide_keys, '`inspect conf` may publish a password in a URL')
     if _replace(kombu.connection, 'parse_url', _parse_url, 'the error for a URL without a host may show its key'):
         kombu.connection.parse_url = hiding_variables(kombu.connection.parse_url)
 
@@ -195,8 +195,7 @@ def _freeze_header(freeze: Method, header: Any, *args: Any, **kwargs: Any) -> An
 
 def _hide_keys(hide: Method, conf: Mapping[str, Any], *args: Any, **kwargs: Any) -> Any:
     """Celery 5.7 hides the password in `broker_url`, but not in a Django project's `CELERY_BROKER_URL`."""
-    return {name: without_passwords(value) if http_scheme_of(value) else value
-            for name, value in hide(conf, *args, **kwargs).items()}
+    return without_secrets(hide(conf, *args, **kwargs))
 
 
 def _parse_url(parse: Method, url: str, *args: Any, **kwargs: Any) -> Any:

@@ -6,13 +6,14 @@ import weakref
 from typing import Any
 
 import celery
-from celery import bootsteps
+from celery import bootsteps, signals
 from celery.worker import state
 
 from ..frameworks.advice import warn_once
 from . import failures, revocations
 from .backend import count_stored_part
-from .options import refuse_published_keys
+from .masks import keep_masks
+from .options import refuse_published_keys, without_secrets
 from .patches import WorkerPatches
 from .service import ConnectionLost, celery_errors
 from .transport import Transport
@@ -35,6 +36,7 @@ class WorkerStep(bootsteps.StartStopStep):  # type: ignore[misc]
             warn_once(f'Celery {celery.__version__} is newer than {NEWEST_TESTED[0]}.{NEWEST_TESTED[1]}, the last that '
                       "was tested with this burrow-queue, which replaces some of Celery's methods; look for an upgrade")
         failures.listen_to_tasks()
+        signals.before_task_publish.connect(keep_masks)
         self._patches = WorkerPatches(consumer)
 
     @celery_errors(ConnectionLost)
@@ -43,6 +45,13 @@ class WorkerStep(bootsteps.StartStopStep):  # type: ignore[misc]
         consumer.task_consumer.channel.node_name = consumer.hostname
         consumer.task_consumer.channel.watch_pool(functools.partial(_count_idle, consumer.pool))
         revocations.tell_worker(revocations.recent(consumer.connection.transport.service.revocations()))
+
+    def info(self, consumer: Any) -> dict[str, Any]:
+        """For `inspect stats`. It replaces the entry of Celery's earlier step, which has the proxy's password."""
+        if not consumer.connection:
+            return {}
+        broker = {name: value for name, value in consumer.connection.info().items() if name != 'password'}
+        return {'broker': {**broker, 'transport_options': without_secrets(broker['transport_options'])}}
 
     def stop(self, consumer: Any) -> None:
         self._patches.cancel_waiting_tasks()
