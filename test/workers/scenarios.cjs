@@ -215,6 +215,29 @@ const scenarios = {
     equal([await queue.get('missing'), await queue.get('missing'), (await queue.stats()).visible], [null, null, 1]);
   },
 
+  async odd_errors() {
+    const config = { headers: { Authorization: 'Bearer a_secret' } }, refuse = () => { throw new Error('a_secret'); };
+    const revoked = Proxy.revocable({}, {}), circular = new AggregateError([]);
+    revoked.revoke();
+    circular.errors.push(circular);
+    const noMessage = 'the handler threw an object without a message', noText = 'the handler threw a value that cannot become text';
+    const cases = [
+      [{ name: 'HttpError', message: 'refused', config }, 'HttpError: refused'], [{ message: 'refused', config }, 'refused'],
+      [Object.assign(new Error('refused', { cause: { config } }), { config }), 'Error: refused'],
+      [Object.assign(new Error('refused'), { stack: Object.create(null) }), 'Error: refused'],
+      [{ config }, noMessage], [[config], noMessage], [{ message: config }, noMessage], [Object.create(null), noMessage], [refuse, noMessage],
+      [new AggregateError([{ config }, 'text']), `${noMessage}; text`], [Symbol('odd'), 'Symbol(odd)'], [null, 'null'],
+      [Object.assign(new Error('refused'), { toString: refuse }), noText], [{ get message() { return refuse(); } }, noText],
+      [revoked.proxy, noText], [circular, noText],
+    ];
+    const logged = [], queue = connect('', { log: (text) => logged.push(text) });
+    await queue.configure({ retry_delay: 600 });
+    const ids = await queue.sendMany(range(cases.length));
+    await queue.work((job) => { throw cases[job.json][0]; }, { exitWhenEmpty: true });
+    equal((await Promise.all(ids.map((id) => queue.get(id)))).map((found) => found.lastError), cases.map(([, text]) => text));
+    equal([logged.length, logged.filter((text) => text.includes('a_secret'))], [cases.length, []]);
+  },
+
   async warnings(proxy) {
     for (const body of range(3)) await new Queue(proxy, { keyFile }).send(body);
   },

@@ -10,6 +10,8 @@ const { DONE } = require('./claims.js');
 
 // Calling a generator function runs none of its code, so the job would count as done.
 const IS_GENERATOR = 'the handler must be a function, and not a generator';
+const HAS_NO_MESSAGE = 'the handler threw an object without a message';
+const HAS_NO_TEXT = 'the handler threw a value that cannot become text';
 
 /** @param {Handler} handler */
 function checkHandler(handler) {
@@ -29,15 +31,31 @@ async function runHandler(handler, { job, reports }, log) {
     if (util.types.isGeneratorObject(result)) throw new TypeError(IS_GENERATOR);
     return reports && result != null ? reports.done(result) : DONE;
   } catch (/** @type {any} */ error) {
+    const { fields, trace } = examine(error);
+    if (trace !== undefined && !job.signal.aborted) {
+      log(`attempt ${job.attempt} of ${JSON.stringify(job.id)} failed: ${trace}`);
+    }
+    return fields;
+  }
+}
+
+/**
+ * The outcome for a thrown value, and the text for the log if it is a failure.
+ * @param {unknown} error
+ * @returns {{fields: import('./claims.js').Outcome, trace?: string}}
+ */
+function examine(error) {
+  try {
     const causes = causesOf(error);
     const failures = causes.filter((cause) => !(cause instanceof Outcome));
-    if (!failures.length) return /** @type {Outcome} */ (causes[0]).fields;
-    if (!job.signal.aborted) {
-      const traces = failures.map((failure) => describe(failure, failure?.stack));
-      log(`attempt ${job.attempt} of ${JSON.stringify(job.id)} failed: ${traces.join('\n')}`);
-    }
+    if (!failures.length) return { fields: causes[0].fields };
     const { fields } = new Retry(null, failures.map((failure) => describe(failure)).join('; '));
-    return fields.error ? { ...fields, ...stackField(failures[0]) } : fields;
+    return {
+      fields: fields.error ? { ...fields, ...stackField(failures[0]) } : fields,
+      trace: failures.map((failure) => describe(failure, failure?.stack)).join('\n'),
+    };
+  } catch { // getters, proxies and toString() can throw anything
+    return { fields: new Retry(null, HAS_NO_TEXT).fields, trace: HAS_NO_TEXT };
   }
 }
 
@@ -52,11 +70,21 @@ function causesOf(error) {
 
 /**
  * @param {any} error
- * @param {string} [stack]
+ * @param {unknown} [stack]
  */
 function describe(error, stack) {
-  const text = stack ?? (error instanceof Error || typeof error !== 'object' ? String(error) : util.inspect(error));
+  const text = typeof stack === 'string' ? stack : messageOf(error);
   return error?.cause instanceof Error ? `${text} (${error.cause})` : text;
+}
+
+/**
+ * The other properties of an object can hold secrets, such as the headers of a request.
+ * @param {any} error
+ */
+function messageOf(error) {
+  if (error instanceof Error || Object(error) !== error) return String(error);
+  if (typeof error.message !== 'string') return HAS_NO_MESSAGE;
+  return typeof error.name === 'string' ? `${error.name}: ${error.message}` : error.message;
 }
 
 module.exports = { checkHandler, runHandler };
