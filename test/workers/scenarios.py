@@ -5,6 +5,8 @@ import concurrent.futures
 import contextlib
 import contextvars
 import ctypes
+import dataclasses
+import enum
 import gc
 import os
 import pickle
@@ -16,6 +18,7 @@ import time
 import unittest
 import uuid
 from datetime import datetime, timedelta, timezone
+from unittest import mock
 
 from burrow import AsyncQueue, BurrowError, DuplicateError, Message, Queue, Reject, Release, Retry, executor, work, work_async
 
@@ -343,6 +346,75 @@ def cancelled_flag():
     queue.send('x')
     queue.work(handle, job_timeout=1, exit_when_empty=True)
     equal(seen, [False, False, True])
+
+
+def check_round_trip(value, expected):
+    queue = connect()
+    queue.configure(keep_finished=600)
+    id = queue.send([value])
+    equal(queue.get(id).json, [expected])
+    queue.work(lambda job: value, exit_when_empty=True)
+    equal(queue.result(id, 60), expected)
+    equal(queue.get(queue.send(value, delay=600)).json, expected)
+
+
+def data_classes():
+    @dataclasses.dataclass
+    class Line:
+        price: object
+
+    @dataclasses.dataclass
+    class Order:
+        id: uuid.UUID
+        state: enum.Enum
+        at: datetime
+        lines: list
+
+    order = Order(uuid.UUID(int=7), enum.Enum('State', {'PAID': 'paid'}).PAID, datetime(2030, 1, 2), [Line(5)])
+    check_round_trip(order, {'id': str(order.id), 'state': 'paid', 'at': '2030-01-02T00:00:00', 'lines': [{'price': 5}]})
+    for body in (Line({1}), Line, [Message('for send_many')], mock.Mock()):
+        raises(TypeError, 'cannot represent', connect().send, body)
+
+
+def pydantic_models():
+    import pydantic.v1
+    for library in (pydantic, pydantic.v1):
+        class Order(library.BaseModel):
+            order_id: uuid.UUID = library.Field(alias='orderId')
+            at: datetime
+            tags: set[str]
+
+        fields = {'orderId': str(uuid.UUID(int=7)), 'at': '2030-01-02T00:00:00', 'tags': ['new']}
+        check_round_trip(Order(**fields), fields)
+
+
+def unicode_bodies():
+    queue = connect()
+    for body in ({'text': 'ж' * 300_000}, {'\udc00': '\\\ud800 ж'}):
+        for options in ({}, {'id': 'unique', 'if_absent': True}):
+            found = queue.get(queue.send(body, **options))
+            equal((found.json, 'ж' in found.text), (body, True))
+            queue.cancel(found.id)
+
+
+async def large_async_body():
+    """The loop's turns are counted between the first and the last item. A thread alone would not let it run."""
+    @dataclasses.dataclass
+    class Marker:
+        turn: int = dataclasses.field(init=False)
+
+        def __getattr__(self, name):
+            return turns if name == 'turn' else object.__getattribute__(self, name)
+
+    queue, turns, rows = connect('', AsyncQueue), 0, [{'id': number, 'name': 'customer'} for number in range(160_000)]
+    await queue.configure(max_body=8 << 20)
+    for options in ({}, {'idempotency_key': 'once'}):
+        call = asyncio.create_task(queue.send({'rows': [Marker(), *rows, Marker()]}, **options))
+        while not call.done():
+            turns += 1
+            await asyncio.sleep(0)
+        first, *stored, last = (await queue.get(call.result())).json['rows']
+        assert stored == rows and last['turn'] - first['turn'] >= 5, (first, last)
 
 
 def through_proxy(url, proxy, deadline):

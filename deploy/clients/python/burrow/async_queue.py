@@ -26,7 +26,7 @@ from .results import Waiter
 from .sending import IfClaimed
 from .status import JobStatus
 from .transport import call_cancelled
-from .values import Duration, Meta, Name, Time
+from .values import Duration, Meta, Name, Time, is_beside_event_loop, is_large
 from .worker import Handler, Options, SignalWatch, Worker, event_loop_handler
 
 MAX_CONCURRENT_CALLS = 256
@@ -49,6 +49,7 @@ class AsyncQueue:
         self._queue = Queue(url, key, key_file=key_file, deadline=deadline, ca_file=ca_file, context=context,
                             proxy=proxy, share_sends=share_sends)
         self._call_executor = PerProcess(functools.partial(DaemonExecutor, MAX_CONCURRENT_CALLS))
+        self._encoder = PerProcess(functools.partial(DaemonExecutor, 1))  # more would only compete with the loop
         self._send_limits: PerProcess[SendLimits] = PerProcess(weakref.WeakValueDictionary)
 
     async def __aenter__(self: AnyQueue) -> AnyQueue:
@@ -66,7 +67,9 @@ class AsyncQueue:
                                            meta=meta, traceparent=traceparent, content_type=content_type, kind=kind))
         if self._queue._shares_sends and can_share(idempotency_key, if_absent, if_claimed):
             async with self._send_limit():
-                return await self._queue._send_batcher.get().send_async(single_entry(message))
+                encode = functools.partial(single_entry, message)
+                entry = await self._call(encode, self._encoder.get()) if is_large(message.body) else encode()
+                return await self._queue._send_batcher.get().send_async(entry)
         return await self._call(lambda: self._queue.send(message, if_absent=if_absent, if_claimed=if_claimed,
                                                          idempotency_key=idempotency_key))
 
@@ -120,13 +123,15 @@ class AsyncQueue:
         limits, loop = self._send_limits.get(), asyncio.get_running_loop()
         return limits.get(loop) or limits.setdefault(loop, asyncio.Semaphore(MAX_CONCURRENT_CALLS))
 
-    async def _call(self, function: Callable[[], Result]) -> Result:
+    async def _call(self, function: Callable[[], Result], executor: DaemonExecutor | None = None) -> Result:
         # In the loop's default executor, retries during an outage would hold up the rest of the application.
         cancelled = threading.Event()
         context = contextvars.copy_context()
         context.run(call_cancelled.set, cancelled)
+        context.run(is_beside_event_loop.set, True)
+        executor = executor or self._call_executor.get()
         try:
-            return await asyncio.wrap_future(self._call_executor.get().submit(lambda: context.run(function)))
+            return await asyncio.wrap_future(executor.submit(lambda: context.run(function)))
         finally:
             cancelled.set()
 

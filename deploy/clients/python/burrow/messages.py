@@ -29,6 +29,8 @@ class Message:
     content_type: str | None = None
     kind: Name | None = None
 
+    _has_send_options = True  # so it is not encoded like other dataclasses
+
 
 def with_defaults(item: Any, defaults: Mapping[str, Any]) -> Message:
     if not isinstance(item, Message):

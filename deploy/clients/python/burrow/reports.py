@@ -2,14 +2,12 @@
 from __future__ import annotations
 
 import collections
-import datetime
-import decimal
 import json
 import logging
-import uuid
 from typing import Any, Literal
 
 from .errors import Outcome
+from .values import with_json_types
 
 MAX_RESULT_BYTES = 65536
 MAX_PROGRESS_BYTES = 1024
@@ -68,17 +66,7 @@ def _report_json(value: object) -> bytes:
     try:
         return compact_json(value)
     except TypeError:  # the encoder's hook `default` would miss the keys of dictionaries
-        return compact_json(_with_json_types(value))
-
-
-def _with_json_types(value: object) -> object:
-    if isinstance(value, dict):
-        return {_with_json_types(key): _with_json_types(member) for key, member in value.items()}
-    if isinstance(value, (list, tuple)):
-        return tuple(map(_with_json_types, value))
-    if isinstance(value, (datetime.date, datetime.time)):
-        return value.isoformat()
-    return str(value) if isinstance(value, (uuid.UUID, decimal.Decimal)) else value
+        return compact_json(with_json_types(value))
 
 
 def _snapshot(value: object, max_bytes: int) -> Any:

@@ -1,15 +1,20 @@
 """Converts arguments to the forms that the HTTP API takes. A value that has no such form fails with the remedy."""
 from __future__ import annotations
 
+import contextvars
+import dataclasses
+import decimal
+import enum
 import json
 import math
 import os
 import time
 import urllib.parse
 import uuid
-from collections.abc import Mapping
-from datetime import datetime, timedelta
-from typing import SupportsFloat, Union
+from collections.abc import Collection, Mapping
+from datetime import date, datetime, timedelta
+from datetime import time as time_of_day
+from typing import Any, SupportsFloat, Union
 
 Duration = Union[float, timedelta]  # a number is in seconds
 Time = Union[datetime, str]  # text is in RFC 3339
@@ -18,6 +23,10 @@ Meta = Mapping[str, Union[Name, float]]
 
 MAX_HIDE = 14 * 24 * 3600
 MAX_BATCH_ENTRIES = 100
+LARGE_BODY_BYTES = 256 << 10  # which take a few milliseconds to encode
+MEMBER_BYTES = 16  # the estimate for a member of a list or dict, besides its text
+
+is_beside_event_loop = contextvars.ContextVar('is_beside_event_loop', default=False)  # in a call of `AsyncQueue`
 
 
 def seconds(value: object, argument: str) -> float:
@@ -69,7 +78,75 @@ def metadata(meta: Meta) -> dict[str, str]:
 
 
 def body_json(body: object) -> str:
-    return _BODY_ENCODER.encode(body)
+    """The fast encoder holds the interpreter lock until it has finished, even on another thread."""
+    in_pieces = is_beside_event_loop.get() and is_large(body)
+    document = ''.join(_BODY_ENCODER.iterencode(body)) if in_pieces else _BODY_ENCODER.encode(body)
+    # This writes a lone surrogate as JSON does.
+    return document if document.isascii() else document.encode(errors='backslashreplace').decode()
+
+
+def is_large(body: object) -> bool:
+    """An estimate, which examines only as much of the body as it needs."""
+    size, unseen = 0, [body]
+    while unseen and size < LARGE_BODY_BYTES:
+        value = unseen.pop()
+        if isinstance(value, (str, bytes, bytearray, memoryview)):
+            size += len(value)
+        elif value is not None and not isinstance(value, (int, float)):
+            members = _members(value)
+            size += MEMBER_BYTES * len(members)
+            if size < LARGE_BODY_BYTES:
+                unseen += members
+    return size >= LARGE_BODY_BYTES
+
+
+def _members(value: object) -> Collection[object]:
+    if isinstance(value, (list, tuple, set)):
+        return value
+    if isinstance(value, dict):
+        return value.values()
+    if _is_dataclass(value):
+        return _fields(value).values()
+    return vars(value).values() if _is_model(value) else ()
+
+
+def with_json_types(value: object) -> object:
+    """Converts what has an obvious form in JSON, also in the keys of dictionaries."""
+    if isinstance(value, enum.Enum):
+        return with_json_types(value.value)
+    if value is None or isinstance(value, (str, int, float)):
+        return value
+    if isinstance(value, dict):
+        return {with_json_types(key): with_json_types(member) for key, member in value.items()}
+    if isinstance(value, (list, tuple)):
+        return tuple(map(with_json_types, value))
+    if isinstance(value, (date, time_of_day)):
+        return value.isoformat()
+    return str(value) if isinstance(value, (uuid.UUID, decimal.Decimal)) else _record_json(value)
+
+
+def _record_json(value: Any) -> object:
+    """A model gets the aliases of its fields, with which it can be validated again."""
+    if _is_dataclass(value):
+        return with_json_types(_fields(value))
+    if not _is_model(value):
+        return _refuse(value)
+    if hasattr(value, 'model_dump'):
+        return value.model_dump(mode='json', by_alias=True)
+    return json.loads(value.json(by_alias=True))  # Pydantic 1
+
+
+def _is_dataclass(value: object) -> bool:
+    """A `Message` within a body is a mistake, which must not be stored."""
+    return dataclasses.is_dataclass(type(value)) and not hasattr(value, '_has_send_options')
+
+
+def _fields(value: Any) -> dict[str, object]:
+    return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
+
+
+def _is_model(value: object) -> bool:
+    return any(base.__name__ == 'BaseModel' and base.__module__.startswith('pydantic.') for base in type(value).__mro__)
 
 
 def settings_json(settings: Mapping[str, object]) -> bytes:
@@ -85,7 +162,7 @@ def _refuse(value: object) -> object:
                     'convert it to a dict, a list, text or a number')
 
 
-_BODY_ENCODER = json.JSONEncoder(allow_nan=False, separators=(',', ':'), default=_refuse)
+_BODY_ENCODER = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(',', ':'), default=_record_json)
 
 
 def new_idempotency_key() -> str:
