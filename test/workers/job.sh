@@ -13,6 +13,10 @@ case $action in
     log children "$$ $!"
     until [ -e "$EVENTS.go" ]; do sleep 0.05; done
     ;;
+  hang)
+    trap '' TERM
+    until [ -e "$EVENTS.go" ]; do sleep 0.05; done
+    ;;
   show)
     [[ $BURROW_META =~ \"note\":\"([^\"]*)\" ]]
     log shown "$(sha256sum | cut -d' ' -f1) $BURROW_CONTENT_TYPE $BURROW_GROUP ${BASH_REMATCH[1]} $TRACEPARENT"

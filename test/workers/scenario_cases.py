@@ -1,12 +1,15 @@
 """Runs the programs in scenarios.py and scenarios.cjs. Most of them check their own results."""
 import contextlib
+import os
 import pathlib
 import re
 import shutil
 import signal
 import threading
+import time
 
 from support.burrow_node import ROOT, Client, operator_token
+from support.pypi import python_with
 from support.stand_in import StandIn
 from support.waiting import eventually, wait
 from workers.harness import HERE, NODE, PYTHON
@@ -152,6 +155,41 @@ def blocked_worker(case):
     case.check('a blocked worker logs the cause, the time and the remedy', code == 0 and any(float(seconds) >= 1.1 for seconds in stalls))
 
 
+def pydantic_models(case):
+    if case.front_end == 'python':
+        command = [python_with('pydantic'), HERE + '/scenarios.py', 'pydantic_models', f'{case.service.urls[0]}/v1.0/{case.queue}']
+        case.check('a Pydantic model can be a body and a result', case.launch(command, case.service.tokens['owner']).exit_code() == 0)
+
+
+def lingering_handlers(case):
+    """The limit is shared by the worker's queues."""
+    def check_slot_is_kept(name):
+        case.send('next')
+        time.sleep(4)  # longer than a handler has to return
+        case.check(name, 'next' not in [event.id for event in case.events('start')], case.events('start'))
+        case.proceed()
+        case.wait_until_empty()
+        case.check('until a handler returns', worker.stop() == 0)
+
+    worker = case.start(hide=HIDE, more_queues=[case.queue + '-second'])
+    for count, suffix in enumerate(('-second', ''), 1):
+        case.call('POST', suffix + '/~messages', {'messages': [case.entry('hung', 'hang')]})
+        case.wait_for('start', count)
+        case.call('DELETE', suffix + '/hung')
+    worker.wait_for_output('keeps its slot')
+    case.check('the log says that a slot is used again', worker.output().count('its slot is used again') == 1)
+    check_slot_is_kept('no more handlers linger than the worker has slots')
+
+    os.remove(case.events_path + '.go')
+    case.write('events', '')
+    worker = case.start(hide=HIDE)
+    case.send('hung', 'hang')
+    case.wait_for('start')
+    case.send('hung')
+    worker.wait_for_output('lost the claim')
+    check_slot_is_kept('a job that was replaced keeps its slot')
+
+
 def renamed_package(case):
     if case.front_end == 'javascript':
         package = pathlib.Path(shutil.copytree(ROOT + '/deploy/clients/javascript', case.directory + '/node_modules/@acme/queue'), 'package.json')
@@ -178,5 +216,10 @@ QUICK = (self_checking('arguments', 'natural arguments work, or fail with the re
          self_checking('cancelled_send', 'a cancelled call does not keep the process alive', ['python']),
          self_checking('short_lived_queues', 'a queue that is no longer referenced holds no thread and no socket', ['python']),
          self_checking('cancelled_flag', 'job.cancelled is true only when it is set', ['python']),
+         self_checking('data_classes', 'a dataclass can be a body and a result', ['python']),
+         self_checking('unicode_bodies', 'JSON is sent as UTF-8, also with a lone surrogate', ['python']),
+         self_checking('large_async_body', 'the event loop runs while a large body is encoded', ['python']),
+         self_checking('odd_errors', 'any thrown value fails its job, and only its message is stored', ['javascript']),
          renamed_package, warnings, two_workers, own_signals, blocked_worker)
-FULL = (*QUICK, self_checking('time_limit', 'a job that exceeds its time is retried, and frees its slot'), silent_node, surplus_job)
+FULL = (*QUICK, self_checking('time_limit', 'a job that exceeds its time is retried, and frees its slot'), silent_node, surplus_job,
+        pydantic_models, lingering_handlers)

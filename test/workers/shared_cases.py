@@ -10,7 +10,7 @@ import time
 
 from support.burrow_node import Client, Node
 from support.stand_in import StandIn
-from support.waiting import wait
+from support.waiting import eventually, wait
 from workers.harness import TRACE, Service, closed_url, is_alive
 
 HIDE = 4  # short, but with room for heartbeats on a busy machine
@@ -295,6 +295,15 @@ def replaced_job(case):
     case.check('a replaced job is cancelled before its replacement starts', kinds == ['start', 'cancelled', 'start', 'end'], kinds)
 
 
+def deleted_hung_job(case):
+    case.send('hung', 'hang')
+    case.start(hide=HIDE)
+    case.wait_for('start')
+    case.call('DELETE', '/hung')
+    case.send('next')
+    case.check('a deleted job that ignores its cancellation frees its slot', eventually(lambda: not case.messages(), 30))
+
+
 def overlaps(events, key):
     """The events that start while another job with the same key runs."""
     running, found = set(), []
@@ -371,4 +380,4 @@ def throughput(case):
 QUICK = (outcomes, bodies, stopping, second_signal, refusals, no_dead_letter, refused_claim, nothing_to_claim)
 FULL = (*QUICK, lost_response, waits_for_service, misconfigured, full_of_keys, long_job, killed_worker, restarts,
         frozen_worker, replaced_job, group_order, partitioned, stopped_after_lost_response, slow_outcome, refused_outcome,
-        early_polls)
+        early_polls, deleted_hung_job)

@@ -16,6 +16,7 @@ async function handle(job) {
     if (job.signal.aborted) return log('cancelled');
     await sleep(50);
   }
+  while (action === 'hang' && !existsSync(`${EVENTS}.go`)) await sleep(50);
   if (action === 'show') {
     const digest = createHash('sha256').update(job.body).digest('hex');
     log('shown', [digest, job.contentType, job.group, job.meta.note, job.traceparent].join(' '));

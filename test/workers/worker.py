@@ -27,6 +27,8 @@ def handle(job):
             job.progress(job.json)
         if job.cancelled.wait(0.05):
             return log('cancelled')
+    while action == 'hang' and not os.path.exists(EVENTS + '.go'):
+        time.sleep(0.05)
     if action == 'show':
         log('shown', f'{hashlib.sha256(job.body).hexdigest()} {job.content_type} {job.group} {job.meta["note"]} {job.traceparent}')
     if action == 'flaky':

@@ -30,6 +30,8 @@ class Claim {
   startedAt = Infinity;
   ranFor = 0; // once its handler has returned
   timesOutAt = Infinity;
+  givesUpSlotAt = Infinity; // once its job is deleted
+  isRefusedToLinger = false;
   reportAt = 0;
   endsBatch = false; // its outcome was in a request that was too large
   #controller = new AbortController();
@@ -91,6 +93,8 @@ class Claims {
   held = new Set();
   /** @type {Set<Claim>} Until the handler returns or is abandoned, even if the claim is lost. */
   running = new Set();
+  /** @type {Set<Claim>} Deleted jobs, whose handlers run without a slot. */
+  lingering = new Set();
   #options;
 
   /** @param {import('./options.js').Options} options */
@@ -199,6 +203,7 @@ class Claims {
    */
   onHandlerReturned(claim, outcome) {
     this.running.delete(claim);
+    this.lingering.delete(claim);
     this.finish(claim, outcome);
   }
 
@@ -230,6 +235,29 @@ class Claims {
   }
 
   /**
+   * At most `room` more handlers may linger. Returns the room that is left.
+   * @param {number} now
+   * @param {number} room
+   */
+  freeSlotsOfDeleted(now, room) {
+    const { concurrency, log } = this.#options;
+    for (const claim of this.running) {
+      if (now < claim.givesUpSlotAt) continue;
+      if (room > 0) {
+        log(`${claim} was deleted, but its handler is left running; its slot is used again`);
+        this.running.delete(claim);
+        this.lingering.add(claim);
+        room--;
+      } else if (!claim.isRefusedToLinger) {
+        log(`${claim} was deleted, but its handler keeps its slot, because ${concurrency} such handlers are left `
+          + 'running already; check `job.signal`');
+        claim.isRefusedToLinger = true;
+      }
+    }
+    return room;
+  }
+
+  /**
    * Releases waiting jobs at once, and running jobs after the grace period.
    * @param {number} now
    * @param {number} graceEnds
@@ -250,14 +278,16 @@ class Claims {
    * @param {number} status
    * @param {number} sentAt
    * @param {unknown} sentProgress
+   * @param {number} now
    */
-  onExtended(claim, status, sentAt, sentProgress) {
+  onExtended(claim, status, sentAt, sentProgress, now) {
     const isGone = status === 404 || status === 412;
     if (status < 300 || (isGone && claim.outcome)) { // its outcome may have overtaken the extension
       claim.confirmedAt = sentAt;
       if (claim.reports && claim.progress === sentProgress) claim.reports.progress = undefined;
     } else if (isGone) {
       this.#lose(claim);
+      if (status === 404) claim.givesUpSlotAt = now + CANCEL_TIME; // a job that was lost otherwise can come back
     }
   }
 

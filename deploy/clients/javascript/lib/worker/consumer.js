@@ -223,7 +223,7 @@ class Consumer {
       this.#hasReachedNode = true;
       this.#hasSucceeded = true;
       this.#unauthorizedSince = Infinity;
-      if (exchange === this.#extending) this.#onExtended(exchange, result);
+      if (exchange === this.#extending) this.#onExtended(exchange, result, now);
       if (exchange === this.#reporting) this.#onReported(exchange, result, now);
       if (exchange === this.#claiming) this.#onClaimed(exchange, result, now);
       this.#end(exchange);
@@ -248,11 +248,12 @@ class Consumer {
   /**
    * @param {Exchange} exchange
    * @param {Response} response
+   * @param {number} now
    */
-  #onExtended(exchange, response) {
+  #onExtended(exchange, response, now) {
     const { results } = response.document;
     exchange.claims.forEach((claim, index) => {
-      this.claims.onExtended(claim, results[index].status, exchange.sentAt, exchange.progress[index]);
+      this.claims.onExtended(claim, results[index].status, exchange.sentAt, exchange.progress[index], now);
     });
     for (const result of results) {
       if (result.status >= 300 && ![404, 412].includes(result.status)) throw entryError(response, result);

@@ -77,8 +77,10 @@ class Worker {
    * @param {number} grace
    */
   #advance(now, grace) {
+    let room = this.#options.concurrency - this.#sum(({ claims }) => claims.lingering.size);
     for (const { claims, error } of this.#consumers) {
       claims.enforceTimeLimits(now);
+      room = claims.freeSlotsOfDeleted(now, room);
       if (claims.unfinished().length) this.#busyAt = now;
       if (error) this.#isStopping = true;
     }

@@ -40,6 +40,8 @@ class Claim:
         self.started_at = math.inf
         self.ran_for = 0.0  # once its handler has returned
         self.times_out_at = math.inf
+        self.gives_up_slot_at = math.inf  # once its job is deleted
+        self.is_refused_to_linger = False
         self.forced_outcome: Outcome | None = None  # replaces the handler's result once the job is cancelled
         self.outcome: Outcome | None = None
         self.report_at = 0.0
@@ -75,6 +77,7 @@ class Claims:
         self._options = options
         self.held: list[Claim] = []  # in the order of delivery
         self.running: set[Claim] = set()  # until the handler returns or is abandoned, even if the claim is lost
+        self.lingering: set[Claim] = set()  # deleted jobs, whose handlers run without a slot
 
     def unfinished(self) -> list[Claim]:
         return [claim for claim in self.held if not claim.outcome]
@@ -147,6 +150,7 @@ class Claims:
 
     def on_handler_returned(self, claim: Claim, outcome: Outcome) -> None:
         self.running.discard(claim)
+        self.lingering.discard(claim)
         self.finish(claim, outcome)
 
     def finish(self, claim: Claim, outcome: Outcome) -> None:
@@ -170,6 +174,20 @@ class Claims:
                 log.warning('the handler of %r ignores its cancellation, and is left running', claim.job.id)
                 self.on_handler_returned(claim, claim.forced_outcome)
 
+    def free_slots_of_deleted(self, now: float, room: int) -> int:
+        """At most `room` more handlers may linger. Returns the room that is left."""
+        for claim in [each for each in self.running if now >= each.gives_up_slot_at]:
+            if room > 0:
+                log.warning('%r was deleted, but its handler is left running; its slot is used again', claim.job.id)
+                self.running.remove(claim)
+                self.lingering.add(claim)
+                room -= 1
+            elif not claim.is_refused_to_linger:
+                log.warning('%r was deleted, but its handler keeps its slot, because %d such handlers are left running '
+                            'already; check `job.cancelled`', claim.job.id, self._options.concurrency)
+                claim.is_refused_to_linger = True
+        return room
+
     def drain(self, now: float, grace_ends: float) -> None:
         """Releases waiting jobs at once, and running jobs after the grace period."""
         for claim in self.unfinished():
@@ -180,7 +198,7 @@ class Claims:
             if claim not in self.running or now >= grace_ends + CANCEL_TIME:
                 self.finish(claim, RELEASE)
 
-    def on_extended(self, claim: Claim, status: int, sent_at: float, sent_progress: object) -> None:
+    def on_extended(self, claim: Claim, status: int, sent_at: float, sent_progress: object, now: float) -> None:
         is_gone = status in GONE_STATUSES
         if status < 300 or (is_gone and claim.outcome):  # its outcome may have overtaken the extension
             claim.confirmed_at = sent_at
@@ -188,6 +206,8 @@ class Claims:
                 claim.progress = None
         elif is_gone:
             self._lose(claim)
+            if status == 404:  # a job that was lost otherwise can come back
+                claim.gives_up_slot_at = now + CANCEL_TIME
 
     def on_reported(self, claim: Claim, result: Mapping[str, Any], now: float) -> None:
         status = result['status']

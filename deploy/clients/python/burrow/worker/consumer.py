@@ -184,7 +184,7 @@ class Consumer:
             self._has_reached_node = self._has_succeeded = True
             self._error_policy.on_success()
             if exchange is self._extending:
-                self._on_extended(exchange, result)
+                self._on_extended(exchange, result, now)
             if exchange is self._reporting:
                 self._on_reported(exchange, result, now)
             if exchange is self._claiming:
@@ -205,10 +205,10 @@ class Consumer:
             return self.claims.shrink_report(claims)
         return error.status == 400 and drop_diagnostics(claims)
 
-    def _on_extended(self, exchange: Exchange, response: Response) -> None:
+    def _on_extended(self, exchange: Exchange, response: Response, now: float) -> None:
         results = response.document['results']
         for claim, result, progress in zip(exchange.claims, results, exchange.progress):
-            self.claims.on_extended(claim, result['status'], exchange.sent_at, progress)
+            self.claims.on_extended(claim, result['status'], exchange.sent_at, progress, now)
         for result in results:
             if result['status'] >= 300 and result['status'] not in GONE_STATUSES:
                 raise response.error_of(result)

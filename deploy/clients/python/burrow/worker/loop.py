@@ -74,8 +74,10 @@ class Worker:
                         'or raise `hide` from %d to %d', seconds, self._options.hide, math.ceil(3 * seconds))
 
     def _advance(self, now: float) -> None:
+        room = self._options.concurrency - sum(len(consumer.claims.lingering) for consumer in self._consumers)
         for consumer in self._consumers:
             consumer.claims.enforce_time_limits(now)
+            room = consumer.claims.free_slots_of_deleted(now, room)
             if consumer.claims.unfinished():
                 self._busy_at = now
         if any(consumer.error for consumer in self._consumers) or all(map(self._is_exhausted, self._consumers)):
