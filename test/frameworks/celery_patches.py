@@ -16,8 +16,7 @@ import re
 import types
 
 from celery import Celery, chord
-from kombu import Queue
-from kombu.common import Broadcast
+from kombu import Exchange, Queue
 from kombu.exceptions import OperationalError
 
 from frameworks.celery_app import add, collect, run
@@ -66,7 +65,7 @@ def sender_in_outage(checks):
         for name, result in results.items():
             error = error_of(lambda: result.get(0.1))
             checks.check(f'get() of a {name} waits for its timeout', error.startswith('TimeoutError'), error)
-        check_send('a send that binds a queue', queue=Broadcast('all'))
+        check_send('a send that binds a queue', queue=Queue('all', Exchange('all', 'fanout'), auto_delete=True))
         check_send('the next send')
         site.configure(url, {**options, 'prefix': 'new.'})
         check_send('a first send')
