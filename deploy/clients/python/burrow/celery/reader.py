@@ -34,6 +34,7 @@ class Reader(abc.ABC):
         self._queue = queue
         self._inbox = inbox
         self._stopping = threading.Event()
+        self._ended = threading.Event()  # with eventlet and Python 3.13, `Thread.join` raises an error at its timeout
         self._interrupter = Interrupter()
         self._thread = threading.Thread(target=self._run, name='burrow-reader', daemon=True)
 
@@ -56,6 +57,8 @@ class Reader(abc.ABC):
             pass
         except Exception as error:
             self._inbox.fail(explained(error) if isinstance(error, BurrowError) else error)
+        finally:
+            self._ended.set()
 
     def _retry(self, request: Callable[[], Result]) -> Result:
         failures = 0

@@ -63,9 +63,9 @@ class TaskReader(Reader):
         """Closing a request would lose a response that is on its way, so only an idle poll is closed at once."""
         self._prefetch.wake_readers()
         patience = POLL_OPEN_TIME if self._wait else RESPONSE_TIME
-        self._thread.join(max(self._sent_at + patience - time.monotonic(), 0))
+        self._ended.wait(max(self._sent_at + patience - time.monotonic(), 0))
         super().stop()
-        self._thread.join(POLL_OPEN_TIME)
+        self._ended.wait(POLL_OPEN_TIME)
 
     def _read(self) -> None:
         self._retry(self._queue.set_up)
