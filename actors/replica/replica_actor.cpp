@@ -67,6 +67,7 @@ caf::behavior replica_shell::behavior() {
       [this](tick_atom) {
         armed_.reset();
         if (!core_) return;
+        core_->disk_hung(o_.disk && o_.disk->is_hung()); // a hung log writer cannot say so
         core_->tick(now());
         flush_later();
       },

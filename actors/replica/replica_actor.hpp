@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/common/actor_metrics.hpp"
+#include "actors/common/disk_activity.hpp"
 #include "actors/common/node_messages.hpp"
 #include "actors/common/peer_transport.hpp"
 #include "actors/common/shard_notice.hpp"
@@ -24,6 +25,7 @@ using leader_sink = std::function<void(shard_id, std::optional<node_id>)>;
 
 struct replica_actor_options {
   replica_options shard;
+  std::shared_ptr<const disk_activity> disk; ///< may be null
   start_number start; ///< higher than that of every earlier life in this process
   std::shared_ptr<store> data;
   clock_source clock;

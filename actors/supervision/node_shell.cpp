@@ -99,6 +99,7 @@ void node_shell::start_replica(std::size_t shard) {
   options.shard.replica = child.hosted->replica;
   if (!child.hosted->alone) options.shard.initial = raft::configuration{child.hosted->founders, {}, {}};
   options.shard.version_known = version_known_;
+  options.disk = o_.disk;
   options.start = child.start;
   options.data = o_.data;
   options.clock = o_.clock;

@@ -34,6 +34,8 @@ void raft::state::tick() {
     if (!std::holds_alternative<candidate>(as)) campaign(false);
     return;
   }
+  measure_election_sync();
+  if (waits_for_disks()) return;
   if (auto* const f = std::get_if<follower>(&as)) {
     if (tick_asleep(*f)) return;
     ++f->elapsed;
@@ -44,6 +46,19 @@ void raft::state::tick() {
     if (c->vote_ticket > 0 && c->vote_ticket <= persisted_ticket) ++c->elapsed;
   }
   if (has_timed_out() && may_campaign()) ask_pre_votes();
+}
+
+// Every step of an election waits for a sync, and a new election that began sooner would undo it. So while a term or a
+// vote is being written, and for as long again for the other disks, the timer stands still and pre-votes are refused.
+// A sync that takes less than a tick changes nothing.
+void raft::state::measure_election_sync() {
+  const auto* const f = std::get_if<follower>(&as);
+  if (f != nullptr && f->leader)
+    election_sync_ticks = 0;
+  else if (persisted_ticket < hard_ticket && disk_silent_ticks > 1)
+    election_sync_ticks = std::min(election_sync_ticks + 1, options.election_sync_ticks_max);
+  else if (election_sync_ticks > 0)
+    --election_sync_ticks;
 }
 
 bool raft::state::has_timed_out() const {
@@ -82,14 +97,26 @@ void raft::state::tick_leader() {
     l.transfer.reset();
     if (or_step_down) return step_down();
   }
+  sample_commits(l);
   check_disk();
 }
 
+/// An entry that is committed within a quarter of slow_disk_ticks is never overdue. One that takes twice that long is.
+void raft::state::sample_commits(leader& l) {
+  if (++l.since_sample < options.slow_disk_ticks / 4) return;
+  l.since_sample = 0;
+  if (committed < l.sampled) l.overdue = l.sampled;
+  l.sampled = entries.last();
+}
+
 // Heartbeats leave without waiting for the disk, so a leader with a stuck one would keep its followers quiet while
-// nothing is applied. Alone there is nobody to hand over to.
+// nothing is applied. Alone there is nobody to hand over to. Another leader helps only if the others commit quickly
+// without this disk; if theirs are slow too, an election just adds to the delay.
 void raft::state::check_disk() {
   auto& l = std::get<leader>(as);
   if (disk_silent_ticks < options.slow_disk_ticks || alone()) return;
+  const bool are_others_faster = committed > entries.persisted() && committed > l.overdue;
+  if (!are_others_faster && !is_disk_hung) return;
   if (l.transfer) {
     l.transfer->or_step_down = true;
     return;
@@ -127,7 +154,10 @@ bool raft::state::hears_leader() const {
 // ---- asking -----------------------------------------------------------------------------------------------------
 
 void raft::state::ask_pre_votes() {
-  as = pre_candidate{0, draw_timeout(), {options.self.replica}};
+  std::vector<replica_id> votes;
+  if (auto* const c = std::get_if<candidate>(&as)) votes = std::move(c->granted);
+  if (auto* const p = std::get_if<pre_candidate>(&as)) votes = std::move(p->votes);
+  as = pre_candidate{0, draw_timeout(), {options.self.replica}, std::move(votes)};
   const bool learners = asks_learners();
   if (!learners && is_quorum(config(), [&](replica_id who) { return is_self(who); })) return campaign(false);
   for (const auto& m : members_of(config())) {
@@ -159,6 +189,7 @@ void raft::state::count_votes() {
   if (auto* const c = std::get_if<candidate>(&as)) {
     if (is_quorum(config(), [&](replica_id who) { return contains(c->granted, who); })) become_leader();
   } else if (auto* const p = std::get_if<pre_candidate>(&as)) {
+    if (is_quorum(config(), [&](replica_id who) { return contains(p->votes, who); })) return become_leader();
     const bool may = !asks_learners() || is_most(entries.last_term(), entries.last());
     if (may && is_quorum(config(), [&](replica_id who) { return contains(p->granted, who); })) campaign(false);
   }
@@ -175,6 +206,8 @@ void raft::state::on(const member& from, burrow::term t, const vote_answer& m) {
     }
   } else if (auto* const c = std::get_if<candidate>(&as)) {
     add(c->granted, from.replica);
+  } else if (auto* const p = std::get_if<pre_candidate>(&as); p != nullptr && !p->votes.empty()) {
+    add(p->votes, from.replica); // its disk is slower than ours
   }
   count_votes();
 }
@@ -192,7 +225,8 @@ void raft::state::on(const member& from, burrow::term t, const vote_request& m) 
   const auto* const f = std::get_if<follower>(&as);
   const bool led = hears_leader() || (t == hard.term && f != nullptr && f->leader);
   const bool most = !asks_learners() || is_most(m.last_term, m.last);
-  const bool granted = free && most && is_up_to_date(m) && (m.transfer || !led);
+  const bool too_early = m.pre && waits_for_disks();
+  const bool granted = free && most && !too_early && is_up_to_date(m) && (m.transfer || !led);
   if (m.pre) {
     // The answer is for the term asked about; a refusal tells our own.
     out.send_now.push_back({options.self, from, granted ? t : hard.term, vote_answer{true, granted, about}});
@@ -240,6 +274,7 @@ void raft::state::become_leader() {
   // An empty entry at once: older entries are committed only together with one of the own term (Raft §5.4.2, §8).
   const log_index first{entries.last().value + 1};
   lost_writes = false; // what there was is here
+  election_sync_ticks = 0;
   as = leader{};
   auto& l = std::get<leader>(as);
   l.first_of_term = first;

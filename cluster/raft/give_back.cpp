@@ -27,7 +27,7 @@ bool raft::state::is_most(burrow::term last_term, log_index last) const {
 /// Asked by a single voter, which asks nobody else, with a log that ends below ours. Only such a loss explains that.
 bool raft::state::has_what_is_lost(const member& from, const vote_request& m) const {
   const bool learner = !is_voter(config(), options.self.replica) && is_alone(config(), from.replica);
-  return m.pre && learner && !is_up_to_date(m) && can_lead();
+  return m.pre && learner && !is_up_to_date(m) && can_lead() && !waits_for_disks();
 }
 
 } // namespace burrow::raft

@@ -125,6 +125,8 @@ void raft::persisted(persist_ticket ticket) {
   s.advance_commit();
 }
 
+void raft::disk_hung(bool is_hung) { state_->is_disk_hung = is_hung; }
+
 void raft::compacted(snapshot_meta meta, log_index keep_from) {
   auto& s = *state_;
   BURROW_ASSERT(meta.index <= s.handed_out && keep_from.value <= meta.index.value + 1);
@@ -148,6 +150,7 @@ void raft::state::take_persist() {
   }
   if (!p.entries.empty() || p.truncate_from || hard_changed || config_changed || snapshot_changed) {
     p.ticket = {++last_ticket, entries.last(), entries.last_term()};
+    if (hard_changed) hard_ticket = p.ticket.number;
     auto* const c = std::get_if<candidate>(&as);
     if (c != nullptr && hard_changed) c->vote_ticket = p.ticket.number;
   }

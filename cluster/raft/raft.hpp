@@ -22,7 +22,8 @@ struct raft_options {
   std::uint32_t heartbeat_ticks = 2;
   std::uint32_t quorum_ticks = 10;    ///< a leader that heard no quorum for so long steps down
   std::uint32_t transfer_ticks = 10;  ///< a transfer that took no effect within is given up
-  std::uint32_t slow_disk_ticks = 20; ///< of a leader without any sync: it hands over, or steps down
+  std::uint32_t slow_disk_ticks = 20; ///< of a leader without any sync: it hands over if the others are faster
+  std::uint32_t election_sync_ticks_max = 200; ///< that an election waits for other disks after a slow write
   std::uint32_t sleep_after_ticks = 100;  ///< without anything asked for; 0 = never
   std::uint32_t sleep_round_ticks = 1200; ///< between two rounds of a sleeping group; spread by shard
   std::size_t message_bytes_max = limits::raft_message_bytes_max;         ///< of an append, unless one entry is larger
@@ -87,6 +88,8 @@ class raft {
 
   /// Everything up to this ticket is on disk. Tickets may be told in bunches; only the last one counts.
   void persisted(persist_ticket ticket);
+  /// While true, a leader that waits for its disk hands over or steps down, even if the other disks are slow.
+  void disk_hung(bool is_hung);
   /// The deltas up to meta.index are written, so the log below `keep_from` (at most meta.index + 1) may go.
   void compacted(snapshot_meta meta, log_index keep_from);
   /// The entries that raft_output::fetch asked for, as far as they are still there; always answered, if need be empty.

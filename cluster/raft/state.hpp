@@ -25,6 +25,8 @@ struct pre_candidate {
   std::uint32_t elapsed = 0;
   std::uint32_t timeout = 0;
   std::vector<replica_id> granted;
+  /// Of the current term, if it has campaigned in it. The missing ones may still be waiting for their disks.
+  std::vector<replica_id> votes;
 };
 struct candidate {
   std::uint32_t elapsed = 0;
@@ -37,6 +39,9 @@ struct leader {
   std::vector<progress> peers; ///< all members but ourselves, and for a while those who leave
   std::uint32_t since_heartbeat = 0;
   std::uint32_t since_quorum = 0;
+  std::uint32_t since_sample = 0;
+  log_index sampled; ///< the end of the log at the last sample
+  log_index overdue; ///< the last such end that was not committed by the next sample
   struct waiting_read {
     read_id id;
     log_index index;
@@ -85,7 +90,10 @@ struct raft::state {
   // election.cpp
   void tick();
   void tick_leader();
+  void sample_commits(leader& l);
   void check_disk();
+  void measure_election_sync();
+  [[nodiscard]] bool waits_for_disks() const { return election_sync_ticks > 0; }
   [[nodiscard]] std::uint32_t draw_timeout();
   [[nodiscard]] bool has_timed_out() const;
   [[nodiscard]] bool may_campaign() const;
@@ -186,6 +194,9 @@ struct raft::state {
   std::uint64_t persisted_ticket = 0;
   std::uint64_t replaced_ticket = 0;   ///< no ticket below it says anything of the log: it was truncated or replaced
   std::uint32_t disk_silent_ticks = 0; ///< with a ticket open all the while
+  bool is_disk_hung = false;
+  std::uint64_t hard_ticket = 0;         ///< of the last write of the term or the vote
+  std::uint32_t election_sync_ticks = 0; ///< rises while that write is slow, and then falls; 0 once a leader is known
 
   struct incoming {
     member from;

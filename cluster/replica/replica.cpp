@@ -167,6 +167,8 @@ void replica::know_version(std::uint16_t version) {
 
 void replica::disk_low(bool low) { impl_->disk_is_low = low; }
 
+void replica::disk_hung(bool is_hung) { impl_->core.disk_hung(is_hung); }
+
 void replica::suspect(clock_reading now, node_id node) {
   impl_->advance_time(now);
   if (!impl_->damaged) impl_->core.suspect(node);

@@ -102,6 +102,8 @@ public:
   void know_version(std::uint16_t version);
   /// While true, inserts are refused with no_space; so are they at a leader while a majority says this of itself.
   void disk_low(bool low);
+  /// As raft::disk_hung.
+  void disk_hung(bool is_hung);
   /// Membership calls this node suspect, left or restarted.
   void suspect(clock_reading now, node_id node);
   /// Others suspect this node: a leader that sleeps sends a round.

@@ -23,7 +23,7 @@ struct core_coverage {
   std::uint64_t elections = 0, truncations = 0, installs = 0, joint_changes = 0, transfers = 0, crashes = 0,
                 crashes_between_vote_and_sync = 0, crashes_aimed = 0, fenced_restarts = 0, cuts = 0, syncs_failed = 0,
                 replaced = 0, reads_served = 0, reads_failed = 0, committed = 0, fetches = 0, messages = 0, sleeps = 0,
-                wakes_by_membership = 0, checks = 0;
+                wakes_by_membership = 0, checks = 0, slow_failovers = 0;
 };
 /// Of worlds of whole replicas only.
 struct replica_coverage {
@@ -70,6 +70,7 @@ inline constexpr coverage_field coverage_fields[] = {
     {"fetches", &coverage::fetches},
     {"sleeps", &coverage::sleeps},
     {"wakes_by_membership", &coverage::wakes_by_membership},
+    {"slow_failovers", &coverage::slow_failovers},
     {"messages", &coverage::messages},
     {"checks", &coverage::checks},
     {"operations", &coverage::operations},

@@ -24,6 +24,7 @@ struct host {
   bool lost = false;      ///< its disk cannot be read: it waits to be replaced
   std::uint64_t life = 0; ///< events of an earlier life are void
   micros paused_until = 0;
+  bool has_slow_disk = false; ///< in phase 3
   bool drain_set = false;
   std::uint64_t drift = 1000; ///< length of its ticks, per mille
 

@@ -20,6 +20,7 @@ void draw_core(plan& p, random& chance) {
   o.quorum_ticks = o.election_ticks_min;
   o.transfer_ticks = o.election_ticks_min;
   o.slow_disk_ticks = static_cast<std::uint32_t>(chance.between(10, 40));
+  o.election_sync_ticks_max = o.slow_disk_ticks; // but see add_slow_disks()
   o.message_bytes_max = chance.chance(300) ? 1 : spread(chance, 64, 1 << 20);
   o.inflight_messages_max = chance.chance(300) ? 1 : chance.between(1, 256);
   o.inflight_bytes_max = spread(chance, 256, 8 << 20);
@@ -69,6 +70,21 @@ void draw_borders(plan& p, random chance) {
   if (p.change_every == 0) p.change_every = chance.between(200, 1000) * ms;
 }
 
+/// A million seeds from the first of these on have slow disks, and one of four new seeds.
+constexpr std::uint64_t first_slow_disk_seed = 12'000'000'000, slow_disk_only_seeds = 1'000'000;
+constexpr std::uint64_t first_seed_after_slow_disks = 1'799'160'000'000'000;
+
+bool has_slow_disks(std::uint64_t seed) {
+  if (seed >= first_seed_after_slow_disks) return random(seed ^ 0xD15C5).chance(250);
+  return seed >= first_slow_disk_seed && seed < first_slow_disk_seed + slow_disk_only_seeds;
+}
+
+/// The syncs are too slow to make any follower a better leader.
+void add_slow_disks(plan& p, random chance) {
+  p.core.election_sync_ticks_max = raft::raft_options{}.election_sync_ticks_max;
+  p.slow_sync = chance.between(p.core.slow_disk_ticks * tick_length * 6 / 10, 4000 * ms);
+}
+
 } // namespace
 
 plan draw_plan(std::uint64_t seed) {
@@ -96,6 +112,7 @@ plan draw_plan(std::uint64_t seed) {
   random later(seed ^ 0xCA7C4); // what was added since: what kept seeds draw must not change
   p.core.catch_up_bytes_max = later.chance(300) ? 1 : spread(later, 256, p.core.inflight_bytes_max);
   if (seed >= first_with_borders) draw_borders(p, random(seed ^ 0xB07DE2));
+  if (has_slow_disks(seed)) add_slow_disks(p, random(seed ^ 0x510D15C));
   return p;
 }
 
@@ -124,7 +141,8 @@ std::string plan::text() const {
          " ms, cut each " + n(cut_every) + " entries, change each " + n(change_every / ms) + " ms, transfer each " +
          n(transfer_every / ms) + " ms, " + n(core.inflight_messages_max) + " in flight, messages of " +
          n(core.message_bytes_max) + " bytes, " + n(core.catch_up_bytes_max) + " read back" +
-         (borders > 0 ? ", one border in " + n(borders) : "") + (decay > 0 ? ", blocks decay" : "");
+         (borders > 0 ? ", one border in " + n(borders) : "") + (decay > 0 ? ", blocks decay" : "") +
+         (slow_sync > 0 ? ", slow syncs of " + n(slow_sync / ms) + " ms" : "");
 }
 
 } // namespace burrow::sim

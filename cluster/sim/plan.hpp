@@ -35,6 +35,7 @@ struct plan {
   std::uint64_t loss = 0, duplicate = 0;
   std::uint64_t aimed = 0; ///< a crash at one of the aimed moments
   std::uint64_t long_sync = 0;
+  micros slow_sync = 0; ///< in phase 3 of the raft world, syncs take between this and twice as long; 0 = no phase 3
 
   // Of the store: how seldom the border of two blocks is met that is not in memory, or ends a read (0 = never); and per
   // mille of the faults, a block that cannot be read.

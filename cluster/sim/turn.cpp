@@ -174,6 +174,7 @@ void world::start_sync(host& h) {
   if (!h.store.begin_sync()) return;
   auto time = calm_ ? chance_.between(100, 2 * ms) : plan_.sync.draw(chance_);
   if (!calm_ && plan_.long_sync > 0 && chance_.chance(plan_.long_sync)) time += chance_.between(500, 3000) * ms;
+  if (h.has_slow_disk) time = chance_.between(plan_.slow_sync, 2 * plan_.slow_sync);
   schedule(time, kind::synced, h.node);
 }
 

@@ -219,6 +219,7 @@ std::string world::describe() const {
 outcome world::run() {
   while (!found_.any() && steps_ < plan_.steps && now_ < phase_1_max) next_event();
   if (!found_.any()) heal_and_wait();
+  if (!found_.any() && plan_.slow_sync > 0 && plan_.keeps_leader()) check_slow_disks();
   for (const auto& h : hosts_) met_.borders_missed += h.store.reads_ended();
   return {found_.any() ? found_.what() + describe() : std::string(), steps_, mix(trace_, states_.highest().value),
           met_};

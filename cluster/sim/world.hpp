@@ -1,5 +1,6 @@
 // The simulated world: one thread, virtual time, one seed. A step is one input delivered to one replica; after each the
 // checkers look. Phase 1 asks for safety while anything may fail, phase 2 for progress once a quorum has healed.
+// Some plans have a phase 3, which asks for progress while the disks are slow.
 //
 //   const auto result = sim::run(sim::draw_plan(4711));
 //   if (!result.wrong.empty()) ...   the same seed fails the same way, to the byte: compare `trace`
@@ -80,6 +81,13 @@ class world {
   void check_progress();
   [[nodiscard]] bool reaches_one_state();
   [[nodiscard]] std::string describe() const;
+
+  // slow_disks.cpp: phase 3
+  void check_slow_disks();
+  [[nodiscard]] bool commits_on_slow_disks();
+  void check_slow_transfer(host& leader);
+  void check_slow_failover(host& leader);
+  [[nodiscard]] micros slow_election_max() const;
 
   // turn.cpp: what an owner of a core does
   void input_done(host& h);

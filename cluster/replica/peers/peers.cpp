@@ -30,9 +30,11 @@ void replica::impl::received(raft::peer_message m) {
     active = now.steady;
   }
   // A leader's time starts from the clocks in its votes. If they are old, the election must time out and be repeated.
+  // A vote that is late because of the voter's disk is not old: its clock is read when it leaves, and so matches ours.
   const auto* const vote = std::get_if<raft::vote_answer>(&m.what);
   const bool is_vote = vote != nullptr && vote->granted && !vote->pre;
-  if (is_vote && now.steady - outbox.votes_requested_at() > clock_report_delay_max) {
+  if (is_vote && now.steady - outbox.votes_requested_at() > clock_report_delay_max &&
+      std::chrono::abs(now.wall - vote->about.wall) > clock_report_delay_max) {
     ++counted.messages_dropped;
     return;
   }

@@ -14,7 +14,7 @@ inline constexpr duration clock_tolerance{5'000};
 [[nodiscard]] constexpr bool clocks_agree(instant a, instant b) { return std::chrono::abs(a - b) <= clock_tolerance; }
 
 /// A voter's report that waits for a paused process looks like a clock that is behind. A delay of up to this leaves it
-/// within clock_tolerance. It is longer than any election timeout.
+/// within clock_tolerance.
 inline constexpr duration clock_report_delay_max{3'000};
 
 /// What every replica remembers from its log, for the time when it leads.

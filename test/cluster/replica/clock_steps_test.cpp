@@ -184,6 +184,30 @@ TEST_CASE("clock steps: votes that waited for a paused candidate do not set its 
   CHECK(std::chrono::abs(shard.status().shard_time - shard.wall()) < 2s);
 }
 
+TEST_CASE("clock steps: a vote that waited for the voter's disk counts, unless its clock looks old") {
+  for (const duration behind : {0s, 4s}) {
+    stepped_shard shard(3);
+    auto& group = shard.group;
+    group.stop(3);
+    group.start(1);
+    group.start(2);
+    auto& voter = group.at(2);
+    voter.wall_off_ms = -behind.count();
+    voter.frozen = voter.hangs = true;
+    voter.hears = [&](const peer_content&) {
+      voter.frozen = voter.unwritten.empty(); // so that it is not the candidate
+      return true;
+    };
+    group.run(8s);
+    const auto term = group.subject(1).group().term;
+    REQUIRE_FALSE(group.subject(1).group().leads);
+    group.write_on(2);
+    group.settle();
+    CHECK(group.subject(1).group().term == term);
+    CHECK(group.subject(1).group().leads == (behind == 0s));
+  }
+}
+
 TEST_CASE("clock steps: reports that waited for a paused leader confirm no step") {
   clock_reading own{0s, instant{1'700'000'000'000}};
   step_follower follower({}, own.steady);

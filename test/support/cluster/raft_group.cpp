@@ -94,10 +94,14 @@ void raft_group::drain(std::uint64_t n) {
   if (out.fetch) drain(n);
 }
 
-void raft_group::sync(std::uint64_t n) {
+void raft_group::sync(std::uint64_t n, std::uint64_t up_to) {
   auto& x = nodes_.at(n);
   if (x.unsynced.empty() && x.held.empty()) return;
   for (auto& p : std::exchange(x.unsynced, {})) {
+    if (p.ticket.number > up_to) {
+      x.unsynced.push_back(std::move(p));
+      continue;
+    }
     if (p.hard) x.disk.hard = *p.hard;
     if (p.truncate_from) std::erase_if(x.log, [&](const raft::entry& e) { return e.index >= *p.truncate_from; });
     x.log.insert(x.log.end(), p.entries.begin(), p.entries.end());
@@ -109,6 +113,10 @@ void raft_group::sync(std::uint64_t n) {
     x.core->persisted(p.ticket);
   }
   for (auto& [ticket, m] : std::exchange(x.held, {})) {
+    if (ticket > up_to) {
+      x.held.emplace_back(ticket, std::move(m));
+      continue;
+    }
     x.sent.push_back(m);
     wire_.push_back(m);
   }

@@ -48,8 +48,8 @@ class raft_group {
 
   /// Takes the output, persists it unless the disk is slow, puts messages on the wire.
   void drain(std::uint64_t n);
-  /// The disk of this node has all that waits.
-  void sync(std::uint64_t n);
+  /// The disk of this node has all that waits, up to this ticket.
+  void sync(std::uint64_t n, std::uint64_t up_to = UINT64_MAX);
   void tick(std::uint64_t n, std::uint32_t times = 1);
   void tick_all(std::uint32_t times);
   /// Delivers until nothing is on the wire.
