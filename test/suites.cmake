@@ -171,6 +171,8 @@ burrow_world(stops_world partitions 11001000000 90)
 burrow_world(scans_world partitions 11001500000 60)
 # Seeds from 9000000000 on have schedules.
 burrow_world(schedules_world replicas 9000000000 6 --needs schedule_runs)
+# Seeds from 12000000000 on end with slow disks.
+burrow_world(slow_disks_world raft 12000000000 300)
 burrow_test(partition_world PART suites
   COMMAND burrow_sim --world partitions --from 11000000000 --count 60 --each-case 2)
 burrow_test(long_run PART suites COST 3 COMMAND test/sim/long_run_test.py)
@@ -306,6 +308,7 @@ endforeach()
 foreach(suite backup_safety doctor_advice restore sick_nodes tasks webhooks)
   burrow_test(${suite} PART scenarios COST 300 COMMAND test/python test/node/${suite}_test.py --full)
 endforeach()
+burrow_test(slow_disks PART scenarios COST 600 COMMAND test/node/slow_disks_test.py --full)
 burrow_test(exact_repairs PART scenarios COST 60 COMMAND test/python test/node/exact_repairs_test.py --full)
 burrow_test(job_commands PART scenarios COST 40 COMMAND test/python test/node/job_commands_test.py --full)
 burrow_test(cli_endings PART scenarios COST 25 COMMAND test/python test/node/cli_endings_test.py --full)

@@ -118,6 +118,7 @@ struct node_status {
   bool ready = false;         ///< no shard here is leaderless or out of service, and the disk can be written to
   bool settled = false;       ///< every shard has a leader, or is damaged or quarantined
   bool disk_low = false, disk_stop = false, disk_hung = false;
+  duration sync_time{0}; ///< of the log writer's last sync
 };
 
 // ---- supervision ------------------------------------------------------------------------------------------------

@@ -122,8 +122,15 @@ void placement_shell::answer_asking() {
 }
 
 cluster_view placement_shell::view() const {
-  return {lead_->map,       lead_->nodes, nodes_in(seen_), lead_->reports.fresh(now()),
-          lead_->transfers, now(),        o_.plan,         zones_.recent(now())};
+  return {lead_->map,
+          lead_->nodes,
+          nodes_in(seen_),
+          lead_->reports.fresh(now()),
+          lead_->transfers,
+          now(),
+          o_.plan,
+          zones_.recent(now()),
+          status_ ? status_->sync_time : duration{0}};
 }
 
 void placement_shell::plan() {

@@ -100,15 +100,16 @@ private:
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
     if (o_.metrics) o_.metrics->synced(took.count());
     if (o_.flights) o_.flights->synced(std::chrono::duration_cast<std::chrono::microseconds>(took));
-    note_sync();
+    note_sync(std::chrono::duration_cast<duration>(took));
     synced_at_ = o_.clock().steady;
     if (o_.after_sync) o_.after_sync(*synced_at_);
     arm(o_.mark_after);
     return true;
   }
 
-  void note_sync() {
+  void note_sync(duration took) {
     last_sync_ = o_.clock().steady;
+    o_.activity->sync_time = took;
     ++o_.activity->syncs;
     o_.activity->probe_failed = false;
   }
@@ -118,8 +119,9 @@ private:
     if (next <= duration{0}) {
       const disk_operation operation(*o_.activity);
       check_disk();
+      const auto began = o_.clock().steady;
       if (o_.probe())
-        note_sync();
+        note_sync(o_.clock().steady - began);
       else
         o_.activity->probe_failed = true;
       next = o_.probe_every;

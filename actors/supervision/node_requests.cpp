@@ -76,7 +76,8 @@ void node_shell::answer_status() {
   }
   std::ranges::sort(status_.shards, {}, &shard_status::shard);
   status_.disk_hung = o_.disk && o_.disk->is_hung();
-  status_.leaderless = leaderless_.count(status_.shards, o_.self, status_requested_at_);
+  status_.sync_time = o_.disk ? o_.disk->sync_time.load() : duration{0};
+  status_.leaderless = leaderless_.count(status_.shards, o_.self, status_requested_at_, status_.sync_time);
   const auto is_out_of_service = [](const shard_status& s) { return s.replica.damaged || s.replica.quarantined; };
   status_.ready = !status_.disk_stop && !status_.disk_hung && stopping_ == stop_stage::running &&
                   status_.leaderless == 0 && std::ranges::none_of(status_.shards, is_out_of_service);

@@ -145,6 +145,8 @@ std::optional<node_id> successor(const view_index& seen, std::size_t shard) {
     // Never while a copy is made from this leader.
     const bool copies = std::any_of(r->members.begin(), r->members.end(), [](const auto& m) { return m.installing; });
     if (copies || !seen.place(shard).newcomers.empty()) return std::nullopt;
+    // On slow disks, a better place is not worth the outage.
+    if (seen.view.sync_time >= seen.view.options.slow_sync && !seen.place(shard).pinned) return std::nullopt;
   }
   std::optional<node_id> last_resort; // a low disk still serves takes and deletes
   for (const auto node : seen.place(shard).leaders) {

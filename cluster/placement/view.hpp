@@ -78,6 +78,7 @@ struct planner_options {
   duration steady_heir = std::chrono::seconds(30);  ///< an heir, while the preferred one is away
   duration falls_kept = std::chrono::minutes(10);
   duration transfer_again = std::chrono::seconds(5); ///< a transfer that did not take is tried again
+  duration slow_sync{500};                           ///< from this on, an election takes longer than requests wait
   std::size_t transfers_per_second = 8;             ///< of a node, from or to it
   std::size_t moves_per_node = 2;                   ///< copies that it is filling
   std::size_t moves = 8;                            ///< of the cluster
@@ -92,6 +93,7 @@ struct cluster_view {
   instant now;
   planner_options options;
   std::vector<shard_id> recent_zone_changes{}; ///< their preferred zone must not change again yet (zone_history)
+  duration sync_time{0};                       ///< of the planner's own disk; nodes do not announce theirs
 };
 
 /// As the node last announced it; ok for one that is not up.

@@ -166,7 +166,7 @@ class running_node final : public node {
   } services_;
   std::unique_ptr<admin_api> admin_;
   std::unique_ptr<startup_server> startup_; ///< has the ports until the gateway starts
-  node_health health_{with_.values, data_.identity.node};
+  node_health health_{with_.values, data_.identity.node, data_.store};
   key_readiness key_readiness_{with_.values, identities_, *registry_};
   std::unique_ptr<gateway> gateway_;
   facts facts_;

@@ -2,6 +2,7 @@
 
 #include "actors/common/thread_name.hpp"
 #include "cluster/placement/safety.hpp"
+#include "cluster/storage/rocks/rocks_store.hpp"
 
 #include <spdlog/spdlog.h>
 
@@ -19,10 +20,11 @@ constexpr std::size_t pending_checks_max = 1024;
 
 } // namespace
 
-node_health::node_health(const settings& with, node_id self)
+node_health::node_health(const settings& with, node_id self, std::shared_ptr<const rocks_store> store)
     : directory_(with.data)
     , disk_timeout_s_(with.disk_timeout)
-    , self_(self) {}
+    , self_(self)
+    , store_(std::move(store)) {}
 
 void node_health::watch_disk(disk_listener announce) {
   disk_thread_ = std::thread([this, listener = std::move(announce)] { run_disk_watch(listener); });
@@ -79,7 +81,7 @@ void node_health::run_disk_watch(const disk_listener& announce) {
   membership::disk_monitor monitor(disk_timeout_s_);
   std::unique_lock lock(mutex_);
   do {
-    const auto now = monitor.observe(disk_->sample());
+    const auto now = monitor.observe(disk_->sample(store_->file_syncs()));
     const auto before = disk_->condition.exchange(now);
     if (now == before) continue;
     if (gateway_ != nullptr) gateway_->set_not_ready(not_ready());

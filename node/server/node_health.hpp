@@ -14,13 +14,15 @@
 
 namespace burrow {
 
+class rocks_store;
+
 /// Thread-safe.
 class node_health {
  public:
   using disk_listener = std::function<void(membership::disk_condition)>;
   using cluster_source = std::function<std::optional<cluster_groups>()>;
 
-  node_health(const settings& with, node_id self);
+  node_health(const settings& with, node_id self, std::shared_ptr<const rocks_store> store);
   ~node_health() { stop(); }
   node_health(const node_health&) = delete;
   node_health& operator=(const node_health&) = delete;
@@ -51,6 +53,7 @@ class node_health {
   const std::string directory_;
   const std::uint64_t disk_timeout_s_;
   const node_id self_;
+  const std::shared_ptr<const rocks_store> store_;
   const std::shared_ptr<disk_activity> disk_ = std::make_shared<disk_activity>();
   std::mutex mutex_;
   std::condition_variable wake_;

@@ -83,6 +83,7 @@ rocks_families(const rocks_options& options, const std::shared_ptr<rocksdb::Cach
 
 struct rocks_store::implementation {
   rocks_options options;
+  std::atomic<std::uint64_t> file_syncs{0};
   std::unique_ptr<rocksdb::Env> env;
   std::shared_ptr<rocksdb::Cache> cache;
   std::shared_ptr<rocksdb::WriteBufferManager> memtables;

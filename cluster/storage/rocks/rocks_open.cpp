@@ -204,7 +204,7 @@ result<std::unique_ptr<rocks_store>> rocks_store::open(const rocks_options& opti
   auto self = std::make_unique<implementation>();
   self->options = options;
   auto disk = options.file_system ? options.file_system : read_page_cache(rocksdb::FileSystem::Default());
-  if (options.write_failed) disk = watch_writes(disk, rocks_directory(options), options.write_failed);
+  if (options.write_failed) disk = watch_writes(disk, rocks_directory(options), options.write_failed, self->file_syncs);
   self->env = rocksdb::NewCompositeEnv(prepare_wals(disk, rocks_directory(options)));
   self->cache = rocksdb::NewLRUCache(options.block_cache_bytes);
   self->memtables = std::make_shared<rocksdb::WriteBufferManager>(options.write_buffer_bytes);

@@ -17,6 +17,8 @@ void stall_listener::OnStallConditionsChanged(const rocksdb::WriteStallInfo& inf
   families_stalled_.fetch_add(static_cast<int>(is) - static_cast<int>(was), std::memory_order_relaxed);
 }
 
+std::uint64_t rocks_store::file_syncs() const { return self_->file_syncs; }
+
 bool rocks_store::stalled() const {
   // While a flush is slow, RocksDB may let the next memtable grow far beyond the write buffer without reporting it.
   const auto used = self_->memtables->memory_usage();

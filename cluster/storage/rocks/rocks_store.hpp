@@ -126,6 +126,8 @@ public:
 
   /// Flushes or compactions are behind: refuse inserts, or the writer will soon wait in write(). Cheap.
   [[nodiscard]] bool stalled() const;
+  /// Syncs of files and directories that any thread has completed. Counted only with `write_failed`. Never blocks.
+  [[nodiscard]] std::uint64_t file_syncs() const;
   [[nodiscard]] store_stats stats() const;
   /// The size of the tables, without blob files. Unlike stats(), it does not list the directory.
   [[nodiscard]] std::uint64_t sst_bytes() const;

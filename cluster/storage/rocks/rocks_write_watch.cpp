@@ -26,12 +26,17 @@ bool is_full(const io& status) {
 struct listener {
   std::string directory;
   std::function<void(const error&)> failed;
+  std::atomic<std::uint64_t>* syncs;
 
   [[nodiscard]] bool concerns(const std::string& path) const { return path.starts_with(directory); }
   io pass(io status, errc code = errc::io_failed) const {
     if (status.ok() || status.IsNotSupported()) return status;
     failed(rocks_error(is_full(status) ? errc::no_space : code, "cannot write to the store", status));
     return status;
+  }
+  io pass_sync(io status) const {
+    ++*syncs;
+    return pass(std::move(status), errc::sync_failed);
   }
 };
 
@@ -52,10 +57,10 @@ class watched_file final : public rocksdb::FSWritableFileOwnerWrapper {
     return to_->pass(target()->Flush(options, debug));
   }
   io Sync(const IOOptions& options, IODebugContext* debug) override {
-    return to_->pass(target()->Sync(options, debug), errc::sync_failed);
+    return to_->pass_sync(target()->Sync(options, debug));
   }
   io Fsync(const IOOptions& options, IODebugContext* debug) override {
-    return to_->pass(target()->Fsync(options, debug), errc::sync_failed);
+    return to_->pass_sync(target()->Fsync(options, debug));
   }
   io RangeSync(std::uint64_t from, std::uint64_t bytes, const IOOptions& options, IODebugContext* debug) override {
     return to_->pass(target()->RangeSync(from, bytes, options, debug), errc::sync_failed);
@@ -74,11 +79,11 @@ class watched_directory final : public rocksdb::FSDirectoryWrapper {
       : FSDirectoryWrapper(std::move(directory))
       , to_(std::move(to)) {}
   io Fsync(const IOOptions& options, IODebugContext* debug) override {
-    return to_->pass(FSDirectoryWrapper::Fsync(options, debug), errc::sync_failed);
+    return to_->pass_sync(FSDirectoryWrapper::Fsync(options, debug));
   }
   io FsyncWithDirOptions(const IOOptions& options, IODebugContext* debug,
                          const rocksdb::DirFsyncOptions& how) override {
-    return to_->pass(FSDirectoryWrapper::FsyncWithDirOptions(options, debug, how), errc::sync_failed);
+    return to_->pass_sync(FSDirectoryWrapper::FsyncWithDirOptions(options, debug, how));
   }
 
  private:
@@ -154,8 +159,9 @@ class watched_file_system final : public rocksdb::FileSystemWrapper {
 } // namespace
 
 std::shared_ptr<rocksdb::FileSystem> watch_writes(const std::shared_ptr<rocksdb::FileSystem>& disk,
-                                                  std::string directory, std::function<void(const error&)> failed) {
-  return std::make_shared<watched_file_system>(disk, listener{std::move(directory), std::move(failed)});
+                                                  std::string directory, std::function<void(const error&)> failed,
+                                                  std::atomic<std::uint64_t>& syncs) {
+  return std::make_shared<watched_file_system>(disk, listener{std::move(directory), std::move(failed), &syncs});
 }
 
 } // namespace burrow

@@ -4,6 +4,8 @@
 
 #include "cluster/base/result.hpp"
 
+#include <atomic>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <rocksdb/file_system.h>
@@ -12,9 +14,11 @@
 namespace burrow {
 
 /// A file system like `disk` that tells `failed` of whatever cannot be written or synced below `directory`: no_space,
-/// sync_failed or io_failed. From any thread; RocksDB goes on with the error if `failed` returns.
+/// sync_failed or io_failed. From any thread; RocksDB goes on with the error if `failed` returns. It counts
+/// completed syncs in `syncs`, which must outlive its files.
 [[nodiscard]] std::shared_ptr<rocksdb::FileSystem> watch_writes(const std::shared_ptr<rocksdb::FileSystem>& disk,
                                                                 std::string directory,
-                                                                std::function<void(const error&)> failed);
+                                                                std::function<void(const error&)> failed,
+                                                                std::atomic<std::uint64_t>& syncs);
 
 } // namespace burrow

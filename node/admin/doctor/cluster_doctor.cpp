@@ -285,8 +285,8 @@ private:
     }));
     if (f.view.map.shards.size() > 8 && static_cast<double>(most) > std::max(1.5 * share + 2, pinned))
       return say(severity::warn, "leaders", name(who), "the node leads more than its share of shards: " + counts,
-                 "no action is needed: leaders are rebalanced once the replicas have caught up; see burrow rebalance "
-                 "--dry-run");
+                 "no action is needed: leaders are rebalanced once the replicas have caught up, unless disks are slow; "
+                 "see burrow rebalance --dry-run");
     say(severity::ok, "leaders", "all", "shards led per node: " + counts);
   }
 

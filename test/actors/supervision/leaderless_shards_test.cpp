@@ -11,7 +11,8 @@ using namespace std::chrono_literals;
 namespace {
 
 /// One character for each shard: `L` if it has a leader, `-` if not, `D` if it is damaged.
-std::size_t count_leaderless(leaderless_shards& tracker, duration now, std::string_view states) {
+std::size_t count_leaderless(leaderless_shards& tracker, duration now, std::string_view states,
+                             duration sync_time = 0s) {
   std::vector<shard_status> shards;
   for (const char state : states) {
     shard_status status;
@@ -21,7 +22,7 @@ std::size_t count_leaderless(leaderless_shards& tracker, duration now, std::stri
     status.replica.leads = state == 'L';
     shards.push_back(status);
   }
-  return tracker.count(shards, node_id{1}, now);
+  return tracker.count(shards, node_id{1}, now, sync_time);
 }
 
 } // namespace
@@ -61,4 +62,13 @@ TEST_CASE("a shard counts as leaderless after the grace period however often it 
   CHECK(count_leaderless(tracker, 2501ms, "--") == 1);
   CHECK(count_leaderless(tracker, 3s, "LL") == 0);
   CHECK(count_leaderless(tracker, 60s, "L-") == 1);
+}
+
+TEST_CASE("an election on slow disks does not make a node unready, but a longer outage does") {
+  leaderless_shards tracker;
+  CHECK(count_leaderless(tracker, 0s, "L-", 1200ms) == 1); // it has never had a leader
+  CHECK(count_leaderless(tracker, 1s, "LL", 1200ms) == 0);
+  CHECK(count_leaderless(tracker, 20s, "L-", 1200ms) == 0);
+  CHECK(count_leaderless(tracker, 23s, "L-", 1200ms) == 1);
+  CHECK(count_leaderless(tracker, 70s, "L-", 600s) == 1);
 }

@@ -48,6 +48,31 @@ TEST_CASE("the preferred node gets its leadership back when it has caught up for
   CHECK(w.transfers == transfers);
 }
 
+TEST_CASE("while the planner's disk is slow, only leaders that must move or are pinned do so") {
+  three world(8);
+  world.die(world.b);
+  world.turn();
+  world.turn();
+  world.come_back(world.b);
+  world.turn();
+  auto view = world.view();
+  view.now = view.now + 1min;
+  const auto count_transfers = [&] {
+    return std::ranges::count_if(plan(view), [](const step& one) { return std::holds_alternative<transfer>(one); });
+  };
+  CHECK(count_transfers() == 3);
+  view.sync_time = 500ms;
+  CHECK(count_transfers() == 0);
+  SUBCASE("pinned") {
+    for (auto& place : view.map.shards) place.pinned = place.leaders.front() == world.b;
+    CHECK(count_transfers() == 3);
+  }
+  SUBCASE("drained") {
+    std::ranges::find(view.nodes, world.a, &node_entry::node)->state = node_state::draining;
+    CHECK(count_transfers() == static_cast<std::ptrdiff_t>(world.led(world.a)));
+  }
+}
+
 TEST_CASE("leaders are spread within ten seconds of the last vote of a cluster that formed") {
   quiet_world w(64);
   w.join("n2", "b");
