@@ -67,6 +67,13 @@ prometheus::Histogram& request_histogram(prometheus::Registry& registry) {
                                                        1, 2.5, 10, 30, 120});
 }
 
+prometheus::Family<prometheus::Counter>& rate_limit_counters(prometheus::Registry& registry) {
+  return prometheus::BuildCounter()
+      .Name("burrow_rate_limited_total")
+      .Help("Requests refused since their account was over its rate, by which one.")
+      .Register(registry);
+}
+
 prometheus::Counter* buffer_wait_counter(prometheus::Registry& registry) {
   return plain_counter(registry, "burrow_http_buffer_waits_total",
                        "Times that a read or take waited, because its account had too many unread responses.");
@@ -106,10 +113,7 @@ gateway_metrics::gateway_metrics(std::shared_ptr<prometheus::Registry> registry,
                              "Pipelined requests that shared the operation and sync of an earlier request.");
   refusals_delayed_ = plain_counter(*registry_, "burrow_http_refusals_delayed_total",
                                     "Refusals for a key or a rate that had to wait, as too many came at once.");
-  auto& rates = prometheus::BuildCounter()
-                    .Name("burrow_rate_limited_total")
-                    .Help("Requests refused since their account was over its rate, by which one.")
-                    .Register(*registry_);
+  auto& rates = rate_limit_counters(*registry_);
   for (std::size_t i = 0; i < rate_limited_.size(); ++i)
     rate_limited_[i] = &rates.Add({{"reason", std::string{to_string(static_cast<identity::rate_kind>(i))}}});
   auto& bytes = prometheus::BuildCounter()
