@@ -78,7 +78,7 @@ void world::check_slow_failover(host& leader) {
 
 /// A timeout and two votes, each of which may wait for another write.
 micros world::slow_election_max() const {
-  return 2 * plan_.core.election_ticks_max * tick_length + 8 * plan_.slow_sync;
+  return 2 * tick_length * plan_.core.election_ticks_max + 8 * plan_.slow_sync;
 }
 
 } // namespace burrow::sim
