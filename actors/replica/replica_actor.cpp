@@ -95,7 +95,9 @@ caf::behavior replica_shell::behavior() {
       [this](const change_group& m) { change(m); },
       [this](const know_version& m) {
         o_.shard.version_known = m.version;
-        if (core_) core_->know_version(m.version);
+        if (!core_) return;
+        core_->know_version(m.version);
+        flush_later();
       },
       [this](stop_atom) { stop(); },
   };

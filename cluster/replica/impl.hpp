@@ -110,7 +110,6 @@ struct replica::impl : replica_context {
   struct {
     std::uint16_t known = 0;    ///< by every node
     std::uint16_t in_force = 0; ///< or on its way there; 0 = not looked up since leadership began
-    bool is_needed = false;     ///< somebody has asked for what only `known` has
   } version;                    ///< of the machine
 
   // Apply.

@@ -98,7 +98,7 @@ public:
   /// To be called when the time of the last timer_effect is reached; harmless at any other time.
   void tick(clock_reading now);
   /// Every node that may have a replica of this shard knows the machine up to this version: where it leads, the replica
-  /// switches it on with the next entry that it writes. What was switched on stays so.
+  /// switches it on at once, or in an unused shard before the first command. What was switched on stays so.
   void know_version(std::uint16_t version);
   /// While true, inserts are refused with no_space; so are they at a leader while a majority says this of itself.
   void disk_low(bool low);

@@ -8,6 +8,7 @@
 #include "cluster/replica/admission/optional_fields.hpp"
 #include "cluster/replica/impl.hpp"
 
+#include <algorithm>
 #include <variant>
 
 namespace burrow {
@@ -106,28 +107,20 @@ void replica::impl::propose(proposal what) {
     // Which one is in force is found out in a moment, and then whoever was refused has tried again.
     if (version.known < needed && version.in_force == 0) return refuse(errc::not_leader);
     if (version.known < needed) return refuse(queue::upgrade_required(needed));
-    version.is_needed = true;
   }
   if (version.in_force < version_optional_fields && has_optional_fields(command)) {
-    if (version.known >= version_optional_fields)
-      version.is_needed = true;
-    else if (version.in_force == 0 || !clear_optional_fields(what.what.what))
+    if (version.known < version_optional_fields && (version.in_force == 0 || !clear_optional_fields(what.what.what)))
       return refuse(errc::not_leader);
   }
-  if (what.what.revision == queue::any_revision && version.in_force < queue::version_partitions) {
+  if (what.what.revision == queue::any_revision && version.in_force < queue::version_partitions &&
+      version.known < queue::version_partitions) {
     // 0.1.0 cannot decode a revision. If this node knows no later version yet, the shard may have layouts even so.
-    if (version.known >= queue::version_partitions)
-      version.is_needed = true;
-    else if (version.in_force == 0)
-      return refuse(errc::not_leader);
-    else
-      what.what.revision = 0;
+    if (version.in_force == 0) return refuse(errc::not_leader);
+    what.what.revision = 0;
   }
   if (auto* const insert = std::get_if<queue::insert>(&what.what.what);
-      insert != nullptr && version.in_force < queue::version_ttl_after_delay) {
-    if (version.known >= queue::version_ttl_after_delay)
-      version.is_needed = version.is_needed || queue::asks_for_long_delay(*insert);
-    else if (auto fine = protect_long_delays(*this, proposals, what.what.queue, *insert); !fine)
+      insert != nullptr && std::max(version.in_force, version.known) < queue::version_ttl_after_delay) {
+    if (auto fine = protect_long_delays(*this, proposals, what.what.queue, *insert); !fine)
       return refuse(fine.error());
   }
   active = now.steady;
@@ -147,10 +140,10 @@ void replica::impl::propose_waiting() {
   proposals.propose_waiting();
 }
 
-/// With an entry that is written anyway, so that it costs no sync of its own and wakes no shard. What needs the version
-/// does not wait until the one in force has been looked up: to set it again does no harm.
+/// Precedes every command, so that none is applied under the rules of an earlier version. It does not wait until the
+/// one in force has been looked up: to set it again does no harm.
 void replica::impl::switch_version() {
-  if ((version.in_force == 0 && !version.is_needed) || version.in_force >= version.known) return;
+  if (std::max(version.in_force, queue::version_first) >= version.known) return;
   if (proposals.propose_own({{}, {}, queue::set_version{version.known}})) version.in_force = version.known;
 }
 

@@ -1,5 +1,4 @@
 // What a replica does by itself: deadlines, tasks and moves of its state, and the one timer that its shell keeps.
-#include "cluster/queue/records/rehash.hpp"
 #include "cluster/replica/impl.hpp"
 
 #include <algorithm>
@@ -14,12 +13,6 @@ constexpr duration clock_every = 100ms;
 constexpr duration report_schedules_every = 100ms;
 constexpr duration tell_ahead_every = 10s;
 constexpr std::size_t recent_bytes_idle = 4096; ///< an idle shard that somebody looks at need not wake for less
-
-/// Such a shard may hold queues that deliver nothing until the switch, and polling them writes no entry.
-bool needs_regroup_repair(std::uint16_t in_force, std::uint16_t known) {
-  return in_force >= queue::version_groups && in_force < queue::version_repairs_regroups &&
-         known >= queue::version_repairs_regroups;
-}
 
 } // namespace
 
@@ -55,7 +48,8 @@ void replica::impl::check_due() {
     for (const auto to : found.leaving_to) moves.note_open(to);
   }
   if (due_stale || draining) return;
-  if (needs_regroup_repair(version.in_force, version.known)) switch_version();
+  // A used shard does not wait for a command: its reads and deadlines follow the version too, and so do repairs.
+  if (applied.state_hash != hash128{}) switch_version();
   moves.start_tasks(found);
   if (found.schedule_due != no_instant && found.schedule_due <= shard_now() + steps.offsets().date &&
       now.steady >= due.next_schedule_report()) {

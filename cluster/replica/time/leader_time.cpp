@@ -59,7 +59,6 @@ void replica::impl::follow_clock() {
   steps.observe(std::max(clock.running(now), applied.time), majority, now);
   if (steps.is_confirming() && core.status().asleep) core.wake_up();
   if (steps.offsets() == history.logged(applied.offsets) || proposals.has_clock()) return;
-  version.is_needed = true;
   switch_version();
   proposals.propose_own({{}, {}, queue::clock{}});
 }

@@ -61,7 +61,7 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
                                                             .clock = read_clocks});
   const auto finalize_after = s.upgrade_finalize == "auto" ? std::optional{s.upgrade_finalize_after} : std::nullopt;
   upgrade = std::make_unique<upgrade_task>(jobs, system, *others,
-                                           upgrade_options{facts.self, supervisor, facts.cluster, shards, facts.store,
+                                           upgrade_options{facts.self, supervisor, facts.cluster, facts.store,
                                                            facts.version, facts.audit, facts.started, finalize_after});
   sessions = std::make_unique<sign_outs>(facts.signed_out, s.data, ask_others);
   if (facts.cluster && s.auth != "none") sessions->start_catching_up(jobs);

@@ -3,7 +3,6 @@
 #include "actors/replica/replica_actor.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/replica/log/stored_applied.hpp"
-#include "node/admin/common/shard_client.hpp"
 
 #include <caf/all.hpp>
 #include <spdlog/spdlog.h>
@@ -15,8 +14,8 @@
 namespace burrow {
 namespace {
 
-constexpr std::chrono::milliseconds upgrade_step{50}, upgrade_round{500};
-constexpr int raise_steps_max = 200, steps_per_request = 10, switch_rounds_max = 120;
+constexpr std::chrono::milliseconds upgrade_step{50};
+constexpr int raise_steps_max = 200, steps_per_request = 10;
 constexpr std::uint64_t upgrade_check_every_s = 60;
 
 upgrade_node upgrade_node_of(const placement::node_entry& entry, const std::vector<membership::member>& members) {
@@ -34,13 +33,12 @@ upgrade_node upgrade_node_of(const placement::node_entry& entry, const std::vect
 
 upgrade_task::upgrade_task(job_runner& jobs, caf::actor_system& system, const other_nodes& others,
                            upgrade_options options)
-    : jobs_(jobs)
-    , system_(system)
+    : system_(system)
     , others_(others)
     , o_(std::move(options)) {
   if (o_.version->in_force() >= queue::version_supported) return;
   spdlog::info("the upgrade is not finalized, so this node can still go back; see burrow upgrade status");
-  if (o_.finalize_after_s) jobs_.start_permanent([this](job& self) { finalize_when_due(self); });
+  if (o_.finalize_after_s) jobs.start_permanent([this](job& self) { finalize_when_due(self); });
 }
 
 std::uint64_t upgrade_task::uptime_s() const {
@@ -101,8 +99,6 @@ result<void> upgrade_task::finalize(const upgrade_state& before, const std::stri
     return error{errc::unknown_outcome, "The cluster did not confirm the new version in time. Check burrow upgrade "
                                         "status, and repeat the command."};
   if (!before.is_finalized()) spdlog::info("the upgrade to cluster version {} is finalized", to);
-  if (!switching_ || switching_->is_finished())
-    switching_ = jobs_.start([this](job& self) { switch_idle_shards(self); });
   return {};
 }
 
@@ -118,20 +114,6 @@ bool upgrade_task::raise_version() {
     std::this_thread::sleep_for(upgrade_step);
   }
   return o_.version->in_force() >= queue::version_supported;
-}
-
-/// A leader switches its shard with the next entry, so an entry that only advances the clock is enough. If this job
-/// does not finish, the remaining shards switch when they are next used.
-void upgrade_task::switch_idle_shards(job& self) {
-  for (int round = 0; round < switch_rounds_max; ++round) {
-    const auto now = state();
-    if (now && now->is_complete()) return;
-    for (const auto shard : now ? now->shards_behind() : std::vector<std::uint16_t>{}) {
-      if (self.is_cancelled()) return;
-      static_cast<void>(o_.shards.propose_one(shard_id{shard}, {{}, {}, queue::clock{}}));
-    }
-    if (!self.sleep_for(upgrade_round)) return;
-  }
 }
 
 /// Every node runs this, so it does not matter which ones restart. Finalizing twice does no harm.

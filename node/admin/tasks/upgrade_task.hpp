@@ -25,7 +25,6 @@ struct upgrade_options {
   placement::node_entry self;
   caf::actor supervisor;
   std::optional<cluster_handles> cluster;
-  const shard_client& shards;
   std::shared_ptr<const store> data;
   std::shared_ptr<const cluster_version> version;
   std::shared_ptr<audit_log> audit;
@@ -41,7 +40,7 @@ class upgrade_task {
   /// No value if the actors do not respond.
   [[nodiscard]] std::optional<upgrade_report> own_report() const;
   [[nodiscard]] std::optional<upgrade_state> state() const;
-  /// Returns when this node has stored the new version; a job then switches the idle shards. Can be repeated.
+  /// Returns when this node has stored the new version; the shards then switch by themselves. Can be repeated.
   /// Errors: invalid_parameter (the state's obstacle), io_failed (the audit log), unknown_outcome.
   [[nodiscard]] result<void> finalize(const upgrade_state& before, const std::string& who,
                                       const std::string& request_id);
@@ -49,15 +48,12 @@ class upgrade_task {
  private:
   void finalize_when_due(job& self);
   [[nodiscard]] bool raise_version();
-  void switch_idle_shards(job& self);
   [[nodiscard]] std::uint64_t uptime_s() const;
 
-  job_runner& jobs_;
   caf::actor_system& system_;
   const other_nodes& others_;
   const upgrade_options o_;
   std::mutex mutex_; ///< one finalize() at a time
-  std::shared_ptr<job> switching_;
 };
 
 } // namespace burrow

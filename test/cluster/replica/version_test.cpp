@@ -33,36 +33,40 @@ void expect_all(replica_group& g, std::uint16_t version) {
 
 } // namespace
 
-TEST_CASE("a group goes over to the machine that all nodes know, with the next entry that it writes anyway") {
+TEST_CASE("a used group switches as soon as it learns a later version, and only once") {
   replica_group g(3, 3);
   REQUIRE(g.put("one", "body") != nullptr);
   expect_all(g, 1);
-  for (std::uint64_t n = 1; n <= 3; ++n) g.subject(n).know_version(2);
   const auto before = g.subject(g.leader()).status().last;
-  expect_all(g, 1);
-  CHECK(g.subject(g.leader()).status().last == before);
-  REQUIRE(g.put("two", "body") != nullptr);
-  expect_all(g, 2);
-  CHECK(g.subject(g.leader()).status().last.value == before.value + 2);
+  for (std::uint64_t n = 1; n <= 3; ++n) g.subject(n).know_version(queue::version_supported);
+  g.run(120s);
+  expect_all(g, queue::version_supported);
+  CHECK(g.subject(g.leader()).status().last.value == before.value + 1);
   // Whoever leads next finds it done.
   g.stop(g.leader());
   const auto next = g.leader(120s); // they sleep, and notice within a minute
+  g.run(1s);
   const auto last = g.subject(next).status().last;
-  REQUIRE(g.put("three", "body") != nullptr);
+  REQUIRE(g.put("two", "body") != nullptr);
   CHECK(g.subject(next).status().last.value == last.value + 1);
 }
 
-TEST_CASE(
-    "an idle group switches from a machine that could leave queues stuck, as soon as all nodes know a later one") {
-  replica_group g(3, 3);
-  REQUIRE(g.put("one", "body") != nullptr);
-  for (std::uint64_t n = 1; n <= 3; ++n) g.subject(n).know_version(4);
-  g.run(1s);
-  REQUIRE(g.put("two", "body") != nullptr);
-  expect_all(g, 4);
-  for (std::uint64_t n = 1; n <= 3; ++n) g.subject(n).know_version(5);
-  g.run(120s);
-  expect_all(g, 5);
+TEST_CASE("an unused group switches before its first command, even if its leader has not read its version yet") {
+  replica_options options;
+  options.version_known = queue::version_supported;
+  replica_group g(1, 1, options);
+  SUBCASE("at once") {}
+  SUBCASE("later") {
+    g.run(120s);
+    CHECK(g.subject(1).status().state_hash == hash128{});
+  }
+  queue::configure command;
+  command.to.named = bit_of(queue::setting::groups);
+  command.to.values.rules.groups = queue::group_mode::fifo; // the first version refuses it
+  const auto from = g.propose(1, {{"acme", "jobs"}, {}, command});
+  g.run(35s);
+  CHECK(std::get<queue::settings_reply>(g.at(1).replies.at(from).outcome.value()).problem == errc::ok);
+  CHECK(version_of(g, 1) == queue::version_supported);
 }
 
 TEST_CASE("what an older machine would skip is refused until all nodes know it, and then brings the machine along") {
