@@ -43,6 +43,12 @@ struct node_identity {
   std::uint64_t life = 0; ///< membership::member::life
 };
 
+/// Machine versions, as a node tells them in the handshake. Both are 0 if it runs 0.9.0 or an earlier release.
+struct announced_versions {
+  std::uint16_t supported = 0; ///< by its program
+  std::uint16_t stored = 0;    ///< of its data directory; 0: that is empty
+};
+
 struct frame_received {
   node_id from;
   frame_kind kind = frame_kind::probe;
@@ -70,6 +76,8 @@ public:
   virtual bool send(node_id to, frame what) = 0;
   /// From now on peers are told this; connections under the old one end. For a node that was just admitted.
   virtual void become(node_identity self) = 0;
+  /// The machine version of this node's directory has risen. Open connections stay.
+  virtual void set_stored_version(std::uint16_t /*version*/) {}
   /// Asks a stranger by address (kind join); `done` is called once, on the transport's thread, within `patience`.
   virtual void ask(std::string host, std::uint16_t port, std::string question,
                    std::function<void(result<std::string>)> done) = 0;

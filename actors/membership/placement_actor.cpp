@@ -212,7 +212,9 @@ void placement_shell::on_members(const members_changed& m) {
 
 void placement_shell::tell_version() {
   const auto known = version_known(known_, members_, o_.self.node, finalized_here(o_));
-  if (std::exchange(version_told_, known) != known) self_->send(o_.supervisor, know_version{known});
+  if (std::exchange(version_told_, known) == known) return;
+  o_.transport->set_stored_version(known);
+  self_->send(o_.supervisor, know_version{known});
 }
 
 // ---- the map -------------------------------------------------------------------------------------------------------

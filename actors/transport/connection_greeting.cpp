@@ -33,6 +33,10 @@ task<void> await_lookup(core& home, const connection& one) {
   }
 }
 
+bool has_outlived(const core& home, const hash128& cluster) {
+  return std::ranges::count(home.options().outlived, cluster) > 0;
+}
+
 /// `tls`: if there is, the other side has a certificate, which must be for its name.
 refusal judge_them(const core& home, const greeting& theirs, node_id meant, std::optional<tls_stream>& tls) {
   const auto& them = theirs.who;
@@ -45,14 +49,14 @@ refusal judge_them(const core& home, const greeting& theirs, node_id meant, std:
   const bool is_self = them.node == self.node && them.life == self.life && them.name == self.name;
   if (is_self && theirs.stream == stream_kind::join && self.cluster != hash128{}) return refusal::crossed;
   const auto why = judge(self, theirs, home.standing_of(them), meant);
-  return why == refusal::other_cluster && home.has_outlived(them.cluster) ? refusal::recovered : why;
+  return why == refusal::other_cluster && has_outlived(home, them.cluster) ? refusal::recovered : why;
 }
 
 void report_if_foreign(const core& home, const connection& call) {
   const auto& caller = call.theirs().who;
   const auto& report = home.options().sinks.foreign_call;
   const bool is_foreign = caller.cluster != hash128{} && caller.cluster != home.self().cluster;
-  if (is_foreign && !home.has_outlived(caller.cluster) && report) report(caller, call.address());
+  if (is_foreign && !has_outlived(home, caller.cluster) && report) report(caller, call.address());
 }
 
 } // namespace
@@ -73,7 +77,7 @@ task<void> connection::answer_call() {
     co_await refuse(why);
     co_return;
   }
-  auto welcome = encode_greeting({greeting_step::welcome, home_.self(), stream_, {}, {}});
+  auto welcome = encode_greeting({greeting_step::welcome, home_.self(), stream_, {}, {}, home_.options().versions});
   if (!co_await write_now(std::move(welcome))) co_return;
   const auto go = co_await read_greeting(greeting_step::go);
   if (!go) co_return;
@@ -96,7 +100,7 @@ task<void> connection::call() {
   // While we were on the way the other side may have called: it then has our word already.
   if (!home_.may_greet(*this)) co_return close("replaced by an incoming connection", true);
   greeted_ = true;
-  auto hello = encode_greeting({greeting_step::hello, home_.self(), stream_, meant_, {}});
+  auto hello = encode_greeting({greeting_step::hello, home_.self(), stream_, meant_, {}, home_.options().versions});
   if (!co_await write_now(std::move(hello))) co_return;
   auto welcome = co_await read_greeting(greeting_step::welcome);
   if (!welcome) co_return;
@@ -114,6 +118,7 @@ task<void> connection::call() {
 task<void> connection::serve() {
   if (closed_) co_return;
   if (stream_ == stream_kind::join) {
+    if (const auto& report = home_.options().sinks.greeted; report) co_return report({theirs_.who, theirs_.versions});
     if (dialed_ && !done_) co_return home_.locator().identified(*this); // a probe has no question
     parser_.allow(bounds::join_bytes_max);
     if (dialed_) co_await put_question();
@@ -153,6 +158,7 @@ task<std::optional<greeting>> connection::read_greeting(greeting_step wanted) {
   auto wrong = refusal::malformed;
   std::optional<greeting> got;
   if (one.kind == greeting_kind) got = decode_greeting(one.bytes, wrong);
+  if (got) got->versions = decode_versions(one.shard);
   if (got && got->step == wanted) co_return got;
   if (got && got->step == greeting_step::refused) {
     home_.refused_by(*this, got->why);

@@ -56,6 +56,7 @@ public:
   void know(node_id id, std::string name, std::string host, std::uint16_t port);
   void forget(node_id id);
   void become(node_identity self);
+  void set_stored_version(std::uint16_t version) { options_.versions.stored = version; }
   void ask(std::string host, std::uint16_t port, std::string question, std::function<void(result<std::string>)> done);
   void drain();
   [[nodiscard]] outbox& waiting() { return outbox_; } ///< any thread
@@ -63,9 +64,6 @@ public:
 
   // What connections ask and tell.
   [[nodiscard]] const node_identity& self() const { return options_.self; }
-  [[nodiscard]] bool has_outlived(const hash128& cluster) const {
-    return std::ranges::find(options_.outlived, cluster) != options_.outlived.end();
-  }
   [[nodiscard]] std::shared_ptr<net::ssl::context> tls() const { return certificates_.context(); }
   [[nodiscard]] const peer_transport_options& options() const { return options_; }
   [[nodiscard]] standing standing_of(const node_identity& who) const;

@@ -11,7 +11,7 @@ namespace {
 std::string_view in_words(refusal why) {
   switch (why) {
   case refusal::malformed: return "it sent data that is malformed or exceeds a limit";
-  case refusal::other_version: return "it uses a different protocol version";
+  case refusal::other_version: return "it runs an earlier release, or uses a different protocol version";
   case refusal::other_cluster: return "it belongs to another cluster";
   case refusal::own_id: return "it has this node's id: the data directory was copied, or the node connected to itself";
   case refusal::name_in_use: return "its name or its id is in use by another running node";
@@ -41,6 +41,7 @@ std::string name_of(const connection& one) {
 
 standing core::standing_of(const node_identity& who) const {
   standing out;
+  out.version_needed = options_.versions.stored;
   for (const auto& [id, p] : peers_) {
     if (id == who.node) out.life = p.life;
     else if (p.name == who.name && p.fast.up) out.name_taken = true;

@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <future>
+#include <latch>
 #include <thread>
 
 namespace burrow {
@@ -46,6 +47,9 @@ public:
   void become(node_identity self) override {
     self_ = self.node.value;
     post([this, who = std::move(self)]() mutable { core_.become(std::move(who)); });
+  }
+  void set_stored_version(std::uint16_t version) override {
+    post([this, version] { core_.set_stored_version(version); });
   }
 
   bool send(node_id to, frame what) override {
@@ -105,6 +109,14 @@ private:
   std::thread thread_;
 };
 
+void prepare_probe(peer_transport_options& options) {
+  options.port = 0;
+  options.self.cluster = {}; // so that no peer takes this process for the node
+  options.registry = nullptr;
+  options.sinks = {};
+  options.sinks.received = [](const frame_received&) {};
+}
+
 } // namespace
 
 result<std::unique_ptr<peer_transport>> start_peer_transport(peer_transport_options options) {
@@ -115,12 +127,8 @@ result<std::unique_ptr<peer_transport>> start_peer_transport(peer_transport_opti
 }
 
 bool is_running_at(peer_transport_options options, const peer_address& address) {
-  options.port = 0;
-  options.self.cluster = {}; // so that no peer takes this process for the node
+  prepare_probe(options);
   options.patience = transport::bounds::dial_time_max;
-  options.registry = nullptr;
-  options.sinks = {};
-  options.sinks.received = [](const frame_received&) {};
   std::promise<bool> has_own_id;
   const auto prober = start_peer_transport(std::move(options));
   if (!prober) return false;
@@ -128,6 +136,21 @@ bool is_running_at(peer_transport_options options, const peer_address& address) 
     has_own_id.set_value(!response && response.error().context.ends_with(to_string(transport::refusal::own_id)));
   });
   return has_own_id.get_future().get();
+}
+
+result<std::vector<greeted_peer>> greet_peers(peer_transport_options options,
+                                              const std::vector<peer_address>& addresses) {
+  prepare_probe(options);
+  std::vector<greeted_peer> peers;
+  std::latch ended(static_cast<std::ptrdiff_t>(addresses.size()));
+  options.sinks.greeted = [&](greeted_peer peer) { peers.push_back(std::move(peer)); };
+  const auto prober = start_peer_transport(std::move(options));
+  if (!prober) return prober.error();
+  for (const auto& address : addresses)
+    (*prober)->ask(address.host, address.port, {}, [&](const result<std::string>&) { ended.count_down(); });
+  ended.wait();
+  (*prober)->stop();
+  return peers;
 }
 
 } // namespace burrow

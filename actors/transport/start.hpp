@@ -29,6 +29,11 @@ struct seed_report {
   seed_state state = seed_state::silent;
 };
 
+struct greeted_peer {
+  node_identity who;
+  announced_versions versions;
+};
+
 /// Called on the transport's thread, one after the other; none may block or throw.
 struct peer_transport_sinks {
   std::function<void(frame_received)> received;
@@ -43,6 +48,8 @@ struct peer_transport_sinks {
   /// A member of a cluster to which this node does not belong has called, so it expects one of its nodes here. May be
   /// empty.
   std::function<void(const node_identity& caller, const std::string& address)> foreign_call{};
+  /// Only for greet_peers(): a join stream then ends with its handshake.
+  std::function<void(greeted_peer)> greeted{};
 };
 
 struct peer_transport_tls {
@@ -68,6 +75,7 @@ struct peer_transport_options {
   std::uint64_t seed = 0;                           ///< of the delays between dials
   duration reload_every = std::chrono::seconds(10); ///< how often the certificate files are looked at
   std::vector<peer_address> seeds{};                ///< where to look for peers that are not at their known addresses
+  announced_versions versions{};
 };
 
 /// Errors: config_invalid, naming the address or the file that is to blame.
@@ -76,5 +84,10 @@ struct peer_transport_options {
 /// Whether a process with the id of `options.self` listens at that address. Blocks for a few seconds at most. Call it
 /// before this process listens, which could be at that address too.
 [[nodiscard]] bool is_running_at(peer_transport_options options, const peer_address& address);
+
+/// The nodes that respond at these addresses, of whatever cluster. They get nothing but the handshake. Blocks for
+/// `options.patience` at most. Errors: as start_peer_transport.
+[[nodiscard]] result<std::vector<greeted_peer>> greet_peers(peer_transport_options options,
+                                                            const std::vector<peer_address>& addresses);
 
 } // namespace burrow

@@ -1,6 +1,7 @@
 #include "actors/transport/wire.hpp"
 
 #include "actors/transport/bounds.hpp"
+#include "cluster/base/assert.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -11,6 +12,8 @@ namespace {
 constexpr std::uint32_t magic = 0x42757272; // "Burr"
 /// So much is reserved for a frame by its header alone.
 constexpr std::size_t trusted_bytes = 64 * limits::kib;
+/// The most that a program supports which announces no versions.
+constexpr std::uint16_t unannounced_version = 12;
 
 bool is_stream(std::uint8_t x) { return x >= 1 && x <= 3; }
 
@@ -51,8 +54,14 @@ std::string encode_greeting(const greeting& what) {
     w.sized(what.who.name);
   }
   std::string out;
-  append_header(out, payload.size(), greeting_kind, {});
+  const auto [supported, stored] = what.versions;
+  BURROW_ASSERT(supported <= 0xFF && stored <= 0xFF);
+  append_header(out, payload.size(), greeting_kind, {static_cast<std::uint16_t>(supported << 8U | stored)});
   return out + payload;
+}
+
+announced_versions decode_versions(shard_id field) {
+  return {static_cast<std::uint16_t>(field.value >> 8U), static_cast<std::uint16_t>(field.value & 0xFFU)};
 }
 
 std::optional<greeting> decode_greeting(std::string_view payload, refusal& wrong) {
@@ -101,6 +110,8 @@ refusal judge(const node_identity& self, const greeting& theirs, const standing&
   if (join) return outsider || nobody || them.cluster == self.cluster ? refusal::none : refusal::other_cluster;
   if (outsider) return refusal::not_joined;
   if (them.cluster != self.cluster) return refusal::other_cluster;
+  // No release opens a control link without a stream, so this keeps an old program off both transports.
+  if (std::max(theirs.versions.supported, unannounced_version) < known.version_needed) return refusal::other_version;
   if (called != node_id{} && them.node != called) return refusal::wrong_node;
   if (them.name == self.name || known.name_taken) return refusal::name_in_use;
   return them.life < known.life ? refusal::old_life : refusal::none;

@@ -6,6 +6,9 @@
 //
 // `go` is what makes a stream count on the listener's side. Without it two nodes that dial each other at the same
 // moment could each prefer the other's stream and close their own.
+//
+// Every release refuses a greeting with more bytes, but ignores the shard in its header. That field therefore has the
+// announced versions, a byte each. A second protocol would cost a refused connection for each peer of another release.
 #pragma once
 
 #include "actors/common/peer_transport.hpp"
@@ -29,7 +32,7 @@ enum class stream_kind : std::uint8_t { fast = 1, bulk = 2, join = 3 };
 enum class refusal : std::uint8_t {
   none = 0,
   malformed = 1,     ///< not our protocol, or over a bound
-  other_version = 2, ///< of the protocol
+  other_version = 2, ///< of the protocol, or its program cannot apply this node's machine version
   other_cluster = 3,
   own_id = 4,        ///< the node's own id: it called itself, or its data directory was copied
   name_in_use = 5,   ///< by another node that is up
@@ -61,6 +64,7 @@ struct greeting {
   stream_kind stream = stream_kind::fast;  ///< of hello and welcome
   node_id meant;                           ///< of hello: who the dialer believes to have called; 0: whoever answers
   refusal why = refusal::none;             ///< of refused
+  announced_versions versions{};           ///< of hello and welcome
 };
 
 /// 1 to 64 of [a-z0-9._-].
@@ -70,6 +74,8 @@ struct greeting {
 [[nodiscard]] std::string encode_greeting(const greeting& what);
 /// Of the payload. `wrong` says malformed or other_version if nothing is returned.
 [[nodiscard]] std::optional<greeting> decode_greeting(std::string_view payload, refusal& wrong);
+/// From the shard in its header.
+[[nodiscard]] announced_versions decode_versions(shard_id field);
 
 void append_header(std::string& out, std::size_t payload, std::uint8_t kind, shard_id shard);
 
@@ -77,6 +83,8 @@ void append_header(std::string& out, std::size_t payload, std::uint8_t kind, sha
 struct standing {
   std::uint64_t life = 0;  ///< the highest that was seen
   bool name_taken = false; ///< another node that is up has this name
+  /// The machine version that it must support, because this node may send entries of it.
+  std::uint16_t version_needed = 0;
 };
 /// Whether the node that says this may have this stream. `called` is whom we dialed, 0 if we were called.
 [[nodiscard]] refusal judge(const node_identity& self, const greeting& theirs, const standing& known, node_id called);

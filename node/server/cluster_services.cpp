@@ -110,6 +110,7 @@ result<void> cluster_services::start_transport(node_identity self) {
   o.seeds = seeds_of(with_);
   o.port = static_cast<std::uint16_t>(at->front().port + 1);
   o.self = std::move(self);
+  o.versions = {queue::version_supported, static_cast<std::uint16_t>(identity_.format)};
   const auto outlived = outlived_clusters(with_.data);
   if (!outlived) return outlived.error();
   for (const auto& one : *outlived) o.outlived.push_back(one.cluster);
@@ -201,6 +202,7 @@ result<void> cluster_services::know(data_directory& data) {
     news_ = fmt::format("this cluster was recovered from the data of {} on {}, after the other nodes were lost: {}",
                         with_.node, outlived->back().when, outlived->back().reason);
   if (!transport_) return start_transport(self);
+  transport_->set_stored_version(static_cast<std::uint16_t>(identity_.format));
   transport_->become(self);
   return {};
 }

@@ -89,6 +89,47 @@ TEST_CASE("another version of the protocol is refused as that, whatever it says 
   CHECK(refusals(pair.a, refusal::other_version) == 1);
 }
 
+TEST_CASE("a program that cannot apply the stored version gets no stream, but keeps one that is open") {
+  transport_node a(1, "a", [](peer_transport_options& options) { options.versions = {13, 12}; });
+  transport_node previous(2, "b");
+  previous.know(a);
+  REQUIRE(a.linked(previous));
+  a.transport().set_stored_version(13);
+  auto hello = hello_of(9, "c");
+  CHECK(raw_peer(a.transport().port()).greet(hello) == refusal::other_version);
+  CHECK(a.told("it runs an earlier release"));
+  hello.versions = {13, 12};
+  CHECK(raw_peer(a.transport().port()).greet(hello) == refusal::none);
+  REQUIRE(previous.send_once_up(a, "still open"));
+  CHECK(a.until([&] { return !a.heard.empty(); }));
+
+  transport_node called(3, "d");
+  a.know(called);
+  CHECK(called.told("refused this node: other_version"));
+}
+
+TEST_CASE("a greeting tells the versions of each node that responds, and asks it nothing") {
+  const auto with_versions = [](announced_versions versions) {
+    return [versions](peer_transport_options& options) {
+      options.versions = versions;
+      options.sinks.join = [](auto&&...) { FAIL_CHECK("a question has arrived"); };
+    };
+  };
+  transport_node current(1, "a", with_versions({13, 12})), old(2, "b", with_versions({})), stopped(3, "c");
+  std::vector<peer_address> addresses;
+  for (auto* const node : {&current, &old, &stopped}) addresses.push_back({"127.0.0.1", node->transport().port()});
+  stopped.stop();
+  peer_transport_options options;
+  options.self = {{}, {9}, "z", 1};
+  const auto peers = greet_peers(options, addresses).value();
+  REQUIRE(peers.size() == 2);
+  for (const auto& [who, versions] : peers) {
+    CHECK(who.cluster == transport_cluster);
+    CHECK(versions.supported == (who.name == "a" ? 13 : 0));
+    CHECK(versions.stored == (who.name == "a" ? 12 : 0));
+  }
+}
+
 TEST_CASE("a name of a node that is gone may be taken by another") {
   transport_node a(1, "a");
   {

@@ -170,7 +170,9 @@ transport::greeting raw_peer::greeting() {
   const auto size = r.u32();
   const auto payload = read(size);
   auto wrong = transport::refusal::none;
-  return transport::decode_greeting(payload, wrong).value_or(transport::greeting{});
+  auto got = transport::decode_greeting(payload, wrong).value_or(transport::greeting{});
+  if (r.u8() == transport::greeting_kind) got.versions = transport::decode_versions({r.u16()});
+  return got;
 }
 
 transport::refusal raw_peer::greet(const transport::greeting& hello) {
