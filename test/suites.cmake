@@ -188,7 +188,7 @@ set(slow_suites account_limits addresses cluster_damage cluster_operate deep_bac
   key_restarts keys_after_removal layout_repair many_senders many_threads openstack pinned_leader shards_per_account shipped
   tasks turning_on zone_bodies)
 set(other_suites horizon keystone large_cluster lost_leader_keys oidc package prometheus schedule_cluster sqs_move
-  unsaved_map upgrade upgrade_from zone_leaders)
+  unsaved_map upgrade zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
@@ -296,7 +296,7 @@ burrow_test(dashboard PART timing COST 20 ALONE
   COMMAND test/dashboard/browser_test.py --timing large first_look many_messages)
 
 burrow_test(dashboard PART scenarios COST 120 HEAVY
-  COMMAND test/dashboard/browser_test.py --full repair incident owner_day large_flow previous_release)
+  COMMAND test/dashboard/browser_test.py --full repair incident owner_day large_flow)
 burrow_test(all PART scenarios COST 900 ALONE COMMAND test/python test/chaos/run.py)
 foreach(suite account_limits addresses import partition_tools pinned_leader production queue_work resources shards_per_account zone_bodies)
   burrow_test(${suite} PART scenarios COST 90 COMMAND test/python test/node/${suite}_test.py --full)
@@ -314,7 +314,6 @@ burrow_test(job_commands PART scenarios COST 40 COMMAND test/python test/node/jo
 burrow_test(cli_endings PART scenarios COST 25 COMMAND test/python test/node/cli_endings_test.py --full)
 burrow_test(cli_failover PART scenarios COST 100 COMMAND test/python test/node/cli_failover_test.py --full)
 burrow_test(job_repairs PART scenarios COST 40 COMMAND test/node/job_repairs_test.py --full)
-burrow_test(orderly_stop PART scenarios COST 15 COMMAND test/node/orderly_stop_test.py --full)
 burrow_test(kinds PART scenarios COST 60 COMMAND test/node/kinds_test.py --full)
 burrow_test(takers PART scenarios COST 60 COMMAND test/node/takers_test.py --full)
 burrow_test(find_jobs PART scenarios COST 90 COMMAND test/python test/node/find_jobs_test.py --full)
@@ -344,10 +343,7 @@ burrow_test(prometheus PART scenarios COST 240 COMMAND test/python test/node/pro
 burrow_test(cluster_backup PART scenarios COST 200 COMMAND test/python test/node/cluster_backup_test.py --full)
 burrow_test(backup_speed PART timing COST 150 ALONE COMMAND test/python test/node/backup_speed.py)
 burrow_test(upgrade PART scenarios COST 200 ALONE COMMAND test/python test/node/upgrade_test.py)
-foreach(release 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0 0.7.0 0.8.0 0.9.0)
-  burrow_test(upgrade_from:${release} PART scenarios COST 200 ALONE
-    COMMAND test/python test/node/upgrade_from_test.py ${release})
-endforeach()
+burrow_test(upgrade_window PART scenarios COST 200 COMMAND test/node/upgrade_window_test.py --full)
 burrow_test(aws_upgrade PART scenarios COST 40 COMMAND test/conformance/sns/upgrade.py)
 burrow_test(oidc PART scenarios COST 140 COMMAND test/node/oidc_test.py --full)
 burrow_test(copies PART scenarios COST 30 COMMAND test/node/copies_test.py --full)

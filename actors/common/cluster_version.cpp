@@ -23,13 +23,8 @@ cluster_version::cluster_version(std::shared_ptr<prometheus::Registry> registry,
                                     "The cluster version that this node has stored; see burrow upgrade status."))
     , pending_gauge_(version_metric(*registry_, "burrow_upgrade_pending",
                                     "1 while this node supports a later version than the cluster has finalized."))
-    , in_force_(queue::version_automatic) {
+    , in_force_(queue::version_oldest_served) {
   raise(format);
-}
-
-std::uint16_t cluster_version::finalized() const {
-  const auto version = in_force();
-  return version > queue::version_automatic ? version : std::uint16_t{0};
 }
 
 void cluster_version::raise(std::uint32_t format) {

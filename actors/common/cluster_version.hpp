@@ -1,5 +1,5 @@
-// The machine version that this node's data directory is committed to. Up to queue::version_automatic the previous
-// release can still open the directory; finalizing an upgrade raises it.
+// The machine version that this node's data directory is committed to. At queue::version_oldest_served the
+// previous release can still open the directory; finalizing an upgrade raises it.
 #pragma once
 
 #include <atomic>
@@ -19,10 +19,8 @@ class cluster_version {
   /// `format` is that of the node record.
   cluster_version(std::shared_ptr<prometheus::Registry> registry, std::uint32_t format);
 
-  /// At least queue::version_automatic.
+  /// At least queue::version_oldest_served.
   [[nodiscard]] std::uint16_t in_force() const { return in_force_.load(); }
-  /// in_force() if that is a version which has to be finalized, and otherwise 0.
-  [[nodiscard]] std::uint16_t finalized() const;
   void raise(std::uint32_t format);
 
  private:

@@ -207,11 +207,10 @@ void placement_shell::on_members(const members_changed& m) {
     busy_until_ = now() + busy_after_news;
     ticks_.next(self_, now(), duration{0});
   }
-  tell_version();
 }
 
 void placement_shell::tell_version() {
-  const auto known = version_known(known_, members_, o_.self.node, finalized_here(o_));
+  const auto known = std::min(std::max(known_.map.version, stored_version(o_)), queue::version_supported);
   if (std::exchange(version_told_, known) == known) return;
   o_.transport->set_stored_version(known);
   self_->send(o_.supervisor, know_version{known});

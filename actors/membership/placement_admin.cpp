@@ -14,21 +14,6 @@ using namespace placement;
 
 constexpr duration look_patience{3'000};
 constexpr std::size_t looking_max = 64;
-constexpr std::uint16_t pins_since_machine = 5; ///< programs that announce this machine version know pins
-
-bool coordinator_keeps_pins(const cluster_view& seen, const std::vector<membership::member>& members, node_id self) {
-  const auto metadata = std::ranges::find(seen.shards, shard_id{0}, &shard_seen::shard);
-  if (metadata == seen.shards.end() || metadata->leader == self) return true;
-  const auto leader = std::ranges::find(members, metadata->leader, &membership::member::id);
-  return leader == members.end() || leader->facts.machine >= pins_since_machine;
-}
-
-/// Tells the operator how long a transferred leader stays.
-std::string pin_note(shard_id shard, bool pinned, bool all_keep_pins) {
-  if (!pinned) return " The leader of shard 0 runs 0.1.0 and may move it back; repeat this after upgrading all nodes.";
-  const auto note = " It stays there until you run: burrow shard unpin " + std::to_string(shard.value) + ".";
-  return all_keep_pins ? note : note + " The pin is lost if a node that runs 0.1.0 becomes the leader of shard 0.";
-}
 
 } // namespace
 
@@ -116,11 +101,8 @@ void placement_shell::on_request(const operator_request& m) {
     case kind::unpin: out.plan = unpin_plan(seen, m.shard); break;
     case kind::rebalance: out.plan = rebalance_plan(seen); break;
     }
-    if (m.what == kind::transfer && out.plan.allowed()) {
-      const bool all_keep_pins =
-          std::max(version_told_, version_of_all(known_.nodes, members_, o_.self.node)) >= pins_since_machine;
-      out.plan.summary += pin_note(m.shard, coordinator_keeps_pins(seen, members_, o_.self.node), all_keep_pins);
-    }
+    if (m.what == kind::transfer && out.plan.allowed())
+      out.plan.summary += " It stays there until you run: burrow shard unpin " + std::to_string(m.shard.value) + ".";
     const bool may = out.plan.allowed() || (m.force && out.plan.forceable);
     if (may && !m.dry_run && m.what != kind::rebalance)
       do_request(m, out, seen);
@@ -143,20 +125,7 @@ void placement_shell::do_request(const operator_request& m, operator_answer out,
   }
   if (m.what == operator_request::kind::move) return submit_and_confirm(move_order{o_.cluster, m.shard, m.node, m.to});
   if (m.what == operator_request::kind::unpin) return submit_and_confirm(pin_order{o_.cluster, m.shard, {}});
-  if (coordinator_keeps_pins(seen, members_, o_.self.node))
-    return submit_and_confirm(pin_order{o_.cluster, m.shard, m.to});
-  // 0.1.0 does not record a transfer in the map, so nothing can confirm it.
-  for (const auto& one : out.plan.steps) {
-    const auto* const move = std::get_if<transfer>(&one);
-    if (move == nullptr) continue;
-    const group_order what{o_.cluster, *move};
-    if (move->from == o_.self.node)
-      carry_out(what);
-    else
-      o_.send(move->from, codec::encode_admin(what));
-  }
-  out.begun = true;
-  self_->send(m.from, std::move(out));
+  submit_and_confirm(pin_order{o_.cluster, m.shard, m.to});
 }
 
 } // namespace burrow

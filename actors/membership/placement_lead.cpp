@@ -101,7 +101,7 @@ void placement_shell::found_cluster() {
   if (known_.map.epoch == founding_epoch) return write(known_.map, known_.nodes, {}, nullptr);
   auto map = founding_map(o_.self.node, o_.shards, lead_->reports.fresh(now()));
   if (!map) return;
-  map->version = finalized_here(o_);
+  map->version = stored_version(o_);
   write(std::move(*map), {o_.self}, {}, nullptr);
 }
 
@@ -142,8 +142,8 @@ void placement_shell::plan() {
   }
   if (writing_) return;
   if (!lead_->read) return read_shard0();
-  // A restore or a recovery creates a map without the version of its data.
-  if (const auto version = finalized_here(o_); lead_->map.version < version)
+  // A restore or a recovery creates a map without the version of its data, and a start may have raised that.
+  if (const auto version = stored_version(o_); lead_->map.version < version)
     return write(with_version(lead_->map, version), lead_->nodes, {}, nullptr);
   // Any node may have moved or been upgraded, this one too.
   auto nodes = with_announced(lead_->nodes, members_);
@@ -255,11 +255,10 @@ void placement_shell::order(const std::vector<step>& steps) {
 }
 
 void placement_shell::admit(join_in& m, const join_request& q) {
-  if (!lead_->read || writing_)
+  if (!lead_->read || writing_ || lead_->map.version < stored_version(o_))
     return answer_join(m, no_admission(standing::member, "the cluster's metadata is being updated", o_.cluster));
-  const auto needed = std::max(version_told_, lead_->map.version);
   auto decision = placement::decide_join(
-      {o_.cluster, o_.shards, o_.shards_per_tenant, lead_->map, lead_->nodes, nodes_in(seen_), needed}, q);
+      {o_.cluster, o_.shards, o_.shards_per_tenant, lead_->map, lead_->nodes, nodes_in(seen_), lead_->map.version}, q);
   if (decision.write.empty()) return answer_join(m, std::move(decision.answer));
   auto nodes = lead_->nodes;
   std::erase_if(nodes, [&](const node_entry& n) {

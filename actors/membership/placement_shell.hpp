@@ -9,6 +9,7 @@
 #include "actors/membership/placement_actor.hpp"
 #include "actors/membership/published_map.hpp"
 #include "cluster/placement/orders.hpp"
+#include "cluster/queue/types/version.hpp"
 
 #include <caf/all.hpp>
 
@@ -119,9 +120,9 @@ struct placement_writing {
 
 void answer_join(const join_in& m, placement::join_answer a);
 [[nodiscard]] std::vector<placement::node_seen> nodes_in(const std::map<node_id, placement::node_seen>& seen);
-/// The version that this node's directory has finalized, or 0.
-[[nodiscard]] inline std::uint16_t finalized_here(const placement_options& options) {
-  return options.version ? options.version->finalized() : std::uint16_t{0};
+/// The version of this node's directory.
+[[nodiscard]] inline std::uint16_t stored_version(const placement_options& options) {
+  return options.version ? options.version->in_force() : queue::version_oldest_served;
 }
 
 class placement_shell {

@@ -64,10 +64,8 @@ void node_shell::on_erased(shard_id shard) {
   tell_replicas();
 }
 
-/// In a cluster, a version that is not finalized depends on the other nodes, and the placement actor reports it.
 std::uint16_t node_shell::version_at_start() const {
-  if (!o_.version) return o_.led_by ? queue::version_first : queue::version_supported;
-  return o_.led_by ? std::max(queue::version_first, o_.version->finalized()) : o_.version->in_force();
+  return o_.version ? o_.version->in_force() : queue::version_supported;
 }
 
 /// An older program must refuse a directory whose shards it cannot read. The replicas therefore learn a version only

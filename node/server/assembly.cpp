@@ -31,6 +31,7 @@
 #include "node/server/key_readiness.hpp"
 #include "node/server/listeners.hpp"
 #include "node/server/log_notices.hpp"
+#include "node/server/old_directory.hpp"
 #include "node/server/queue_addresses.hpp"
 #include "node/server/seal_keys.hpp"
 #include "node/server/setup/schedule_service.hpp"
@@ -483,12 +484,16 @@ result<std::unique_ptr<node>> node::open(const loaded_settings& with, const star
   auto registry = std::make_shared<prometheus::Registry>();
   auto startup = serve_while_starting(with.values, registry);
   if (!startup) return startup.error();
+  const auto version =
+      await_old_members(with.values, [&](std::string reason) { (*startup)->explain_to_operators(std::move(reason)); });
+  if (!version) return version.error();
   std::unique_ptr<cluster_services> cluster;
   if (in_cluster(with.values)) cluster = std::make_unique<cluster_services>(with.values, registry);
   const auto report = [&](std::string reason) { (*startup)->add_reason(std::move(reason)); };
   auto data = data_directory::open(with.values, cluster ? cluster->former(report) : node_former{});
   if (!data) return data.error();
   if (auto same = check_shards_per_account(with, data->identity); !same) return same.error();
+  if (auto raised = raise_old_directory(with.values, *data, *version); !raised) return raised.error();
   if (cluster)
     if (auto fine = cluster->know(*data); !fine) return fine.error();
   auto made = std::make_unique<running_node>(begin, with, std::move(*data), std::move(registry), std::move(cluster));

@@ -57,14 +57,6 @@ void transfer_leaders(caf::actor_system& system, const caf::actor& placement, st
   receive_within(self, timeout, [](const leaders_handed_over&) {});
 }
 
-/// The peer transports of the nodes in `join`.
-std::vector<peer_address> seeds_of(const settings& with) {
-  std::vector<peer_address> out;
-  if (const auto named = parse_endpoints(with.join))
-    for (const auto& one : *named) out.push_back({one.host, static_cast<std::uint16_t>(one.port + 1)});
-  return out;
-}
-
 /// A node at a new address has either moved, or runs on a copy of the data directory. The copy would evict the
 /// original, and then vote without what the original has confirmed since.
 result<void> check_not_copied(const settings& with, const placement::map_order& map,
@@ -88,6 +80,13 @@ mapped_nodes mapped_nodes_of(const std::vector<placement::node_entry>& nodes) {
 
 } // namespace
 
+std::vector<peer_address> peer_addresses_of(const std::string& endpoints) {
+  std::vector<peer_address> out;
+  if (const auto named = parse_endpoints(endpoints))
+    for (const auto& one : *named) out.push_back({one.host, static_cast<std::uint16_t>(one.port + 1)});
+  return out;
+}
+
 cluster_services::cluster_services(const settings& with, std::shared_ptr<prometheus::Registry> registry)
     : with_(with)
     , registry_(std::move(registry))
@@ -107,7 +106,7 @@ result<void> cluster_services::start_transport(node_identity self) {
     spdlog::info("cluster: {} resolves to {}", at->front().host, listening_.address);
   peer_transport_options o;
   o.address = listening_.address;
-  o.seeds = seeds_of(with_);
+  o.seeds = peer_addresses_of(with_.join);
   o.port = static_cast<std::uint16_t>(at->front().port + 1);
   o.self = std::move(self);
   o.versions = {queue::version_supported, static_cast<std::uint16_t>(identity_.format)};

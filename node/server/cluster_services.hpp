@@ -24,6 +24,10 @@ class listener_table;
 class loop_unit;
 class missing_links;
 class transport_targets;
+struct peer_address;
+
+/// The peer transports of the nodes with these cluster addresses, which are written as in `join`.
+[[nodiscard]] std::vector<peer_address> peer_addresses_of(const std::string& endpoints);
 
 class cluster_services {
  public:

@@ -128,21 +128,32 @@ private:
   std::uint64_t last_ = 0;
 };
 
-/// A new cluster starts finalized, unless one of its founders runs another release.
+/// A new cluster starts finalized: its founders all support the same version.
 formed new_cluster(const hash128& cluster, const node_entry& self, std::vector<node_entry> nodes,
                    const settings& with) {
   const auto shards = static_cast<std::uint16_t>(with.shards);
   const auto per_account = static_cast<std::uint16_t>(with.shards_per_account);
-  const bool same_release = std::ranges::all_of(nodes, [&](const node_entry& n) { return n.version == self.version; });
-  const auto version = same_release ? queue::version_supported : std::uint16_t{0};
   formed out;
-  out.record = {self.node, cluster, shards, per_account, keys::format_of_machine(version)};
+  out.record = {self.node, cluster, shards, per_account, keys::format_latest};
   nodes.insert(nodes.begin(), self);
   if (auto map = first_map_of(nodes, shards)) {
-    map->version = version;
+    map->version = queue::version_supported;
     out.map = map_order{cluster, std::move(*map), std::move(nodes)};
   }
   return out;
+}
+
+std::string other_release_text(const std::string& name) {
+  return name + " runs another release; a new cluster needs the same one on all nodes";
+}
+
+/// The leader of such a cluster admits a node before that node can see the version.
+error old_cluster_error(const std::string& address, const std::string& name) {
+  return {errc::config_invalid,
+          fmt::format("join: the cluster at {} has a version below {}, which this release cannot join. It has already "
+                      "listed this node, so run there: burrow node decommission {}. Then upgrade the cluster, or add "
+                      "the node with the cluster's release",
+                      address, queue::version_oldest_served, name)};
 }
 
 /// Listens for former peers before a node without `join` founds a cluster. If one calls, it waits until it is stopped:
@@ -271,12 +282,21 @@ private:
                                   read ? "unexpected message type" : read.error().context);
     }
     for (const auto& q : questions) {
-      if (bootstrap_)
-        bootstrap_->asked(q.number, q.what, listed_.entry_of(q.what.self.cluster));
-      else
+      if (!bootstrap_)
         in_->answer(q.number, no_admission(standing::empty, not_joined_text));
+      else if (q.what.expect > 0 && q.what.machine != queue::version_supported)
+        refuse_founder(q);
+      else
+        bootstrap_->asked(q.number, q.what, listed_.entry_of(q.what.self.cluster));
     }
     if (bootstrap_) carry_out();
+  }
+
+  /// A cluster needs the promise of every founder, and its creator must have heard a question from each.
+  void refuse_founder(const inbox::question& q) {
+    other_release_ = q.what.self.name;
+    other_release_at_ = steady::now();
+    in_->answer(q.number, no_admission(standing::empty, other_release_text(self_.name)));
   }
 
   void heard(const std::string& address, const join_answer& a) {
@@ -284,6 +304,8 @@ private:
     const auto news = news_in(a, was_in_ ? std::optional(was_in_->cluster) : std::nullopt, name_taken_for());
     if (news == join_news::of_others) {
       last_words_ = fmt::format("{}: belongs to a different cluster than {}/{}", address, with_.data, cluster_file);
+    } else if (news == join_news::admitted && a.map.version < queue::version_oldest_served) {
+      failed_ = old_cluster_error(address, self_.name);
     } else if (news == join_news::admitted) {
       formed out;
       out.record = {self_.node, *a.cluster, a.shards, a.shards_per_tenant, keys::format_of_machine(a.map.version)};
@@ -341,6 +363,8 @@ private:
                           "this node",
                           founding_refused, fmt::join(members_found_, ", "));
     }
+    if (steady::now() < other_release_at_ + say_every && !other_release_.empty())
+      return spdlog::warn("not in a cluster yet: {}", other_release_text(other_release_));
     if (!unchecked_.empty() && members_found_.empty())
       spdlog::info("bootstrap_check: waiting for {}", fmt::join(unchecked_, ", "));
     const auto reason = bootstrap_ && !name_taken_at_ ? bootstrap_->waiting_for()
@@ -365,6 +389,8 @@ private:
   std::optional<error> failed_;
   std::optional<duration> name_taken_at_; ///< first heard that another node has this one's name
   std::string last_words_;
+  std::string other_release_; ///< the last founder that was refused
+  steady::time_point other_release_at_;
   std::size_t next_ = 0;
   steady::time_point began_ = steady::now(), ask_at_ = began_, say_at_ = began_ + 2s;
 };

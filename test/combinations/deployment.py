@@ -90,7 +90,7 @@ class Deployment(contextlib.ExitStack):
         self.new_account = lambda name: (name, None)  # the account, and a token that replaces its owner's key
         self.zaqar_ports = free_ports(3)
         self.backup_lock = threading.Lock()  # a cluster runs one backup or restore at a time
-        self.cluster, self.receiver, self.operator, self.counts_discards = None, None, None, False
+        self.cluster, self.receiver, self.operator = None, None, None
 
     def start(self):
         for feature in self.features:
@@ -98,23 +98,18 @@ class Deployment(contextlib.ExitStack):
         self.receiver = self.enter_context(Receiver())
         self.cluster = self.enter_context(Cluster(3, [
             f'--shards={SHARDS}', '--sqs=127.0.0.1:0', '--http-dashboard=true',
-            '--limits-requests=0', '--upgrade-finalize=manual', *ALLOW_RECEIVER, *self.arguments]))
-        scan_limit = f'--limits-scan-messages={SCAN_LIMIT}'
+            '--limits-requests=0', '--upgrade-finalize=manual', f'--limits-scan-messages={SCAN_LIMIT}',
+            *ALLOW_RECEIVER, *self.arguments]))
         for member, port in zip(self.cluster.members, self.zaqar_ports):
             member.program = self.first_program
             member.arguments.append(f'--zaqar=127.0.0.1:{port}')
-            if member.program == BINARY:  # earlier releases lack the setting
-                member.arguments.append(scan_limit)
         self.cluster.form()
         self.wait_until_settled()
         eventually(self._create_operator)
         if self.first_program != BINARY:
             for member in self.cluster.members:
                 member.program = BINARY
-                member.arguments.append(scan_limit)
                 self.restart(member, signal.SIGTERM)
-        # 0.2.0 has no counts.
-        self.counts_discards = 'discarded' in self.read('/v1.0/any/any/~stats')
 
     def _create_operator(self):
         """The key in a data directory is valid only on its node, and only until a restart."""

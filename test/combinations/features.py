@@ -191,7 +191,7 @@ def kill_leaders(deployment, scenarios):
 
 
 def form_with_last_release(deployment):
-    deployment.first_program = releases.program(list(releases.COMMITS)[-1], [])
+    deployment.first_program = releases.program(releases.PREVIOUS, [])
 
 
 def use_keystone(deployment):
@@ -294,8 +294,8 @@ ALTERNATIVES = ['fifo_groups fair_groups', 'reject drop_oldest', 'roles worker_r
 # Burrow refuses whichever of the two is enabled second. The test checks that.
 REFUSED = [f'{PARTITIONED} priorities|queue_subscription|webhook', 'fifo_groups|fair_groups priorities']
 
-# These get 503 until the upgrade is finalized, which test/node/upgrade_from_test.py checks.
-NOT_RELEASED = ['unfinalized_upgrade group_rate|group_holds|endings']
+# These get 503 until the upgrade is finalized, which test/node/upgrade_test.py checks.
+NOT_RELEASED: list[str] = []
 
 # Known to be broken. Delete a row when its fault is fixed.
 LEFT_OUT: dict[str, str] = {}

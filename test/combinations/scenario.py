@@ -167,9 +167,8 @@ class Scenario:
         self.steps_begun.append('compare the views')
         eventually(lambda: find_wrong_view(self))
         self.run_step('drain', self._drain)
-        if self.deployment.counts_discards:
-            self.steps_begun.append('compare the counts of discarded messages')
-            eventually(self._find_wrong_report, 60)  # expired messages are counted within about 10 s
+        self.steps_begun.append('compare the counts of discarded messages')
+        eventually(self._find_wrong_report, 60)  # expired messages are counted within about 10 s
         for feature in self.features:
             if feature.finish:
                 self.steps_begun.append(f'finish {feature.name}')

@@ -3,7 +3,7 @@
 what must not happen. Prints `N passed, N failed`.
 
 usage: browser_test.py [--timing] [--full] [NAME...]     parts by name; BURROW_PICTURES=DIR keeps pictures of the pages
-The parts owner_day, large_flow, previous_release and readme run only if they are named.
+The parts owner_day, large_flow and readme run only if they are named.
 --full gives the part repair 20 000 dead letters, and checks the appearance of the pages of incident.
 --timing also checks response times. Selenium is Debian's, and so is known to Debian's Python.
 """
@@ -20,7 +20,7 @@ from support.stand_in import StandIn
 from support.webhook_receiver import ALLOW_RECEIVER
 from cluster_pages import cluster
 from incident_pages import incident
-from job_pages import job_kinds, job_results, previous_release
+from job_pages import job_kinds, job_results
 from large_pages import TIMING, first_look, foreign, keyboard, large, many_messages, many_tabs
 from owner_pages import FEW_SHARDS, fill_in, large_flow, owner_day, submit
 from partition_pages import partitions
@@ -519,8 +519,6 @@ def main():
             part(incident, b, check)
             if 'owner_day' in wanted:
                 part(owner_day, b, check)
-            if 'previous_release' in wanted:
-                part(previous_release, b, check)
             if 'readme' in wanted:
                 part(readme, b)
     print(f'{time.monotonic() - begin:.0f} s')

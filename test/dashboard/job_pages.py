@@ -3,9 +3,7 @@ import json
 
 from selenium.webdriver.common.keys import Keys
 
-from owner_pages import FEW_SHARDS, check_appearance
-from support import releases
-from support.burrow_node import Node
+from owner_pages import check_appearance
 
 QUEUE = '/v1.0/reports/exports'
 MARKUP = '<img src=x>'
@@ -121,28 +119,3 @@ def celery_through_sqs(b, check, client):
     b.open('#queues')
     for name in 'tasks', 'lost', 'celery.results':
         client.call('DELETE', f'/v1.0/reports/{name}/~settings?purge=true')
-
-
-def previous_release(b, check):
-    """In a rolling upgrade, a page of this release gets responses from a node of 0.7.0."""
-    with Node(arguments=FEW_SHARDS) as new, Node(arguments=FEW_SHARDS) as old:
-        new.start()
-        b.url = f'http://127.0.0.1:{new.admin}'
-        b.open('#queues')
-        new.kill()
-        old.program = releases.program('0.7.0', [])
-        old.start(admin_port=new.admin)
-        client = old.client()
-        client.call('PUT', f'{QUEUE}/~settings', {'retry_delay': 3000, 'dead_letter': {'queue': 'failed', 'max_claims': 5}})
-        for outcome in 'reject', 'retry':
-            client.call('PUT', f'{QUEUE}/{outcome}', b'x')
-            job = client.call('POST', f'{QUEUE}?limit=1&hide=600&detail=full').json()[0]
-            client.call('POST', f'{QUEUE}/~settle', {'messages': [{'id': job['id'], 'receipt': job['receipt'], 'outcome': outcome, 'error': 'declined'}]})
-        b.open('#dead')
-        check('0.7.0: dead letters are listed', b.shows('declined', 'tbody'))
-        b.open('#queue/reports/exports')
-        check('0.7.0: a queue shows its errors, and no failure', b.shows('declined', '.errors') and 'could not be read' not in b.text('main'), b.text('main'))
-        b.open('#queue/reports/exports/messages?text=declined')
-        b.click('Delete matching')
-        b.click('Delete 1 message', 'dialog')
-        check('0.7.0: a search can be deleted', b.shows('Deleted 1', '#said'))

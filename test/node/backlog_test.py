@@ -1,6 +1,6 @@
 #!/usr/bin/env test/python
 """The disk space of a backlog, and one that reaches the limit of open files. With --full: what status says while a node
-copies a backlog, and backlogs that move between this program and 0.3.0."""
+copies a backlog, and backlogs that move between this program and the previous release."""
 import functools
 import glob
 import json
@@ -138,7 +138,7 @@ def cut_log(member: Member) -> None:
 
 
 def with_previous_release(old: str) -> None:
-    for name, sender, receiver in ('from 0.3.0', old, BINARY), ('to 0.3.0', BINARY, old):
+    for name, sender, receiver in ('from the old one', old, BINARY), ('to the old one', BINARY, old):
         with Cluster(3, ['--shards', '1', '--store-wal', '8MiB']) as cluster:
             backlog = Backlog(cluster[0].client, QUEUE, random_bodies(1024))
             for program in old, BINARY, sender:
@@ -162,8 +162,8 @@ if __name__ == '__main__':
     if '--full' in sys.argv:
         followers_lack_files()
         catching_up()
-        with_previous_release(releases.program('0.3.0', sys.argv[1:]))
-        small_events(releases.program('0.4.0', []))
+        with_previous_release(releases.program(releases.PREVIOUS, sys.argv[1:]))
+        small_events(releases.program(releases.PREVIOUS, []))
     else:
         small_events(BINARY)
         file_limit()

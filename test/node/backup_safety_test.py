@@ -96,7 +96,7 @@ def copied_directories(size=1, first_program=None):
         later = back_up(1)
         checks.check('and so does the original', backup_ids(target) == {first[1], *later, *copied[1:]}, backup_ids(target))
         checks.check('all of them verify',
-                     all(run(first_program or program, 'backup', 'verify', target, '--id', one).returncode == 0 for one in backup_ids(target)))
+                     all(run(program, 'backup', 'verify', target, '--id', one).returncode == 0 for one in backup_ids(target)))
 
 
 def renamed_directory() -> None:
@@ -116,42 +116,10 @@ def copied_cluster():
     copied_directories(3)
 
 
-def copy_of_previous_release():
+def copy_of_an_old_directory():
     copied_directories(1, releases.program('0.2.0', []))
-
-
-def unfinalized_upgrade():
-    previous = releases.program('0.2.0', [])
-    with Cluster(1, SMALL) as c, Cluster(1) as back:
-        node, target, program = c[0], c.directory + '/backups', c[0].program
-        node.arguments += ['--backup-to', target]
-        node.program = back[0].program = previous
-        start(c, node)
-        fill(node, 'shop/orders', 100, size=8000)
-        old = as_json(node, 'backup', 'create')['id']
-        orders = contents(node, 'shop', 'orders')
-        node.kill()
-        node.program = program
-        start(c, node)
-        as_json(node, 'backup', 'create')
-        run(previous, 'restore', '--from', target, '--data', back[0].data).check_returncode()
-        start(back, back[0])
-        checks.check('0.2.0 restores a backup of an upgrade that is not finalized', contents(back[0], 'shop', 'orders') == orders)
-        node.kill()
-        as_json(None, 'cert', 'secrets', '--out', c.directory)
-        node.arguments += ['--backup-key-file', c.directory + '/secret-keys']
-        start(c, node)
-        done = remote(node, 'backup', 'create')
-        checks.check('encryption waits for it', done.returncode != 0 and 'upgrade finalize' in done.stderr, done.stderr)
-        as_json(node, 'restore', '--tenant', 'shop', '--as', 'shop2', '--id', old)
-        checks.check('a backup of 0.2.0 is restored', contents(node, 'shop2', 'orders') == orders)
-        as_json(node, 'restore', '--queue', 'shop/orders', '--as', 'copy', '--id', old)
-        checks.check('and so is one of its queues', contents(node, 'shop', 'copy') == orders)
-        c.wait(lambda: remote(node, 'upgrade', 'finalize', '--yes').returncode == 0, 60, 'the upgrade to be finalized')
-        c.wait(lambda: remote(node, 'backup', 'create').returncode == 0, 60, 'an encrypted backup')
-        fails(checks, 'which 0.2.0 refuses', run(previous, 'backup', 'verify', target), 3, 'later version')
 
 
 if __name__ == '__main__':
     sys.exit(run_drills(checks, [deleted_tenant, failing_stat, copied_directories, renamed_directory],
-                        [copied_cluster, copy_of_previous_release, unfinalized_upgrade]))
+                        [copied_cluster, copy_of_an_old_directory]))

@@ -1,19 +1,17 @@
 #!/usr/bin/env test/python
 """Large bodies on a real node: their space returns, they are backed up and repaired, and a stalled store refuses only
-inserts. usage: blobs_test.py [OLD_PROGRAM]     with release 0.1.0, it also checks that this can use blob files
-"""
+inserts."""
 import concurrent.futures
 import glob
 import os
 import random
-import signal
 import subprocess
 import sys
 
 from support.burrow_node import BINARY, SHIM, Checks, Node
 from support.resource_usage import MIB, series
 from support.waiting import wait
-from damage_test import count, flip_last, put, status
+from damage_test import count, flip_last, status
 
 QUEUE = '/v1.0/acme/q'
 SMALL = ['--shards', '4', '--store-write-buffer', '8MiB', '--store-wal', '8MiB']
@@ -128,38 +126,9 @@ def stall():
         wait(lambda: client.call('PUT', f'{QUEUE}/again', 'x').status == 201, 'inserts to resume')
 
 
-def rollback(old):
-    """The directory begins with the old release, so that it keeps the old format."""
-    as_old = ['sh', '-c', 'shift; exec "$0" "$@"', old]
-    with Node(arguments=SMALL, by=as_old) as node:
-        node.start()
-        put(node.client(), f'{QUEUE}/first', 'first')
-        node.kill(signal.SIGTERM)
-        node.by = []
-        node.start()
-        fill(node, 128)
-        wait(lambda: blob_mib(node.data) > 16, 'blob files')
-        node.kill(signal.SIGTERM)
-        node.by = as_old
-        node.start()
-        checks.check('the old release serves blob files', has(node, range(128)))
-        for n in range(1000, 1200):  # enough for it to compact the tables that reference them
-            put(node.client(), f'{QUEUE}/m{n}', body(n))
-        back_up_and_restore(node, old)
-        checks.check('it backs them up and restores them', blob_mib(node.data) > 16 and has(node, range(128)))
-        node.kill()
-        node.by = []
-        node.start()
-        client = node.client()
-        for n in *range(128), *range(1000, 1200):
-            client.call('DELETE', f'{QUEUE}/m{n}')
-        checks.check('the new release frees their space', wait(lambda: blob_mib(node.data) < 4, 'the space to return'))
-
-
 if __name__ == '__main__':
     with concurrent.futures.ThreadPoolExecutor() as pool:  # most of the time is spent waiting for the store
         cases = [pool.submit(case) for case in (space_returns, backup_and_repair, stall)]
-        cases += [pool.submit(rollback, old) for old in sys.argv[1:]]
     for case in cases:
         case.result()
     sys.exit(checks.finish())

@@ -1,6 +1,6 @@
 #!/usr/bin/env test/python
 """An owner lists and erases endings and ends a group's hold, and no command erases endings without saying so.
-usage: cli_endings_test.py [--full | CASE...]     --full uses a cluster, and a node of 0.6.0"""
+usage: cli_endings_test.py [--full | CASE...]     --full uses a cluster"""
 import contextlib
 import functools
 import json
@@ -9,7 +9,6 @@ import re
 import sys
 import tempfile
 
-from support import releases
 from support.burrow_cluster import Cluster
 from support.burrow_node import Client, Node, operator_token
 from support.cases import run_cases
@@ -160,28 +159,5 @@ def three_nodes(checks):
             check_repairs(checks, cluster[0], cluster.directory, proxy.url)
 
 
-def earlier_release(checks):
-    new_commands = 'queue finished shop/jobs', 'queue erase shop/jobs first --yes', 'queue retry shop/jobs --group acme'
-    with Node(arguments=['--shards=1']) as node:
-        current, node.program = node.program, releases.program('0.6.0', [])
-        node.start()
-        expect = functools.partial(expect_output, checks, node)
-        prepare(node, 'queue create shop/jobs keep_finished=1h groups=fair release_holds_group=yes')
-        claim_new(node.client(), 'first').finish()
-        claim_new(node.client(), 'second', group='acme').settle('release', after=3600)
-        for line in new_commands:
-            expect(line, 1, 'needs release 0.7.0')
-        expect('queue show shop/jobs', 0, '1 group held')
-        expect('apply -f - --yes', 0, 'no changes', stdin=DECLARATION % 'groups: fair, release_holds_group: yes')
-        expect('queue settings shop/jobs keep_finished=30m', 0, 'erases any that are older')
-        node.kill()
-        node.program = current
-        node.start()
-        for line in *new_commands, 'queue settings shop/jobs group_rate=5 group_rate_burst=5':
-            expect(line, 5, 'finalize')
-        expect('apply -f - --dry-run', 5, 'finalize', stdin=DECLARATION % 'groups: fair, group_rate: 5, group_rate_burst: 5')
-        prepare(node, 'upgrade finalize --yes', *new_commands)
-
-
 if __name__ == '__main__':
-    sys.exit(run_cases([omitted_limits, erasing_changes, one_node], [three_nodes, earlier_release]))
+    sys.exit(run_cases([omitted_limits, erasing_changes, one_node], [three_nodes]))

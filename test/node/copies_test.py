@@ -1,17 +1,16 @@
 #!/usr/bin/env test/python
 """Dead letters are kept long enough, and an imported or re-created queue behaves like its original.
 
-usage: copies_test.py [--full] [DRILL...]     --full also runs on three nodes, and imports into release 0.4.0"""
+usage: copies_test.py [--full] [DRILL...]     --full also runs on three nodes"""
 import json
 import re
 import sys
 from typing import Any
 
 from conformance.sqs.sqs_client import Sqs
-from support import releases
 from support.backup_drills import as_operator, call, run_drills
 from support.burrow_cluster import Cluster
-from support.burrow_node import BINARY, Checks, Client, Node
+from support.burrow_node import Checks, Client, Node
 from support.cli_run import cli
 from support.cluster_load import stored
 from support.ports import free_ports
@@ -182,20 +181,5 @@ def large_message() -> None:
         exported_fields(cluster[1], 9 << 20)
 
 
-def before_finalizing() -> None:
-    line = json.dumps({'body': 'x', 'ttl': DAY, 'default_ttl': DAY, 'original_deduplication_id': 'd'})
-    with Node(arguments=FLAGS) as node:
-        for count, program in enumerate((releases.program('0.4.0', []), BINARY), 1):
-            node.program = program
-            node.start()
-            done = import_lines(node, 'steps.fifo', line)
-            checks.check('the import works, and says what it cannot keep', len(days_left(node, 'steps.fifo')) == count
-                         and 'will not extend' in done.stderr and 'same deduplication id' in done.stderr, done)
-            configure(node, f'wide{count}', partitions=2)
-            done = import_lines(node, f'wide{count}', line)
-            checks.check('it also works with partitions', len(days_left(node, f'wide{count}')) == 1, done)
-            node.kill()
-
-
 if __name__ == '__main__':
-    sys.exit(run_drills(checks, [one_node], [three_nodes, large_message, before_finalizing]))
+    sys.exit(run_drills(checks, [one_node], [three_nodes, large_message]))

@@ -1,13 +1,12 @@
 #!/usr/bin/env test/python
-"""Discarded messages are counted and shown everywhere: on one node, before an upgrade is finalized, and on three nodes.
+"""Discarded messages are counted and shown everywhere: on one node and on three.
 usage: discards_test.py [--full]     --full adds the three nodes, and what takes a minute
 """
-import shutil
 import sys
 
 from support.backup_drills import as_json, call
 from support.burrow_cluster import Cluster
-from support.burrow_node import ROOT, Checks, Client, Node
+from support.burrow_node import Checks, Client, Node
 from support.cli_run import cli
 from support.waiting import wait
 from support.webhook_receiver import ALLOW_RECEIVER, Receiver
@@ -147,22 +146,6 @@ def one_node():
             rest_is_logged(node)
 
 
-def before_finalizing():
-    with Node(arguments=['--upgrade-finalize', 'manual']) as node:
-        node.host = '127.0.0.1'
-        shutil.copytree(ROOT + '/test/golden/format-1-queue-v4', node.data)
-        node.start()
-        for queue in ('plain', 'deleted'):
-            send(node, 'shop/' + queue, 3, ttl=1)
-        becomes('before finalizing, the leader counts', lambda: metric(node, TOTAL, account='shop'), 6)
-        check('also for ~stats', discarded(node, 'shop/plain') == {'expired': 3})
-        call(node, 'DELETE', 'shop/deleted/~settings?purge=true')
-        check('and forgets a deleted queue', discarded(node, 'shop/deleted') == {})
-        node.kill()
-        node.start()
-        check('but stores nothing', discarded(node, 'shop/plain') == {})
-
-
 def three_nodes():
     with Receiver() as receiver, Cluster(arguments=ALLOW_RECEIVER) as c:
         c.form()
@@ -179,7 +162,6 @@ def three_nodes():
 
 def main():
     one_node()
-    before_finalizing()
     if FULL:
         three_nodes()
     return checks.finish()

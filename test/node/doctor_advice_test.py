@@ -2,7 +2,7 @@
 """Runs the commands that `burrow doctor` advises, in the state that caused the advice. With --full it covers clusters too,
 and fails if the doctor's source names a command that it has not run.
 
-usage: doctor_advice_test.py [--full [PROGRAM_OF_0_1_0]]     prints `N passed, N failed`
+usage: doctor_advice_test.py [--full [PREVIOUS_RELEASE]]     prints `N passed, N failed`
 """
 import glob
 import json
@@ -161,16 +161,15 @@ def certificates():
 def unfinalized_upgrade():
     with Cluster(1, ['--shards', '2']) as c:
         node = c[0]
-        node.program = releases.program('0.1.0', sys.argv[1:])
+        node.program = releases.program(releases.PREVIOUS, sys.argv[1:])
         c.grow()
         node.kill(signal.SIGTERM)
         node.program = BINARY
         node.start('--upgrade-finalize', 'manual')
         c.wait(lambda: node.ready() and c.has_voters(1), PATIENCE, 'the upgraded node to lead shard 0')
-        words = advised(node, 'upgrade finalize')
-        followed.add('burrow upgrade status')  # advised in this state after a week
+        followed.update(('burrow upgrade status', 'burrow upgrade finalize'))  # advised in this state after a week
         run(node, ['upgrade', 'status'])
-        run(node, words, '--yes')
+        run(node, ['upgrade', 'finalize'], '--yes')
 
 
 def start_as_advised(c, member, words):

@@ -2,12 +2,11 @@
 """What a node and the CLI say about limits, expiry and discards, and the exit codes that follow from error codes.
 usage: explanations_test.py [--full], which adds three nodes"""
 import gzip
-import shutil
 import sys
 import uuid
 
 from support.burrow_cluster import Cluster
-from support.burrow_node import ROOT, Checks, Client, Node
+from support.burrow_node import Checks, Client, Node
 from support.cli_run import cli
 from support.ports import free_ports
 from support.waiting import wait
@@ -131,20 +130,8 @@ def reader_of_hidden_messages(node):
 
 
 def exit_codes():
-    with Node(arguments=['--upgrade-finalize', 'manual']) as node:
-        shutil.copytree(ROOT + '/test/golden/format-1-queue-v4', node.data)
+    with Node() as node:
         node.start()
-        backup = {'directory': node.scratch + '/backups', 'incremental': True}
-        for refused in (node.client().call('POST', SHOP + 'q/~subscriptions', {'queue': 'copies'}),
-                        node.client().call('PUT', SHOP + 'q/~settings', {'partitions': 2}),
-                        Client(node.admin).call('POST', '/admin/v1/backup', backup)):
-            checks.check('a problem says that it waits for an upgrade',
-                         refused.status == 503 and refused.json().get('upgrade_pending') is True, refused.body)
-        waiting = cli(node, 'subscription', 'create', 'shop/q', '--queue', 'copies')
-        checks.check('the CLI exits with 5 for it', waiting.returncode == 5, waiting.stderr)
-        node.client().call('PUT', SHOP + 'q/m', b'x')
-        why = cli(node, 'queue', 'why', 'shop/q', 'm')
-        checks.check('queue why works without subscriptions', why.returncode == 0, why.stderr)
         repair = ['shard', 'repair', '1', '--accept-loss', 'a test of exit codes', '--data']
         locked = cli(node, *repair, node.data, '--yes')
         checks.check('a data directory in use exits with 5', locked.returncode == 5 and 'Stop the node' in locked.stderr,

@@ -1,26 +1,21 @@
 #!/usr/bin/env test/python
-"""`burrow upgrade` on one node and on three. A golden directory stands for the data of 0.1.0; upgrade_test.py runs that
+"""`burrow upgrade` on one node and on three, with the stored data of the previous release. upgrade_test.py runs that
 release itself."""
-import itertools
 import json
 import os
-import shutil
 import signal
 import sys
 
+from support import old_data, releases
 from support.burrow_cluster import Cluster
-from support.burrow_node import ROOT, Checks, Client, Node
+from support.burrow_node import Checks, Client, Node
 from support.cli_run import cli
 from support.releases import NEWEST_MACHINE_VERSION as NEWEST
 from support.waiting import wait
 
-SOURCES = itertools.count()
+OLD = releases.MACHINE_VERSIONS[releases.PREVIOUS]
 MANUAL, SOON = ['--upgrade-finalize', 'manual'], ['--upgrade-finalize-after', '1']
 checks = Checks()
-
-
-def copy_old_data(node):
-    shutil.copytree(ROOT + '/test/golden/format-1-queue-v4', node.data)
 
 
 def admin(node, path):
@@ -45,14 +40,6 @@ def audited(node):
         return [line for line in file if 'upgrade-finalize' in line]
 
 
-def use_version_5(node):
-    """The distinct outcomes of a request that needs version 5, on several shards."""
-    settings = {'dialect_data': {'properties': {'name': 'value'}}}
-    responses = [node.client().call('PUT', f'/v1.0/account{n}/new/~settings', settings) for n in range(8)]
-    responses.append(node.client().call('POST', f'/v1.0/account0/source{next(SOURCES)}/~subscriptions', {'queue': 'copies'}))
-    return {'accepted' if r.status < 300 else (r.status, b'burrow upgrade finalize' in r.body) for r in responses}
-
-
 def write_everywhere(node):
     statuses = {node.client().call('PUT', f'/v1.0/account{n}/jobs/m', 'x').status for n in range(16)}
     checks.check('ordinary requests work', statuses <= {201, 204}, statuses)
@@ -60,16 +47,13 @@ def write_everywhere(node):
 
 def check_pending(name, node):
     now = state(node)
-    checks.check(f'{name} can go back', (now['finalized'], now['version'], now['can_go_back_to']) == (False, 4, '0.1.0'), now)
-    checks.check('its shards stay at version 4', max(machines(node)) == 4 and gauges(node) == (4, 1), machines(node))
-    outcomes = use_version_5(node)
-    checks.check('a new feature gets 503 with the command to run', outcomes == {(503, True)}, outcomes)
+    checks.check(f'{name} can go back', (now['finalized'], now['version'], now['can_go_back_to']) == (False, OLD, releases.PREVIOUS), now)
+    checks.check('its shards stay at the old version', max(machines(node)) == OLD and gauges(node) == (OLD, 1), machines(node))
 
 
 def check_finalized(name, node):
-    outcomes = use_version_5(node)
-    checks.check(f'{name} serves new features', outcomes == {'accepted'}, outcomes)
-    checks.check('and reports the newest version', state(node)['finalized'] and gauges(node) == (NEWEST, 0), state(node))
+    write_everywhere(node)
+    checks.check(f'{name} reports the newest version', state(node)['finalized'] and gauges(node) == (NEWEST, 0), state(node))
 
 
 def new_node():
@@ -83,15 +67,15 @@ def new_node():
 
 
 def single_node():
-    with Node(arguments=MANUAL + SOON) as node:
-        copy_old_data(node)
+    with old_data.old_node(arguments=(*MANUAL, *SOON)) as node:
+        os.remove(node.data + '/BACKUP')  # the record of its last backup
         node.start()
         write_everywhere(node)
         node.kill()
         node.start()
         wait(lambda: state(node)['nodes'][0]['uptime_s'] >= 2, 'the time after which auto would finalize')
         check_pending('a single node with upgrade.finalize = manual', node)
-        checks.check('status says so', 'can go back to   0.1.0' in cli(node, 'upgrade', 'status').stdout)
+        checks.check('status says so', f'can go back to   {releases.PREVIOUS}' in cli(node, 'upgrade', 'status').stdout)
         checks.check('doctor mentions it', 'not finalized' in cli(node, 'doctor', '--output', 'json').stdout)
         unasked = cli(node, 'upgrade', 'finalize')
         checks.check('finalize warns of the missing backup and needs a confirmation',
@@ -99,7 +83,7 @@ def single_node():
         for run in 'the first', 'a second':
             done = cli(node, 'upgrade', 'finalize', '--yes', '--output', 'json')
             checks.check(f'{run} finalize succeeds', done.returncode == 0 and json.loads(done.stdout)['complete'], done)
-        checks.check('idle shards have switched', 4 not in machines(node), machines(node))
+        checks.check('idle shards have switched', OLD not in machines(node), machines(node))
         checks.check('the audit log has it', audited(node))
         backup = os.path.join(node.scratch, 'backup')
         outcomes = [cli(node, 'backup', verb, backup) for verb in ('create', 'verify')]
@@ -110,8 +94,7 @@ def single_node():
 
 
 def automatic():
-    with Node(arguments=SOON) as node:
-        copy_old_data(node)
+    with old_data.old_node(arguments=tuple(SOON)) as node:
         node.start()
         wait(lambda: state(node)['complete'], 'the automatic finalization')
         check_finalized('a node with upgrade.finalize = auto', node)
@@ -129,7 +112,10 @@ def new_cluster():
 def upgraded_cluster():
     """n3 alone is manual, which holds the whole cluster back."""
     with Cluster(4, arguments=SOON) as c:
-        copy_old_data(c[0])
+        old_data.extract(releases.PREVIOUS, c.directory, '--strip-components=1', 'single/data')
+        os.rename(c.directory + '/data', c[0].data)
+        for member in c.members:
+            member.environment = old_data.CLOCK
         c[0].start(*MANUAL)
         c.wait(c[0].ready, 60, 'n1 to be ready')
         c[1].start('--join', c[0].address)
@@ -141,11 +127,6 @@ def upgraded_cluster():
         write_everywhere(c[1])
         c.wait(lambda: all((n['uptime_s'] or 0) >= 3 for n in state(c[1])['nodes']), 60, 'the time for auto')
         check_pending('a cluster with one manual node', c[1])
-        early = cli(c[1], 'backup', 'create', os.path.join(c.directory, 'backups'))
-        checks.check('a backup is refused, without advice to wait',
-                     early.returncode == 5 and 'upgrade finalize' in early.stderr and 'Try again' not in early.stderr, early)
-        doctor = cli(c[1], 'doctor', '--output', 'json').stdout
-        checks.check('doctor does not recommend it', 'only after burrow upgrade finalize' in doctor, doctor)
         c[2].kill(signal.SIGTERM)
         c.wait(lambda: 'down' in (state(c[1])['obstacle'] or ''), 60, 'n3 to be seen as down')
         refused = cli(c[1], 'upgrade', 'finalize', '--yes')
@@ -156,7 +137,7 @@ def upgraded_cluster():
         c.wait(lambda: c[2].ready() and not state(c[2])['obstacle'] and not state(c[1])['obstacle'], 60, 'n3')
         done = cli(c[1], 'upgrade', 'finalize', '--yes')
         checks.check('finalize waits for every node and shard', done.returncode == 0 and
-                     all(gauges(m) == (NEWEST, 0) and 4 not in machines(m) for m in c.members[:3]), done)
+                     all(gauges(m) == (NEWEST, 0) and OLD not in machines(m) for m in c.members[:3]), done)
         c[3].start('--join', c[0].address)
         c.wait(c[3].ready, 60, 'n4 to be ready')
         check_finalized('a node that joins later', c[3])

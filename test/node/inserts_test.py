@@ -2,13 +2,12 @@
 """Inserts that must neither lose their message nor evade the quota: long delays, producer sequences after a refusal,
 and metadata in copies. usage: inserts_test.py [--full], which adds three nodes"""
 import json
-import shutil
 import socket
 import sys
 import time
 
 from support.burrow_cluster import Cluster
-from support.burrow_node import ROOT, Checks, Client, Node
+from support.burrow_node import Checks, Client, Node
 from support.cli_run import cli
 from support.pipelined import Pipeline, request
 from support.ports import free_ports
@@ -48,23 +47,6 @@ def long_delays(node):
                  short.returncode == 0 and 'before it is due' in short.stderr and not enough.stderr, short.stderr)
     why = [cli(node, 'queue', 'why', 'shop/later', name).stdout for name in ('short', 'single')]
     checks.check('queue why says so', 'before it is due' in why[0] and 'before it is due' not in why[1], why)
-
-
-def before_finalizing():
-    with Node(arguments=['--upgrade-finalize', 'manual']) as node:
-        shutil.copytree(ROOT + '/test/golden/format-1-queue-v4', node.data)
-        node.start()
-        long_inserts(node, 'before finalizing')
-        client = node.client()
-        client.call('PUT', SHOP + 'capped/~settings', {'max_ttl': 3600})
-        refused = client.call('PUT', SHOP + 'capped/m?hide=7200', b'x')
-        checks.check('a delay beyond max_ttl is refused until then', refused.status == 503 and b'finalize' in refused.body,
-                     refused.body)
-        node.kill()
-        node.start()
-        client = node.client()
-        client.call('PUT', SHOP + 'default/cold?hide=10000', b'x')
-        checks.check('the first insert after a restart uses the settings', kept_after_delay(client, 'default/cold') == 3600)
 
 
 def entry(sequence, size, producer='p'):
@@ -255,7 +237,6 @@ def main():
         node.start()
         checks.check('the ttl and the usage survive kill -9', kept_after_delay(node.client(), 'later/single') == 4 * DAY
                      and node.client().call('GET', '/v1.0/copies/~limits').json()['stored_bytes']['used'] == used)
-    before_finalizing()
     sequences_over_the_rate()
     if '--full' in sys.argv:
         with Cluster(arguments=quota) as cluster:

@@ -1,18 +1,17 @@
 #!/usr/bin/env test/python
 """Job lookups on real nodes: waiters and their budgets, other APIs, keys, crashes and restores.
 usage: job_endings_test.py [--full]
-  --full    2000 waiters, an upgrade from 0.5.0, and a drain"""
+  --full    2000 waiters and a drain"""
 import json
 import os
 import signal
 import sys
 import uuid
 
-from support import releases
-from support.burrow_node import BINARY, Checks, Client, Node, operator_token
+from support.burrow_node import Checks, Client, Node, operator_token
 from support.cli_run import burrow, cli
 from support.job_waiters import count_job_waiters, job_waiters
-from support.partitioned import EvenCluster, call_when_led, configure, stats_of
+from support.partitioned import EvenCluster, call_when_led, stats_of
 from support.ports import free_ports
 from support.waiting import eventually
 
@@ -188,34 +187,6 @@ def leader_dies_under_waiters(cluster):
                  [call_when_led([entry.endpoint], 'GET', f'shop/failover/~jobs/{one}').json()['result'] for one in ids], ids)
 
 
-def upgrade_enables_endings(cluster):
-    def use_before_finalization(stage):
-        stats_of(cluster.endpoints, 'shop/wide')
-        client = cluster[0].client()
-        refused = [client.call('GET', '/v1.0/shop/wide/~jobs/a')]
-        refused += [client.call('PATCH', f'/v1.0/shop{n}/q/~settings', {name: 10**6}) for n in range(6) for name in ('keep_finished', 'keep_finished_bytes')]
-        checks.equal(f'{stage}: lookups and settings are refused with the reason',
-                     {(one.status, one.json().get('upgrade_pending')) for one in refused}, {(503, True)})
-        jobs = start_jobs(client, 'shop/wide', 8, keep_finished=None)
-        extended = call(client, 'POST', 'shop/wide/~extend', {'hide': 600, 'messages': [{**job, 'progress': 1} for job in jobs]})
-        checks.equal('progress and results fail no job', (extended['failed'], call(client, 'POST', 'shop/wide/~settle', done(jobs))['failed']), (0, 0))
-
-    for member in cluster.members:
-        member.program = releases.program('0.5.0', [])
-    cluster.start()
-    configure(cluster.endpoints, 'shop/wide', partitions=3)
-    for member in cluster.members:
-        member.kill(signal.SIGTERM)
-        member.program = BINARY
-        member.start()
-        cluster.wait(cluster.settled, 120, f'{member.name} to be upgraded')
-        use_before_finalization(f'after {member.name}')
-    cluster.wait(lambda: cli(cluster[0], 'upgrade', 'finalize', '--yes').returncode == 0, 60, 'the finalization')
-    call_when_led([cluster[0].endpoint], 'GET', 'shop/wide/~jobs/job-0')
-    call(cluster[0].client(), 'POST', 'shop/wide/~settle', done(start_jobs(cluster[0].client(), 'shop/wide', 1)))
-    checks.equal('then results are kept', call(cluster[0].client(), 'GET', 'shop/wide/~jobs/job-0')['result'], 'job-0')
-
-
 def main():
     zaqar_port, = free_ports(1)
     with Node(arguments=['--shards=4', '--sqs=127.0.0.1:0', f'--zaqar=127.0.0.1:{zaqar_port}', *LIMITS]) as node:
@@ -234,7 +205,7 @@ def main():
         leader_dies_under_waiters(cluster)
     if IS_FULL:
         with EvenCluster(3, 3) as cluster:
-            upgrade_enables_endings(cluster)
+            cluster.start()
             waiters_follow_a_drained_leader(cluster)
     return checks.finish()
 

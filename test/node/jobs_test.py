@@ -2,11 +2,10 @@
 """Failed and delayed jobs in the CLI, the admin API, exports, backups and the manual's recipes; the role worker.
 The HTTP API is in conformance/native, and other clients are in job_clients_test.py."""
 import json
-import shutil
 import sys
 import tempfile
 
-from support.burrow_node import ROOT, Checks, Client, Node, operator_token
+from support.burrow_node import Checks, Client, Node, operator_token
 from support.cli_run import cli
 from support.manual_pages import blocks, pasted
 from support.waiting import wait
@@ -199,33 +198,6 @@ def access():
         check('but not from the account', b'secret one' in worker.call('GET', '/v1.0/shop/dead/0?detail=full').body)
 
 
-def before_finalizing():
-    with Node(arguments=['--upgrade-finalize', 'manual']) as node:
-        shutil.copytree(ROOT + '/test/golden/format-1-queue-v5', node.data)
-        node.start()
-        client = node.client()
-        output(node, 'tenant', 'create', 'new')
-        client.call('PUT', '/v1.0/new/q/a', b'x')
-
-        def use_features():
-            return [client.call(method, '/v1.0/new/q/' + path, body) for method, path, body in (
-                ('POST', 'a?at=2020-01-01T00:00:00Z', None), ('PUT', 'b?at=2020-01-01T00:00:00Z', b''),
-                ('PUT', f'b?hide={15 * DAY}', b''), ('PUT', 'b?if_claimed=wait', b''),
-                ('POST', '~settle?take=true&hide=60', {'messages': []}),
-                ('PATCH', '~settings', {'rate': 5}), ('PATCH', '~settings', {'retry_delay': 5}))]
-        refused, key = use_features(), cli(node, 'key', 'create', 'new', '--role', 'worker')
-        check('before an upgrade is finalized, the new features get 503',
-              all(r.status == 503 and r.json().get('upgrade_pending') for r in refused), [r.body for r in refused])
-        check('and change nothing', client.call('GET', '/v1.0/new/q?detail=id').json() == ['a'])
-        check('a key cannot have the role worker', key.returncode == 5 and 'upgrade finalize' in key.stderr, key)
-        check('the settings can be written back as they were read',
-              client.call('PUT', '/v1.0/new/q/~settings', client.call('GET', '/v1.0/new/q/~settings').json()).status == 201)
-        output(node, 'upgrade', 'finalize', '--yes')
-        statuses = [r.status for r in use_features()]
-        check('afterwards they work', max(statuses) < 300
-              and cli(node, 'key', 'create', 'new', '--role', 'worker').returncode == 0, statuses)
-
-
 def main():
     with Node() as node, tempfile.TemporaryDirectory() as scratch:
         node.start()
@@ -234,7 +206,6 @@ def main():
         recipes(node, scratch)
         transfers(node, scratch)
     access()
-    before_finalizing()
     return checks.finish()
 
 

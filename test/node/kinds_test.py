@@ -1,7 +1,7 @@
 #!/usr/bin/env test/python
 """An owner sees and repairs jobs by kind, on the client port: the table, exact selections, stacks and reasons.
 usage: kinds_test.py [--full] [CASE...]
-  --full    three nodes that lose one, and nodes of 0.7.0"""
+  --full    three nodes that lose one"""
 import base64
 import json
 import subprocess
@@ -10,9 +10,8 @@ import time
 import urllib.parse
 
 from find_jobs_test import Owner
-from support import releases
 from support.burrow_cluster import Cluster
-from support.burrow_node import BINARY, ROOT, Client, Node, operator_token
+from support.burrow_node import ROOT, Client, Node, operator_token
 from support.cases import run_cases
 from support.cli_run import clean_environment, cli
 from support.manual_pages import block_with, pasted
@@ -398,43 +397,5 @@ def three_nodes(checks):
         checks.equal('stacks and reasons survive kill -9', eventually(reports, 60), [(STACK, None), (None, 'later')])
 
 
-def previous_release(checks):
-    with Node(arguments=FLAGS) as node:
-        node.program = releases.program('0.7.0', [])
-        node.start()
-        shop = Shop(node, 'old')
-        shop.configure('jobs')
-        shop.send('jobs', jobs('bill', 3))
-        for line in 'purge jobs --kind x', 'purge jobs --meta a=b', 'redrive jobs --to x --where a=b', 'messages jobs --group a', 'retry jobs --kind x', 'kinds jobs':
-            done = shop.queue(line + ' --yes')
-            checks.check(f'{line} fails, and changes nothing', done.returncode != 0 and 'upgrade' in done.stderr and shop.size('jobs') == 3, done)
-        checks.equal('it can purge a group', shop.output('purge jobs --group a --yes')['removed'], 0)
-        for name, released, failed in run_clients(shop):
-            checks.equal(f'{name} resends its outcomes without stacks and reasons',
-                         (released['state'], failed['state'], 'last_error' in failed), ('delayed', 'delayed', True))
-
-
-def pending_upgrade(checks):
-    with Cluster(1, FLAGS) as cluster:
-        member = cluster[0]
-        member.program = releases.program('0.7.0', [])
-        cluster.grow()
-        shop = Shop(member, 'old')
-        shop.configure('jobs')
-        shop.send('jobs', jobs('bill', 2))
-        member.kill()
-        member.program = BINARY
-        member.start()
-        cluster.wait(lambda: shop.queue('kinds jobs').returncode == 0, 60, 'the table')
-        shop.client.close()
-        response = shop.settle('jobs', 1, 'retry', error='declined', stack=STACK)
-        why = shop.output('why jobs bill-0')
-        checks.equal('before the finalization, a stack is dropped with a warning',
-                     (response.headers['burrow-warning'].split()[0], why['last_error']['text'], 'stack' in why), ('diagnostics-ignored', 'declined', False))
-        cli(member, 'upgrade', 'finalize', '--yes').check_returncode()
-        shop.settle('jobs', 1, 'retry', error='declined', stack=STACK)
-        checks.equal('and kept after it', shop.output('why jobs bill-1').get('stack'), STACK)
-
-
 if __name__ == '__main__':
-    sys.exit(run_cases([one_node], [three_nodes, previous_release, pending_upgrade]))
+    sys.exit(run_cases([one_node], [three_nodes]))

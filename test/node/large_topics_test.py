@@ -3,14 +3,13 @@
 
 usage: large_topics_test.py [--full]     --full fills a topic on three nodes; otherwise it has 70 subscriptions on one"""
 import json
-import shutil
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from conformance.sns.sns_client import Sns, text
 from support.burrow_cluster import Cluster
-from support.burrow_node import ROOT, Checks, Node
+from support.burrow_node import Checks, Node
 from support.cli_run import cli
 from support.ports import free_ports
 from support.waiting import eventually
@@ -103,19 +102,7 @@ def full_account() -> None:
         checks.equal('a full account makes room too', subscribed_queues(sns, topic), [running, started])
 
 
-def before_finalizing() -> None:
-    with Node(arguments=['--upgrade-finalize', 'manual']) as node:
-        shutil.copytree(ROOT + '/test/golden/format-1-queue-v7-jobs', node.data)
-        node.start()
-        client = node.client()
-        client.call('PATCH', '/v1.0/new/t/~settings', {'topic': True})
-        statuses = [client.call('POST', '/v1.0/new/t/~subscriptions', {'queue': f'q{n}'}).status for n in range(65)]
-        checks.equal('the 65th subscription waits for the upgrade', statuses, [201] * 64 + [503])
-        checks.check('doctor warns of that limit', eventually(lambda: '64 of at most 64' in cli(node, 'doctor').stdout, 120))
-
-
 def main() -> None:
-    before_finalizing()
     full_account()
     ports = free_ports(3)
     if '--full' not in sys.argv:

@@ -11,7 +11,7 @@ from support.ports import free_ports
 def main() -> int:
     if '--full' in sys.argv:
         for slow in (changes.rotation, changes.outage, changes.long_polls, changes.configuration, changes.beside_keystone,
-                     changes.other_features, changes.recovery, changes.upgrade, changes.stopped_node, changes.previous_release,
+                     changes.other_features, changes.recovery, changes.stopped_node, changes.previous_release,
                      traces.secret_files, variants.recipes):
             if slow.__name__ in sys.argv or len(sys.argv) == 2:
                 slow()

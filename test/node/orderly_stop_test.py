@@ -1,14 +1,12 @@
 #!/usr/bin/env test/python
 """What the long polls of a node get when it stops.
-usage: orderly_stop_test.py [--full] [CASE...]
-  --full    a stop beside nodes of 0.7.0"""
+usage: orderly_stop_test.py [CASE...]"""
 import signal
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-from support import releases
 from support.burrow_cluster import Cluster
-from support.burrow_node import BINARY, Client, Node
+from support.burrow_node import Client, Node
 from support.busy_takers import BusyTakers
 from support.cases import run_cases
 from support.partitioned import stats_of
@@ -91,21 +89,5 @@ def three_nodes(checks):
         stop_beside_silent_leader(checks, cluster, sqs_ports)
 
 
-def beside_the_previous_release(checks):
-    with Cluster(3, arguments=['--shards=3']) as cluster:
-        for member in cluster.members:
-            member.program = releases.program('0.7.0', [])
-        cluster.form()
-        cluster.wait(lambda: cluster.settled(3), 60, 'three voters in every shard')
-        member = cluster[1]
-        member.kill(signal.SIGTERM)
-        member.program = BINARY
-        restart_member(cluster, member)
-        requests = [(member.client(), *request) for request in (CLAIM, DELETE, LIST)]
-        claim, delete, page = responses_at_stop(cluster, member, requests)
-        checks.equal('a claim and a list get the response of a timeout', (claim.status, page.status), (404, 404))
-        checks.check('a DELETE gets that, or 504', delete.status in (404, 504), delete.body)
-
-
 if __name__ == '__main__':
-    sys.exit(run_cases([one_node, three_nodes], [beside_the_previous_release]))
+    sys.exit(run_cases([one_node, three_nodes]))

@@ -2,14 +2,13 @@
 """`burrow shard transfer-leader` pins a leader, and `burrow shard unpin` releases it.
 
 usage: pinned_leader_test.py [--full]     prints `N passed, N failed`
-       --full adds a drain and, if BURROW_RELEASED_BINARY names the program of 0.1.0, a mixed cluster"""
+       --full adds a drain"""
 import functools
-import os
 import sys
 
 from support import cli_run
 from support.burrow_cluster import Cluster
-from support.burrow_node import BINARY, Checks
+from support.burrow_node import Checks
 
 checks = Checks()
 PATIENCE = 90
@@ -77,34 +76,9 @@ def pins(full):
         checks.equal('the leaders spread again', sorted(await_rest(c)), ['n1', 'n1', 'n2', 'n2', 'n3', 'n3'])
 
 
-def mixed(released):
-    """An upgrade that has not reached n3 yet."""
-    with Cluster(3, SHARDS) as c:
-        for m in c.members:
-            m.program = released
-        c.form()
-        await_rest(c)
-        for m in c.members[:2]:
-            m.kill()
-            m.program = BINARY
-            m.start()
-        leaders = await_rest(c)
-        checks.check('mixed: a new node coordinates', leaders[0] != 'n3', leaders)
-        shard = next(n for n in range(5, 0, -1) if leaders[n] != 'n3')
-        output = transfer(c, c[1], shard, 'n3')
-        checks.check('mixed: the plan warns that the pin can be lost', 'The pin is lost if' in output, output)
-        checks.equal('mixed: the leader stays on the old node', await_rest(c)[shard], 'n3')
-        checks.check('mixed: the old node reads the map', c[2].ask('/admin/v1/shards')['complete'])
-        transfer(c, c[1], 0, 'n3')
-        output = transfer(c, c[0], shard, 'n1')
-        checks.check('mixed: the plan warns of an old coordinator', 'may move it back' in output, output)
-
-
 def main():
     full = '--full' in sys.argv
     pins(full)
-    if full and os.environ.get('BURROW_RELEASED_BINARY'):
-        mixed(os.environ['BURROW_RELEASED_BINARY'])
     return checks.finish()
 
 

@@ -76,13 +76,6 @@ def start(node, program):
     node.start(60)
 
 
-def upgrade(node):
-    """The repair is part of machine version 5."""
-    start(node, BINARY)
-    done = cli(node, 'upgrade', 'finalize', '--yes')
-    assert done.returncode == 0, done.stderr
-
-
 def unaffected():
     with Node(arguments=ARGUMENTS) as node:
         start(node, BINARY)
@@ -98,7 +91,7 @@ def stuck(old):
         checks.check('the old program does not deliver', not eventually(lambda: delivers(node.client(), C), seconds=3))
         checks.check('the old program has a wrong hash', not backup_verifies(node))
         node.kill()
-        upgrade(node)
+        start(node, BINARY)
         checks.check('stuck: it delivers without a write first', eventually(lambda: delivers(node.client(), C)))
         check_working('stuck', node)
 
@@ -118,7 +111,7 @@ def quarantined(old):
         shards = Client(node.admin).call('GET', '/admin/v1/status').json()['shards']
         checks.check('the old program quarantines the shard', shards['quarantined'] == 1, shards)
         node.kill()
-        upgrade(node)
+        start(node, BINARY)
         checks.check('quarantined: the purge in the log is applied',
                      eventually(lambda: node.client().call('GET', f'{C}/m').status == 404))
         check_working('quarantined', node)

@@ -9,7 +9,7 @@ import sys
 import tempfile
 
 from support.backup_drills import as_json, fails, offline, run_drills
-from support.burrow_node import ROOT, Checks, Client, Node, operator_token
+from support.burrow_node import Checks, Client, Node, operator_token
 from support.cli_run import cli, remote
 from support.manual_pages import blocks, pasted, read, replaced
 from support.ports import free_ports
@@ -247,17 +247,5 @@ def older_zone_names():
         check('but its target does', refused.status == 400, refused.body)
 
 
-def before_finalizing():
-    with Node(arguments=['--upgrade-finalize', 'manual']) as node:
-        shutil.copytree(ROOT + '/test/golden/format-1-queue-v5', node.data)
-        node.start()
-        refused = node.client().call('PUT', schedule_path('new/q/s'), {'every': 60, 'message': {}})
-        check('before an upgrade is finalized, a schedule gets 503', refused.status == 503 and refused.json()['upgrade_pending'], refused.body)
-        check('and the list is empty', node.client().call('GET', '/v1.0/new/q/~schedules').json() == [])
-        check('an export has no section that 0.2.0 would refuse', 'schedules' not in output(node, 'export'))
-        output(node, 'upgrade', 'finalize', '--yes')
-        check('afterwards it works', define(node.client(), 'new/q/s', every=60)['next'])
-
-
 if __name__ == '__main__':
-    sys.exit(run_drills(checks, [runs, commands, rights_and_limits, older_zone_names, before_finalizing], [backups, refusals, without_time_zones]))
+    sys.exit(run_drills(checks, [runs, commands, rights_and_limits, older_zone_names], [backups, refusals, without_time_zones]))

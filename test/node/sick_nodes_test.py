@@ -1,8 +1,8 @@
 #!/usr/bin/env test/python
-"""Nodes that are alive but sick, and the health routes. --full adds clusters: hung and low disks, a wiped node, a frozen
-file system (needs root), and a node of 0.2.0 among the others.
+"""Nodes that are alive but sick, and the health routes. --full adds clusters: hung and low disks, a wiped node, and a frozen
+file system (needs root).
 
-usage: sick_nodes_test.py [--full [PROGRAM_OF_0_2_0]]     prints `N passed, N failed`
+usage: sick_nodes_test.py [--full]     prints `N passed, N failed`
 """
 import contextlib
 import os
@@ -14,9 +14,8 @@ import sys
 import tempfile
 import time
 
-from support import releases
 from support.burrow_cluster import Cluster
-from support.burrow_node import BINARY, SHIM, Checks, Client, Node
+from support.burrow_node import SHIM, Checks, Client, Node
 from support.waiting import wait
 from support.zone_cluster import metric
 
@@ -250,29 +249,9 @@ def frozen_file_system():
             return hung_member(c, c[1], frozen(place), 'fsfreeze')
 
 
-def mixed_cluster():
-    with Cluster(3, ['--shards', str(SHARDS)]) as c:
-        for m in c.members:
-            m.program = releases.program('0.2.0', sys.argv[1:])
-        c.form()
-        c.wait(c.settled, PATIENCE, 'a cluster of 0.2.0')
-        for m in c.members[:2]:
-            m.kill(signal.SIGTERM)
-            m.program, m.environment = BINARY, stalling(c.directory) if m is c[1] else {}
-            m.start('--disk-timeout', '3')
-            c.wait(lambda: m.ready() and health(m, 'caught-up')[0] == 200, PATIENCE, f'{m.name} to catch up')
-        c.wait(lambda: health(c[0], 'safe-to-stop')[0] == 200, PATIENCE, 'a mixed cluster to be healthy')
-        with hung(c.directory):
-            c.wait(lambda: status_of(c[0]).get('can_lose') == 'nothing' and row_of(c[0], c[1]).get('disk') == 'hung',
-                   PATIENCE, 'the hung disk')
-            checks.check('0.2.0 still sees all nodes', c.wait(lambda: status_of(c[2]).get('cluster', {}).get('up') == 3, 30, 'n3'))
-        c.wait(lambda: row_of(c[0], c[1]).get('disk') == 'ok', PATIENCE, 'the disk to recover')
-        checks.check('a mixed cluster recovers', c.wait(lambda: all_inserts_succeed(c[2]), PATIENCE, 'inserts'))
-
-
 def main():
     for case in (single_node, busy_node, scheduled_message,
-                 *((cluster, replaced_member_on_old_disk, frozen_file_system, mixed_cluster) if '--full' in sys.argv else ())):
+                 *((cluster, replaced_member_on_old_disk, frozen_file_system) if '--full' in sys.argv else ())):
         case()
     return checks.finish()
 

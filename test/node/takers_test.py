@@ -2,15 +2,14 @@
 """An owner sees workers and their jobs, frees a dead worker's, reads running times, and runs Celery's retries now.
 test/frameworks/on_call.py does the same with real workers.
 usage: takers_test.py [--full] [CASE...]
-  --full    three nodes that are killed, and nodes of 0.8.0"""
+  --full    three nodes that are killed"""
 import json
 import re
 import sys
 
 from kinds_test import FLAGS, SCAN_LIMIT, Shop, jobs
-from support import releases
 from support.burrow_cluster import Cluster
-from support.burrow_node import BINARY, Client, Node, operator_token
+from support.burrow_node import Client, Node, operator_token
 from support.cases import run_cases
 from support.cli_run import cli
 from support.manual_pages import block_with, pasted
@@ -237,33 +236,5 @@ def three_nodes(checks):
         checks.equal('names and times survive kill -9', shop.workers('jobs'), [('web1:1:aa', 1, 1)])
 
 
-def upgrade(checks):
-    with Cluster(1, FLAGS) as cluster:
-        member = cluster[0]
-        member.program = releases.program('0.8.0', [])
-        cluster.grow()
-        shop = Workshop(member, 'old')
-        shop.configure('jobs')
-        shop.send('jobs', jobs('bill', 3))
-        shop.settle('jobs', 1, 'retry')
-        checks.check('0.8.0 shows its claims', shop.queue('takers jobs').returncode == 0 and shop.queue('kinds jobs').returncode == 0)
-        for line in 'takers old', 'retry jobs --worker a --yes', 'retry jobs --run-now --yes':
-            done = shop.queue(line)
-            checks.check(f'{line} fails, and changes nothing', done.returncode != 0 and 'earlier' in done.stderr and shop.size('jobs') == 2, done)
-        member.kill()
-        member.program = BINARY
-        member.start()
-        cluster.wait(lambda: shop.queue('kinds jobs').returncode == 0, 60, 'the table')
-        shop.client.close()
-        response = shop.request_as('web1:1:aa', 'jobs')
-        checks.equal('before the finalization, a name is dropped with a warning',
-                     (warning_of(response), response.headers.get('burrow-worker')), ('worker-ignored', None))
-        shop.report('jobs', 'settle', response.json(), outcome='done', running_ms=5)
-        done = shop.queue('retry jobs --run-now --yes')
-        checks.check('and --run-now gives the reason', done.returncode != 0 and 'finalize' in done.stderr, done)
-        cli(member, 'upgrade', 'finalize', '--yes').check_returncode()
-        checks.equal('after it, the name is stored', shop.request_as('web1:1:aa', 'jobs').headers.get('burrow-worker'), 'web1:1:aa')
-
-
 if __name__ == '__main__':
-    sys.exit(run_cases([one_node, operators_name], [three_nodes, upgrade]))
+    sys.exit(run_cases([one_node, operators_name], [three_nodes]))

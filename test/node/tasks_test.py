@@ -3,7 +3,6 @@
 
 usage: tasks_test.py [--full] [DRILL...]
 """
-import json
 import signal
 import sys
 import time
@@ -192,34 +191,22 @@ def restored():
                      and (shop.visible('wide'), shop.visible('narrow')) == (0, 400), shop.task(path))
 
 
-def unfinalized():
+def from_old_release():
+    """0.2.0 ran such a redrive from memory, and stored only its steps."""
     with Cluster(1, SHARDS) as cluster:
         node, shop = cluster[0], Shop(cluster)
         node.program = releases.program('0.2.0', [])
         cluster.grow()
         shop.fill('wide', 90, partitions=3)
-        shop.dead_letters('mail', 10, 'dead')
-        node.program, node.arguments = BINARY, ['--upgrade-finalize', 'manual']
-        shop.restart(node, signal.SIGTERM)
-        mail = shop.redrive('dead', **{'from': 'mail'}, limit=7)
-        checks.check('before finalizing, a selective redrive runs', outcome(shop.ended(mail)) == ('done', 7, 0, 0))
-        wide = shop.redrive('wide', to='narrow', max_per_second=10)
-        wait(lambda: shop.task(wide)['moved'] > 0, 'the first move')
-        shop.restart(node, signal.SIGTERM)
-        task = shop.ended(wide)
-        checks.check('one whose node restarted has failed, and says why', 'Repeat' in task.get('error', '')
-                     and [one['state'] for one in shop.task('wide/~tasks')] == ['failed'], task)
-        shop.fill('old', 10, partitions=2)
-        purged = cli(node, 'queue', 'purge', 'shop/old', '--older-than', '0', '--yes', '--output', 'json')
-        checks.check('a purge runs', purged.returncode == 0 and json.loads(purged.stdout)['removed'] == 10, purged)
-        wide = shop.redrive('wide', to='narrow', max_per_second=20)
-        wait(lambda: cli(node, 'upgrade', 'finalize', '--yes').returncode == 0, 'the upgrade')
-        checks.check('a redrive runs on while the upgrade is finalized',
-                     shop.ended(wide)['state'] == 'done' and shop.visible('narrow') == 90, shop.task(wide))
-        back = shop.redrive('narrow', to='wide', reason='none', max_per_second=45)
+        shop.redrive('wide', to='narrow', max_per_second=10)
+        wait(lambda: shop.visible('narrow') > 0, 'the first move')
+        node.program = BINARY
         shop.restart(node)
-        checks.check('and the next one survives its node', outcome(shop.ended(back)) == ('done', 90, 0, 0))
+        wait(lambda: all(task['state'] != 'running' for task in shop.task('wide/~tasks')), 'the stored steps to end')
+        checks.check('the redrive has stopped with its node', shop.visible('wide') > 0)
+        shop.ended(shop.redrive('wide', to='narrow'))
+        checks.equal('and another one moves the rest', (shop.visible('wide'), shop.visible('narrow')), (0, 90))
 
 
 if __name__ == '__main__':
-    sys.exit(run_drills(checks, [one_node], [three_nodes, restored, unfinalized]))
+    sys.exit(run_drills(checks, [one_node], [three_nodes, restored, from_old_release]))

@@ -4,14 +4,13 @@ usage: topics_test.py [--full] [--timing]. --full adds three nodes, crashes and 
 import concurrent.futures
 import json
 import re
-import shutil
 import sys
 import tempfile
 import threading
 import time
 
 from support.burrow_cluster import Cluster
-from support.burrow_node import ROOT, Checks, Client, Node
+from support.burrow_node import Checks, Client, Node
 from support.cli_run import cli
 from support.manual_pages import blocks, pasted
 from support.waiting import wait
@@ -175,15 +174,6 @@ def transfers(node, scratch):
     check('filters apply after a crash', (backlogs['large'], backlogs['refunds']) == (1, 0), backlogs)
 
 
-def before_finalizing():
-    with Node(arguments=['--upgrade-finalize', 'manual']) as node:
-        shutil.copytree(ROOT + '/test/golden/format-1-queue-v5', node.data)
-        node.start()
-        response = node.client().call('PATCH', '/v1.0/new/q/~settings', {'topic': True})
-        check('topics wait for the upgrade', response.status == 503 and response.json()['upgrade_pending'], response.body)
-        call(node, 'PATCH', 'new/q/~settings', {'topic': False})
-
-
 def three_nodes():
     with Cluster(arguments=SHARDS) as cluster:
         cluster.form()
@@ -247,7 +237,6 @@ def main():
         transfers(node, scratch)
         if '--timing' in sys.argv:
             expensive_filters(node)
-    before_finalizing()
     if '--full' in sys.argv:
         three_nodes()
     return checks.finish()

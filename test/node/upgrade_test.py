@@ -1,12 +1,16 @@
 #!/usr/bin/env test/python
-"""The upgrade drill: three nodes of 0.1.0 under load are upgraded as the manual says, go back, are upgraded
-again, and finalize. A single node does the same. finalize_test.py has the cases that need no older program.
+"""The upgrade drill: three nodes of the previous release are upgraded under load as the manual says, go back, are
+upgraded again, and finalize. All that the release offers must work at every stage. A single node does the same.
+finalize_test.py has the cases that need no older program, and upgrade_window_test.py those of earlier releases.
 
 usage: upgrade_test.py [OLD_PROGRAM]     without it, the release is built from git"""
+import concurrent.futures
+import json
 import os
 import signal
 import subprocess
 import sys
+import threading
 import zlib
 
 from support import releases
@@ -15,13 +19,11 @@ from support.burrow_node import BINARY, Checks, Node
 from support.cli_run import cli
 from support.cluster_load import DirectWriters, names_stored, stored
 from support.ports import free_ports
-from conformance.sqs import large_values
-from conformance.sqs.sqs_client import Refused, Sqs
+from conformance.sqs.sqs_client import Sqs
 
-ACCOUNTS, QUEUES = 160, 4  # an account has four shards of 64: enough for each to be written to
-OLD_VERSION, NEW_VERSION = releases.MACHINE_VERSIONS['0.1.0'], releases.NEWEST_MACHINE_VERSION
-SQS_QUEUES = [f'sqs{n}' for n in range(12)]  # on all four shards of their account
-SMALL_POLICY, SMALL_TAGS = '{"Id": "' + 'é' * 1000 + '"}', {f'k{n}': 'v' * 255 for n in range(20)}
+DAY = 86400
+ACCOUNTS, QUEUES = 32, 4  # enough for each shard to be written to
+OLD_VERSION, NEW_VERSION = releases.MACHINE_VERSIONS[releases.PREVIOUS], releases.NEWEST_MACHINE_VERSION
 checks = Checks()
 
 
@@ -78,103 +80,170 @@ def use_features(node, name):
     for _ in range(3):
         sqs.json('SendMessage', QueueUrl=name, MessageBody='x')
         sqs.receive(name, VisibilityTimeout=0)
-    set_retention(sqs, name, 600)
+    sqs.json('SetQueueAttributes', QueueUrl=name, Attributes={'MessageRetentionPeriod': '600'})
     call('PUT', 'held/m', 'x')
     return f'/v1.0/{name}/held/m?receipt=' + call('POST', 'held?hide=3600&detail=full').json()[0]['receipt']
 
 
-def set_small_values(member):
-    """What 0.1.0 can store for SQS."""
-    sqs = Sqs(member.http)
-    for name in SQS_QUEUES:
-        sqs.json('CreateQueue', QueueName=name)
-        sqs.json('SetQueueAttributes', QueueUrl=name, Attributes={'Policy': SMALL_POLICY})
-        sqs.json('TagQueue', QueueUrl=name, Tags=SMALL_TAGS)
-        sqs.json('SendMessage', QueueUrl=name, MessageBody='x', MessageAttributes={'a': large_values.binary(2000)})
+def use_partitions(c, name):
+    """Through every node, so that both programs send and serve each kind of request."""
+    client = c[0].client()
+    responses = [client.call('PUT', f'/v1.0/{name}/wide/~settings', {'partitions': 3, 'max_messages': 900}),
+                 client.call('POST', f'/v1.0/{name}/source/~subscriptions', {'queue': 'copies'})]
+    for member in c.members:
+        client = member.client()
+        responses += [client.call('POST', f'/v1.0/{name}/{queue}/~raw', member.name) for queue in ('wide', 'source')]
+        responses += [client.call('PUT', f'/v1.0/{name}/brief/{member.name}?ttl=1', 'x'),
+                      client.call('PUT', f'/v1.0/{name}/later/{member.name}?hide={7 * DAY}', 'x'),
+                      client.call('GET', f'/v1.0/{name}/wide/~stats')]
+        succeeds(f'{name}: {member.name} shows a queue', cli(member, 'queue', 'show', f'{name}/wide'))
+    failed = [(r.status, r.body) for r in responses if r.status >= 300]
+    checks.check(f'{name}: partitions and subscriptions work', not failed, failed)
+    for queue in ('wide', 'copies'):
+        c.wait(lambda: len(stored(c[1].http, name, queue, 'body')) == 3, 60, f'three messages in {name}/{queue}')
+    use_features(c[0], name)
 
 
-def has_small_values(member):
-    sqs = Sqs(member.http)
-    return all(sqs.json('ListQueueTags', QueueUrl=name)['Tags'] == SMALL_TAGS and
-               large_values.attributes_of(sqs, name, ['Policy']) == {'Policy': SMALL_POLICY} for name in SQS_QUEUES)
+def use_jobs_and_topics(c: Cluster, name: str) -> None:
+    for member in c.members:
+        client, account = member.client(), f'{name}-{member.name}'
+        responses = [client.call(method, f'/v1.0/{account}/{path}', body) for method, path, body in (
+            ('PATCH', 'jobs/~settings', {'rate': 1000, 'retry_delay': 600}),
+            ('PUT', 'jobs/due?at=2020-01-01T00:00:00Z&if_claimed=wait', b'x'),
+            ('PUT', f'jobs/late?hide={15 * DAY}', b'x'),
+            ('PUT', 'reports/~schedules/often', {'every': 10, 'message': {'body': 'x'}}),
+            ('PUT', 'reports/~schedules/daily', {'cron': '0 9 * * *', 'time_zone': 'Europe/Paris', 'message': {},
+                                                 'paused': False}),
+            ('PATCH', 'events/~settings', {'topic': True}),
+            ('POST', 'events/~subscriptions', {'queue': 'red', 'filter': {'colour': ['red']}}),
+            ('POST', 'events/~messages', {'messages': [{'body': one, 'meta': {'colour': one}} for one in ('blue', 'red')]}),
+            ('POST', 'jobs?hide=600&detail=full', None))]
+        retries = [{'id': m['id'], 'receipt': m['receipt'], 'outcome': 'retry'} for m in responses[-1].json()]
+        responses += [client.call('POST', f'/v1.0/{account}/jobs/~settle', {'messages': retries}), client.call('GET', '/?Action=CreateTopic&Name=events')]
+        failed = [(r.status, r.body) for r in responses if r.status >= 300]
+        checks.check(f'{account}: jobs, schedules and topics work', not failed, failed)
+        succeeds('a schedule is paused', cli(member, 'schedule', 'pause', f'{account}/reports', 'daily'))
+        checks.equal('a failed job waits for its retry', client.call('GET', f'/v1.0/{account}/jobs/~stats').json()['delayed'], 2)
+        c.wait(lambda: stored(member.http, account, 'red', 'body') == ['red'], 60, f'the copy in {account}/red')
 
 
-def set_large_values(member):
-    """The distinct outcomes of SQS requests that need machine version 5."""
-    sqs, outcomes = Sqs(member.http), set()
-    for name in SQS_QUEUES:
-        for action, fields in (('SendMessage', {'MessageBody': 'x', 'MessageAttributes': large_values.LARGE}),
-                               ('SetQueueAttributes', {'Attributes': {'Policy': large_values.policy_of(8192)}})):
-            try:
-                sqs.json(action, QueueUrl=name, **fields)
-                outcomes.add('200')
-            except Refused as why:
-                outcomes.add(f'{why.status} {why.text}')
-    return outcomes
+def run_early(c: Cluster, name: str) -> None:
+    """On the queues of use_jobs_and_topics."""
+    for member in c.members:
+        account = f'{name}-{member.name}'
+        succeeds('a failed job is retried now', cli(member, 'queue', 'retry', f'{account}/jobs'))
+        c.wait(lambda: member.client().call('GET', f'/v1.0/{account}/jobs/~stats').json()['visible'] == 1, 60, 'the retry')
+        worked = cli(member, 'work', f'{account}/red', '--exit-when-empty', '--', 'cat')
+        checks.check('a worker runs a job', worked.returncode == 0 and 'red' in worked.stdout, worked)
+        succeeds('a schedule is run now', cli(member, 'schedule', 'run', f'{account}/reports', 'often'))
 
 
-def set_retention(sqs, name, seconds):
-    """Returns the remaining ttl of the queue's messages."""
-    sqs.json('SetQueueAttributes', QueueUrl=name, Attributes={'MessageRetentionPeriod': str(seconds)})
-    return [m['ttl'] for m in sqs.client.call('GET', f'/v1.0/default/{name}?detail=full&on_empty=200').json()]
+def use_imports(c: Cluster, name: str) -> None:
+    line = json.dumps({'id': 'a', 'body': 'needle', 'ttl': DAY, 'default_ttl': 2 * DAY, 'original_deduplication_id': 'd'})
+    for member in c.members:
+        queue = f'{name}-{member.name}/imported'
+        succeeds('a message is imported', cli(member, 'queue', 'import', queue, '-', stdin=line))
+        member.client().call('PATCH', f'/v1.0/{queue}/~settings', {'default_ttl': 9 * DAY, 'require_receipt': True})
+        message = member.client().call('GET', f'/v1.0/{queue}/a?detail=full').json()
+        checks.equal('it keeps its history', (round(message['ttl'] / DAY), message['producer']), (8, 'd'))
+        succeeds('matches are deleted', cli(member, 'queue', 'purge', queue, '--text', 'needle', '--yes', program=member.program))
+        checks.equal('without their receipts', member.client().call('GET', f'/v1.0/{queue}/a').status, 404)
 
 
-def store_backlog(member):
-    sqs = Sqs(member.http)
-    sqs.json('CreateQueue', QueueName='backlog', Attributes={'MessageRetentionPeriod': '3600'})
-    sqs.json('SendMessage', QueueUrl='backlog', MessageBody='x')
-    sqs.client.call('PUT', '/v1.0/default/backlog/own?ttl=3600', 'x')
+def use_results(c: Cluster, name: str) -> None:
+    def settle(**fields):
+        job, = client.call('POST', f'{queue}?hide=600&detail=full&wait=15').json()
+        client.call('POST', f'{queue}/~settle', {'messages': [{'id': 'a', 'receipt': job['receipt'], **fields}]})
+
+    for member in c.members:
+        client, queue = member.client(), f'/v1.0/{name}-{member.name}/results'
+        client.call('PATCH', f'{queue}/~settings', {'keep_finished': DAY, 'expected_wait': DAY, 'partitions': 3,
+                                                    'dead_letter': {'queue': 'results-dead', 'max_claims': 3}})
+        client.call('PUT', f'{queue}/a', b'x')
+        settle(outcome='reject')
+        c.wait(lambda: client.call('POST', f'{queue}-dead/~redrive', {}).status == 202, 60, 'the dead letter')
+        settle(outcome='done', result=42)
+        checks.equal('every node has the result', [m.client().call('GET', f'{queue}/~jobs/a').json()['result'] for m in c.members], [42] * 3)
+        listed, = client.call('GET', f'{queue}/~jobs?id=a&detail=full').json()['jobs']
+        checks.equal('and lists it', listed.get('result'), 42)
 
 
-def backlog_is_saved(member):
-    sqs = Sqs(member.http)
-    ttls = set_retention(sqs, 'backlog', 60)
-    checks.check('a lower retention shortens no message of the old program', [t > 60 for t in ttls] == [True, True], ttls)
-    ttls = set_retention(sqs, 'backlog', 1209600)
-    checks.check('a higher one extends what it sent through SQS', [t > 3600 for t in ttls] == [True, False], ttls)
+def use_repairs(c: Cluster, name: str) -> None:
+    """On the queues of use_results."""
+    for member in c.members:
+        client, queue = member.client(), f'/v1.0/{name}-{member.name}/results'
+        checks.equal('a finished job is listed', [job['id'] for job in client.call('GET', f'{queue}/~finished').json()['jobs']], ['a'])
+        checks.equal('and erased', client.call('DELETE', f'{queue}/~jobs/a').status, 204)
+        queue = f'/v1.0/{name}-{member.name}/held'
+        client.call('PATCH', f'{queue}/~settings', {'groups': 'fifo', 'release_holds_group': True, 'partitions': 3})
+        client.call('POST', f'{queue}/~messages', {'messages': [{'id': 'a', 'group': 'ann'}]})
+        job, = client.call('POST', f'{queue}?hide=600&detail=full&wait=15').json()
+        client.call('POST', f'{queue}/~settle', {'messages': [{'id': 'a', 'receipt': job['receipt'], 'outcome': 'release', 'after': DAY}]})
+        checks.equal('a held group is named', client.call('GET', f'{queue}/~stats').json()['held_groups']['first'][0]['group'], 'ann')
+        succeeds('and retried', cli(member, 'queue', 'retry', queue.removeprefix('/v1.0/'), '--group', 'ann'))
+        checks.equal('its job runs again', client.call('DELETE', f'{queue}?detail=id&wait=15').json(), ['a'])
 
 
-def deletes_queues(member):
-    sqs, left = Sqs(member.http), []
-    for name in (f'deleted{n}' for n in range(8)):
-        sqs.json('CreateQueue', QueueName=name)
-        sqs.json('SendMessage', QueueUrl=name, MessageBody='x')
-        set_retention(sqs, name, 600)
-        sqs.json('DeleteQueue', QueueUrl=name)
-        sqs.json('CreateQueue', QueueName=name)
-        left += sqs.receive(name)
-    return not left
+def use_kinds(c: Cluster, name: str) -> None:
+    for member in c.members:
+        client, queue = member.client(), f'{name}-{member.name}/diagnosed'
+        client.call('POST', f'/v1.0/{queue}/~messages', {'messages': [{'id': 'a', 'meta': {'kind': 'invoice'}}]})
+        job, = client.call('POST', f'/v1.0/{queue}?hide=600&detail=full&wait=15').json()
+        failure = {'id': 'a', 'receipt': job['receipt'], 'outcome': 'retry', 'after': DAY, 'error': 'no', 'stack': 'bill.py:7'}
+        client.call('POST', f'/v1.0/{queue}/~settle', {'messages': [failure]})
+        checks.check('every node shows a stack', all('bill.py:7' in cli(m, 'queue', 'why', queue, 'a').stdout for m in c.members))
+        succeeds('a kind is retried', cli(member, 'queue', 'retry', queue, '--kind', 'invoice', '--yes'))
+        checks.equal('its job runs again', client.call('DELETE', f'/v1.0/{queue}?detail=id&wait=15').json(), ['a'])
 
 
-def sqs_while_mixed(new, old):
-    checks.check('the retention can be set, and queues can be deleted', deletes_queues(new))
-    checks.check('SQS queues of the old program keep their tags and policies', has_small_values(new))
-    outcomes = set_large_values(new)
-    checks.check('large SQS values get 503 with the reason',
-                 all(one.startswith('503') and 'burrow upgrade finalize' in one for one in outcomes), repr(outcomes))
-    set_small_values(new)
-    checks.check('small ones work, and the old program reads them', has_small_values(old))
+def use_workers(c: Cluster, name: str) -> None:
+    for member in c.members:
+        client, queue = member.client(), f'{name}-{member.name}/named'
+        client.call('POST', f'/v1.0/{queue}/~messages', {'messages': [{'id': 'a'}, {'id': 'b', 'hide': DAY}]})
+        client.call('POST', f'/v1.0/{queue}?hide=600&detail=full&wait=15', headers={'Burrow-Worker': 'web1:1:aa'})
+        checks.check('every node names a worker', all('web1:1:aa' in cli(m, 'queue', 'takers', queue).stdout for m in c.members))
+        succeeds('its jobs are freed', cli(member, 'queue', 'retry', queue, '--worker', 'web1:1:aa', '--yes'))
+        checks.equal('its job runs again', client.call('DELETE', f'/v1.0/{queue}?detail=id&wait=15').json(), ['a'])
 
 
-def set_partitions(member):
-    return member.client().call('PATCH', '/v1.0/partitioned/jobs/~settings', {'partitions': 3})
+def use_everything(c: Cluster, name: str) -> None:
+    for use in use_partitions, use_jobs_and_topics, run_early, use_imports, use_results, use_repairs, use_kinds, use_workers:
+        use(c, name)
 
 
-def partitions_are_refused(member, when):
-    response = set_partitions(member)
-    checks.check(f'{when}, partitions get 503 with the reason',
-                 response.status == 503 and b'burrow upgrade finalize' in response.body, (response.status, response.body))
+def backs_up(c, name, verifier):
+    target = os.path.join(c.directory, name)
+    succeeds(f'{name} is created', cli(c[0], 'backup', 'create', target))
+    succeeds('and verified', cli(c[0], 'backup', 'verify', target, program=verifier))
 
 
-def partitions_work(c):
-    """The queue has a message from the old program."""
-    response = set_partitions(c[0])
-    checks.check('a queue of the old program gets partitions', response.status == 200, response.body)
-    for m in c.members:
-        m.client().call('POST', '/v1.0/partitioned/jobs/~raw', m.name)
-    bodies = sorted(stored(c[1].http, 'partitioned', 'jobs', 'body'))
-    checks.check('and lists its old and new messages', bodies == ['n1', 'n2', 'n3', 'old'], bodies)
-    checks.check('and finds the old one by name', c[2].client().call('GET', '/v1.0/partitioned/jobs/old').status == 200)
+def run_jobs(member: Member, finished: list[int], stop: threading.Event) -> None:
+    """Each job must be claimed exactly once, also when its shard switches between two of its requests."""
+    client = member.client()
+    for n in range(1_000_000):
+        if stop.is_set():
+            return
+        queue = f'/v1.0/load{n % 16}/{member.name}'
+        assert client.call('PUT', f'{queue}/{n}', 'x').status == 201
+        claimed = client.call('POST', f'{queue}?hide=600&limit=10&detail=full').json()
+        assert [m['id'] for m in claimed] == [str(n)], claimed
+        assert client.call('DELETE', f'{queue}/{n}?receipt={claimed[0]["receipt"]}').status == 204
+        finished.append(n)
+
+
+def finalize_under_load(c: Cluster) -> None:
+    finished: list[int] = []
+    stop = threading.Event()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        workers = [pool.submit(run_jobs, member, finished, stop) for member in c.members]
+        try:
+            c.wait(lambda: len(finished) > 100, 60, 'jobs before the finalization')
+            succeeds('the upgrade is finalized', cli(c[1], 'upgrade', 'finalize', '--yes'))
+            before = len(finished)
+            c.wait(lambda: len(finished) > before + 100, 60, 'jobs after the finalization')
+        finally:
+            stop.set()
+            checks.equal('no job failed meanwhile', [worker.exception() for worker in workers], [None] * 3)
 
 
 def replace(c, member, program):
@@ -192,54 +261,11 @@ def replace(c, member, program):
     succeeds('and the drain is undone', cli(other, 'node', 'drain', member.name, '--undo'))
 
 
-def upgrade(c):
-    replace(c, c[0], BINARY)
-    refused = cli(c[0], 'upgrade', 'finalize', '--yes')
-    checks.check('finalize names a node that runs the old program',
-                 refused.returncode == 5 and 'n2 runs 0.1.0' in refused.stderr, refused.stderr)
-    old = cli(c[1], 'upgrade', 'status', program=BINARY)
-    checks.check('status recognizes an old node', old.returncode == 3 and 'this node runs 0.1.0' in old.stderr, old)
-    sqs_while_mixed(c[0], c[1])
-    partitions_are_refused(c[0], 'beside the old program')
-    replace(c, c[1], BINARY)
-    replace(c, c[2], BINARY)
-    status = cli(c[2], 'upgrade', 'status').stdout
-    checks.check('with all nodes upgraded, the cluster can still go back', 'can go back to   0.1.0' in status, status)
-    seen = [machines(m) for m in c.members]
-    checks.check('and no shard has switched', all(max(s) == OLD_VERSION for s in seen), repr(seen))
-    partitions_are_refused(c[2], 'before finalizing')
-
-
-def go_back(c, old_program):
-    receipt = use_features(c[0], 'before-going-back')
-    outcomes = set_large_values(c[1])
-    checks.check('new features are still refused', all(one.startswith('503') for one in outcomes), repr(outcomes))
-    for m in c.members:
-        replace(c, m, old_program)
-    c.wait(lambda: whole(c[0]), 120, 'all replicas under the old program')
-    checks.check('the old program accepts a receipt of the new one', c[1].client().call('DELETE', receipt).status == 204)
-    checks.check('and reads its SQS queues', has_small_values(c[2]))
-    use_features(c[0], 'after-going-back')
-    check_undamaged(c, 'after going back')
-
-
 def check_undamaged(c, when):
     """Replicas compare their state hashes, so one that diverged is reported as damaged."""
     off = [m.ask('/admin/v1/status')['shards']['out_of_service'] for m in c.members]
     lines = [line for m in c.members for line in m.log_tail(1 << 30).splitlines() if 'damaged' in line]
     checks.check(f'no replica is damaged {when}', not any(off) and not lines, repr((off, lines[:3])))
-
-
-def finalize(c):
-    succeeds('the upgrade is finalized', cli(c[1], 'upgrade', 'finalize', '--yes'))
-    seen = [machines(m) for m in c.members]
-    checks.check('no shard runs the old version', all(OLD_VERSION not in s for s in seen), repr(seen))
-    checks.check('SQS queues still have their tags and policies', has_small_values(c[1]))
-    outcomes = set_large_values(c[0])
-    checks.check('and accept large values', outcomes == {'200'}, repr(outcomes))
-    backlog_is_saved(c[0])
-    partitions_work(c)
-    check_undamaged(c, 'after finalizing')
 
 
 def comes_back(c, old_program):
@@ -278,28 +304,55 @@ def lost(c, writers):
     return sorted(writers.acknowledged - names)
 
 
-def cluster(old_program):
-    with Cluster(3, arguments=['--sqs', '127.0.0.1:0']) as c:
-        for m in c.members:
-            m.program = old_program
+def upgrade(c: Cluster, name: str) -> None:
+    replace(c, c[0], BINARY)
+    refused = cli(c[0], 'upgrade', 'finalize', '--yes')
+    checks.check('finalize names an old node', refused.returncode == 5 and f'n2 runs {releases.PREVIOUS}' in refused.stderr, refused)
+    use_everything(c, name + '-mixed')
+    replace(c, c[1], BINARY)
+    replace(c, c[2], BINARY)
+    use_everything(c, name + '-pending')
+    repeated = c[0].admin_client().call('POST', '/admin/v1/upgrade', {'version': OLD_VERSION})
+    checks.check('repeating the last finalization succeeds', repeated.status == 200, repeated.body)
+    state = c[0].ask('/admin/v1/upgrade')
+    checks.equal('the cluster can still go back', (state['version'], state['can_go_back_to']), (OLD_VERSION, releases.PREVIOUS))
+    checks.check('no shard has switched', all(max(machines(m)) == OLD_VERSION for m in c.members))
+
+
+def cluster(old_program: str) -> None:
+    with Cluster(3, arguments=['--sqs', '127.0.0.1:0', '--shards', '8']) as c:
+        for member in c.members:
+            member.program = old_program
         c.form()
-        for m in c.members:
-            c.wait(m.ready, 60, f'{m.name} of the old program to be ready')
         c.wait(lambda: c.settled(3), 60, 'three voters in every shard')
-        set_small_values(c[0])
-        store_backlog(c[0])
-        c[0].client().call('PUT', '/v1.0/partitioned/jobs/old', 'old')
-        writers = SpreadWriters([m.http for m in c.members], threads=6, pause=0.02, timeout=60)
-        c.wait(lambda: writers.count() > 1000, 120, 'load')
-        upgrade(c)
-        go_back(c, old_program)
-        upgrade(c)
-        finalize(c)
+        use_everything(c, 'old')
+        backs_up(c, 'old-backup', BINARY)
+        writers = SpreadWriters([m.http for m in c.members], threads=3, pause=0.05, timeout=60)
+        upgrade(c, 'first')
+        backs_up(c, 'backup-before-finalizing', old_program)
+        for member in c.members:
+            replace(c, member, old_program)
+        c.wait(lambda: whole(c[0]), 120, 'all replicas under the old program')
+        use_everything(c, 'back')
+        check_undamaged(c, 'after going back')
+        upgrade(c, 'second')
+        finalize_under_load(c)
+        checks.check('every shard has switched', all(OLD_VERSION not in machines(m) and NEW_VERSION in machines(m)
+                                                     for m in c.members))
+        use_everything(c, 'new')
+        runs = len(stored(c[0].http, 'old-n1', 'reports', 'body'))
+        c.wait(lambda: len(stored(c[0].http, 'old-n1', 'reports', 'body')) > runs, 60, 'a run of an old schedule')
+        for name in ('old', 'first-mixed', 'first-pending', 'back'):
+            for queue in ('wide', 'source', 'copies'):
+                # One take gets the messages of only one partition.
+                path = f'/v1.0/{name}/{queue}?detail=body&limit=10&on_empty=200'
+                taken = [body for _ in range(3) for body in c[2].client().call('DELETE', path).json()]
+                checks.check(f'{name}/{queue} still has its messages', sorted(taken) == ['n1', 'n2', 'n3'], taken)
         writers.stop()
-        checks.check(f'none of {writers.count()} requests failed', not writers.failures,
-                     f'{len(writers.failures)}: {writers.failures[:5]}')
-        missing = lost(c, writers)
-        checks.check('no acknowledged message is lost', not missing, repr(missing[:5]))
+        checks.check(f'none of {writers.count()} requests failed', not writers.failures, writers.failures[:5])
+        checks.check('no acknowledged message is lost', not lost(c, writers))
+        backs_up(c, 'backup-after-finalizing', BINARY)
+        check_undamaged(c, 'after finalizing')
         comes_back(c, old_program)
 
 
@@ -335,7 +388,7 @@ def single_node(old_program):
 
 
 if __name__ == '__main__':
-    old = releases.program('0.1.0', sys.argv[1:])
+    old = releases.program(releases.PREVIOUS, sys.argv[1:])
     cluster(old)
     single_node(old)
     sys.exit(checks.finish())

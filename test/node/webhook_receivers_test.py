@@ -26,7 +26,6 @@ from support.ports import free_ports
 from support.waiting import wait
 from support.webhook_receiver import ALLOW_RECEIVER, Receiver
 from webhooks_test import Hook, call, checks, metric, refusal_of, stored
-from upgrade_test import replace
 
 
 def subscription_command(hook, verb, *flags):
@@ -462,53 +461,27 @@ def retries_compete():
         checks.check('after kill -9, new messages pass 500 retries that time out', retried < 250, retried)
 
 
-def before_finalizing():
-    old_program = releases.program('0.2.0', [])
-    with Receiver() as receiver, Cluster(3, [*ALLOW_RECEIVER, '--shards', '4']) as cluster:
-        for member in cluster.members:
-            member.program = old_program
-        cluster.form()
-        cluster.wait(cluster.settled, 120, 'the cluster')
+def from_old_release():
+    """0.2.0 stored headers in clear, and kept a copy claimed until its retry."""
+    with Receiver() as receiver, Cluster(1, [*ALLOW_RECEIVER, '--shards', '4']) as cluster:
         node = cluster[0]
-        wait(lambda: node.client().call('POST', '/v1.0/shop/probe/~subscriptions', {'queue': 'b'}).status == 201, 'version 5')
-
-        def failed_hook(name):
-            hook = Hook(node, receiver, name, (503, {'Retry-After': '3000'}), headers={'Authorization': 'x'})
-            hook.send()
-            hook.last_attempt()
-            return hook
-
-        def use_features(hook):
-            changes = [{'concurrency': 9}, {'timeout': 5}, {'rate': 5}, {'max_backlog': 5}, {'copy_arrivals': True}, {'send_attributes': True}]
-            responses = [node.client().call('PATCH', '/v1.0/' + hook.resource, body) for body in changes]
-            return responses + [node.client().call('POST', f'/v1.0/{hook.resource}/~retry')]
-        hooks = [failed_hook('released')]
-        for member in cluster.members:
-            replace(cluster, member, BINARY)
-            added = [failed_hook(f'{member.name}-{n}') for n in range(6)]  # so that both programs lead some
-            hooks += added
-            wrong = [r.body for hook in added for r in use_features(hook) if r.status != 503 or not r.json().get('upgrade_pending')]
-            checks.check(f'{member.name} is upgraded: the new features get 503', not wrong, wrong)
-            checks.check('a retry extends the claim', all(hook.show()['backlog']['claimed'] == delivery_stats(hook)['claimed'] == 1 for hook in added))
-            checks.check('a test works', all(call(node, 'POST', hook.resource + '/~test')['status'] == 503 for hook in added))
-        defaults = {'concurrency': 8, 'timeout': 15, 'rate': 0, 'rate_period': 1, 'max_backlog': 0, 'copy_arrivals': False}
-        checks.check('the defaults are accepted', call(node, 'PATCH', hooks[0].resource, defaults)['concurrency'] == 8)
-        partly_broken(node, receiver)
-        call(node, 'PATCH', hooks[0].source + '/~settings', {'groups': 'fifo'})
-        replace(cluster, cluster[1], old_program)
-        checks.check('0.2.0 can still read them', all(call(cluster[1], 'GET', hook.resource)['headers'] == {'Authorization': 'x'} for hook in hooks))
-        replace(cluster, cluster[1], BINARY)
-        cli(node, 'upgrade', 'finalize', '--yes').check_returncode()
+        node.program = releases.program('0.2.0', [])
+        cluster.grow()
+        hook = Hook(node, receiver, 'released', (503, {'Retry-After': '3000'}), headers={'Authorization': 'x'})
+        hook.send()
+        hook.last_attempt()
+        call(node, 'PATCH', hook.source + '/~settings', {'groups': 'fifo'})
+        node.kill()
+        node.program = BINARY
+        cluster.grow()
         resealed = cli(node, 'key', 'reseal')
-        checks.check('reseal encrypts the older headers', resealed.stdout.split()[0] == str(len(hooks)), resealed)
-        for hook in hooks:
-            hook.reply(204)
-        statuses = {r.status for hook in hooks for r in use_features(hook)}
-        checks.check('after finalizing, the new features work', statuses == {200}, statuses)
-        for hook in hooks:
-            hook.wait_until_empty()
-        checks.check('and older retries are sent at once', all(hook.requests()[-1].headers['authorization'] == 'x' for hook in hooks))
-        checks.check('a subscription follows an earlier change of its source', hooks[0].show()['ordered'])
+        checks.check('reseal encrypts the older headers', resealed.stdout.split()[0] == '1', resealed)
+        hook.reply(204)
+        call(node, 'PATCH', hook.resource, {'concurrency': 9})
+        call(node, 'POST', hook.resource + '/~retry')
+        hook.wait_until_empty()
+        checks.equal('an older retry is sent at once', hook.requests()[-1].headers['authorization'], 'x')
+        checks.check('a subscription follows an earlier change of its source', hook.show()['ordered'])
 
 
 def restored(node, receiver):
@@ -583,7 +556,7 @@ def moved_name():
 
 def main():
     quick = [one_node, proxy_and_ca, damaged_ca]
-    full = [plain_proxy, account_owner, sealed_headers, hanging_messages, other_failures, retries_compete, before_finalizing,
+    full = [plain_proxy, account_owner, sealed_headers, hanging_messages, other_failures, retries_compete, from_old_release,
             down_for_all, moved_name, three_nodes]
     named = [case for case in quick + full if case.__name__ in sys.argv]
     for case in named or (full if '--full' in sys.argv else quick):

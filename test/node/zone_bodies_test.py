@@ -2,8 +2,7 @@
 """Large bodies come from the client's own zone, and the bytes between zones are counted. Six nodes in three zones.
 
 usage: zone_bodies_test.py [--full]     prints `N passed, N failed`
-       --full adds a replica that lags or installs a snapshot, and round trips under a delay (needs root). If
-       BURROW_RELEASED_BINARY names the program of 0.1.0, it also adds a mixed cluster."""
+       --full adds a replica that lags or installs a snapshot, and round trips under a delay (needs root)."""
 import concurrent.futures
 import json
 import os
@@ -12,7 +11,7 @@ import statistics
 import sys
 import time
 
-from support.burrow_node import BINARY, SHIM, Checks, latency
+from support.burrow_node import SHIM, Checks, latency
 from support.ports import free_ports
 from support.zone_cluster import PATIENCE, ZoneCluster, cycle, metric, timed
 from chaos import net
@@ -188,31 +187,6 @@ def delayed():
             checks.check(f'{where}: put, take and acknowledge need {trips} round trip(s) each', counted == [trips] * 3, times)
 
 
-def mixed(released):
-    """An upgrade in which the holder of zone b and the neighbour of zone c still run 0.1.0."""
-    with ZoneCluster() as c:
-        for m in c.members:
-            m.program = released
-        c.start()
-        for m in (c.holder['a'], c.neighbour['a'], c.neighbour['b'], c.holder['c']):
-            m.kill()
-            m.program = BINARY
-            m.start()
-            c.wait(lambda: m.ready() and c.caught_up(), PATIENCE, f'{m.name} to return')
-        for zone in 'ab':
-            def leads():
-                c.request_transfer(c.holder[zone])  # a coordinator on 0.1.0 does not pin it
-                return c.shard().get('leader') == c.holder[zone].name
-            c.wait(leads, PATIENCE, f'a leader in zone {zone}')
-            for m in c.members:
-                sent = fill(c.holder[zone], 'mixed', 4)
-                got = claim(m, 'mixed', 2) + claim(m, 'mixed', 2)
-                checks.check(f'mixed, leader in zone {zone}: {m.name} gets the right bodies', got == sent)
-        checks.check('mixed: the leader replaces an old neighbour', bodies_from(c.neighbour['b'], 'fallback'))
-        checks.check('mixed: new nodes use their zone', bodies_from(c.holder['c'], 'zone'))
-        checks.check('mixed: no replica is damaged', not any(metric(m, 'burrow_shards_damaged') for m in c.members))
-
-
 def main():
     full = '--full' in sys.argv
     no_namespaces = net.enter() if full else None
@@ -221,8 +195,6 @@ def main():
         checks.skip('round trips under a delay', no_namespaces)
     elif full:
         delayed()
-    if full and os.environ.get('BURROW_RELEASED_BINARY'):
-        mixed(os.environ['BURROW_RELEASED_BINARY'])
     return checks.finish()
 
 

@@ -3,21 +3,19 @@
 
 usage: zone_leaders_test.py [--timing]     prints `N passed, N failed`
 
-A vote takes half a minute, so the cases run side by side, each on a shard of its own. If BURROW_RELEASED_BINARY names
-the program of 0.1.0, a mixed cluster is tested too."""
+A vote takes half a minute, so the cases run side by side, each on a shard of its own."""
 import contextlib
 import functools
 import http.client
 import itertools
 import json
-import os
 import sys
 import threading
 import time
 
 from support import cli_run
 from support.burrow_cluster import Cluster
-from support.burrow_node import BINARY, Checks, Client, latency
+from support.burrow_node import Checks, Client, latency
 
 checks = Checks()
 PATIENCE = 150
@@ -214,42 +212,9 @@ def without_follow():
                          (sum(now['votes'].values()), now['preferred_zone']), (0, None))
 
 
-def mixed(released):
-    """An upgrade that has not reached one node yet: it must read reports with votes and a map with a preferred zone."""
-    with Cluster(3, ('--shards', '11')) as c:
-        for m in c.members:
-            m.program = released
-        c.form()
-        await_rest(c)
-        old = next(m for m in c.members[1:] if m.name != shards(c)[0]['leader'])
-        for m in c.members:
-            if m is not old:
-                m.kill()
-                m.program = BINARY
-                m.start()
-        await_rest(c)
-        case = Case(c, {s['shard'] for s in shards(c) if s['leader'] == old.name})
-        case.away = old.zone
-        with Producers(c) as load:
-            load.add(case.queue, old.zone)
-            case.await_leader('the clients of the old node')
-        checks.equal('mixed: no request failed', load.failures[:5], [])
-        old.kill()
-        old.start()
-        await_rest(c)
-        checks.equal('mixed: the old node restarts with that map, and leads again', case.now()['leader'], old.name)
-        remote(c[0], 'shard', 'transfer-leader', '0', '--to', old.name).check_returncode()
-        c.wait(lambda: shards(c)[0]['leader'] == old.name, PATIENCE, 'the old node to plan')
-        await_rest(c)
-        checks.equal('mixed: an old planner reads that map, and spreads the leaders evenly',
-                     [sum(s['leader'] == m.name for s in shards(c)) for m in c.members], [4, 4, 4])
-
-
 def main():
     six_nodes()
     without_follow()
-    if os.environ.get('BURROW_RELEASED_BINARY'):
-        mixed(os.environ['BURROW_RELEASED_BINARY'])
     return checks.finish()
 
 

@@ -261,12 +261,10 @@ def stopped_node() -> None:
 
 def previous_release() -> None:
     """Nodes of both releases serve the same clients until an upgrade is finalized."""
-    previous = releases.program('0.4.0', [])
+    previous = releases.program(releases.PREVIOUS, [])
     with Issuer() as issuer, Node() as node:
         node.program = previous
         site = Setting(node, issuer, ('--upgrade-finalize=manual',))
-        applied = cli(node, 'apply', '-f', '-', stdin=cli(node, 'export').stdout)
-        checks.check('apply works without the review of keys', applied.returncode == 0 and 'older than 0.5.0' in applied.stderr, applied)
         for program in (BINARY, previous):
             keys, visitor = assume(node, issuer.token('anna'))['Credentials'], Visitor(site).sign_in(sub='anna')
             started, issuers = visitor.start({'sub': 'anna'}), findings(node, 'issuers')
@@ -275,19 +273,3 @@ def previous_release() -> None:
             checks.equal('the other release accepts credentials, a session and a sign-in in progress',
                          [use(node, keys), visitor.call('GET').status, visitor.finish(started).status], ['ok', 200, 200])
             checks.equal('and reports the same issuers', findings(node, 'issuers'), issuers)
-
-
-def upgrade() -> None:
-    with Issuer() as issuer, Cluster(1, ['--shards=2', '--upgrade-finalize=manual']) as cluster:
-        node = cluster[0]
-        node.program = releases.program('0.3.0', [])
-        cluster.grow()
-        node.kill(signal.SIGTERM)
-        node.program = BINARY
-        node.arguments += oidc_flags(replace_file(cluster.directory + '/issuers', json.dumps([issuer.entry()])))
-        cluster.grow()
-        refused = admin(node, 'keys', action='create', role='operator', issuer='corp', claims=['sub=anna'])
-        checks.check('such keys wait for a finalized upgrade', refused.status == 503 and b'finalize' in refused.body, refused.body)
-        cluster.wait(lambda: cli(node, 'upgrade', 'finalize', '--yes').returncode == 0, 60, 'the upgrade to be finalized')
-        create_key(node, 'sub=anna', role='operator')
-        checks.equal('and then work', Client(node.admin, token=issuer.token('anna')).call('GET', '/admin/v1/keys').status, 200)

@@ -4,11 +4,10 @@ import hashlib
 import io
 import json
 import re
-import signal
 import socket
 
 from support import releases
-from support.burrow_node import BINARY, Node
+from support.burrow_node import Node
 from support.stand_in import StandIn
 from support.waiting import wait
 from workers.harness import Service
@@ -110,12 +109,9 @@ def long_claim(case):
     case.check('a running job is reported long before its claim needs an extension', times[0] is not None, times)
 
 
-def check_ignored_name(case, program):
+def name_on_previous_release(case):
     with Node(arguments=['--auth', 'keys']) as node:
         node.program = releases.program('0.8.0', [])
-        node.start()
-        node.kill(signal.SIGTERM)
-        node.program = program or node.program
         node.start()
         case.service = Service([node], [])
         with proxy_of(case) as proxy:
@@ -126,13 +122,5 @@ def check_ignored_name(case, program):
                and 'ignored' not in worker.output(), (state, proxy.echoes, proxy.outcomes))
 
 
-def name_on_previous_release(case):
-    check_ignored_name(case, None)
-
-
-def name_before_finalization(case):
-    check_ignored_name(case, BINARY)
-
-
 QUICK = (running_times, times_not_reported, chosen_names, no_name)
-FULL = (*QUICK, long_claim, name_on_previous_release, name_before_finalization)
+FULL = (*QUICK, long_claim, name_on_previous_release)

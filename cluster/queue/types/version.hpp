@@ -89,9 +89,11 @@ inline constexpr std::uint16_t version_0_8 = 11;
 inline constexpr std::uint16_t version_0_9 = 12;
 /// The version of 0.10.0, which is not released yet and may still change.
 inline constexpr std::uint16_t version_0_10 = 13;
-/// The version of 0.1.0. Shards switch up to this one as soon as all nodes support it. A later one waits until the
-/// upgrade is finalized, so that the nodes can go back to the previous release.
+/// The version of 0.1.0.
 inline constexpr std::uint16_t version_automatic = 4;
+/// That of the previous release, to which nodes can go back until the upgrade is finalized. Log entries of all earlier
+/// versions are still applied, but a node raises such a directory when it starts (node/server/old_directory.hpp).
+inline constexpr std::uint16_t version_oldest_served = version_0_9;
 /// The highest that this binary can apply. The shard's record says which one is in force.
 inline constexpr std::uint16_t version_supported = version_0_10;
 

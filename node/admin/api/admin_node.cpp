@@ -113,7 +113,7 @@ http_response serve_upgrade_finalize(admin_context& admin, const admin_request& 
   if (!state) return actors_timed_out(request);
   // The caller names the version, so that a repeated request cannot finalize a later upgrade.
   const auto version = request.body.value("version", nlohmann::ordered_json());
-  if (version != state->supported && version > queue::version_automatic && version <= state->version)
+  if (version != state->supported && version >= queue::version_first && version <= state->version)
     return serve_upgrade(admin, request);
   if (version != state->supported)
     return admin_error(

@@ -2,7 +2,6 @@
 
 #include "cluster/base/assert.hpp"
 #include "cluster/placement/safety.hpp"
-#include "cluster/queue/types/version.hpp"
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/rocks/apply_marker.hpp"
@@ -57,8 +56,8 @@ result<void> keep_identity(const data_directory& of) {
 }
 
 /// Reads who this node is, or draws it and makes it durable before anything else is written. A new single node starts
-/// with the latest format. An existing directory keeps one that 0.1.0 can read until the upgrade is finalized.
-result<void> identify(data_directory& out, const settings& with, const node_former& form, bool alone) {
+/// with the latest format.
+result<void> identify(data_directory& out, const settings& with, const node_former& form) {
   const auto key = keys::node_wide("node");
   const auto found = out.store->get(family::raft_state, key, read_tier::disk);
   if (found.code() == errc::corrupt)
@@ -80,10 +79,7 @@ result<void> identify(data_directory& out, const settings& with, const node_form
           errc::config_invalid,
           fmt::format("shards: the cluster in {} has {} shards, which cannot be changed to {}. Remove the setting",
                       with.data, out.identity.shards, with.shards)};
-    constexpr auto automatic = keys::format_of_machine(queue::version_automatic);
-    if (!alone || out.identity.format >= automatic) return {};
-    out.identity.format = automatic;
-    return keep_identity(out);
+    return {};
   }
   if (auto empty = expect_empty(*out.store); !empty) return empty;
   out.fresh = true;
@@ -274,9 +270,13 @@ result<data_directory> data_directory::open(const settings& with, const node_for
   if (!store) return store.error();
   out.store = std::shared_ptr<rocks_store>(std::move(*store));
   for (const auto& text : out.store->mended()) spdlog::warn("store: {}. Check the disk", text);
-  const bool alone = !form || (*map && !is_member);
-  if (auto known = identify(out, with, form, alone); !known) return known.error();
+  if (auto known = identify(out, with, form); !known) return known.error();
   return out;
+}
+
+result<void> data_directory::set_format(std::uint32_t format) {
+  identity.format = format;
+  return keep_identity(*this);
 }
 
 result<std::uint64_t> data_directory::begin_life(std::int64_t wall_ms) {

@@ -30,6 +30,8 @@ struct data_directory {
   /// Without a former a new directory is a new cluster. With one, a member whose store has lost writes begins anew: the
   /// store is moved to `lost/`. But never on less than proof, nor where a shard has no other voter.
   [[nodiscard]] static result<data_directory> open(const settings& with, const node_former& form = nullptr);
+  /// Syncs it. Errors: io_failed, sync_failed.
+  [[nodiscard]] result<void> set_format(std::uint32_t format);
   /// A number above that of every earlier start, durable before it is used. Errors: io_failed, corrupt.
   [[nodiscard]] result<std::uint64_t> begin_life(std::int64_t wall_ms);
   /// The replicas whose records are in the store.

@@ -17,9 +17,6 @@ struct upgraded_nodes {
       member.facts.machine = 5;
     }
   }
-  [[nodiscard]] std::uint16_t known(std::uint16_t finalized = 0) const {
-    return version_known(map, members, {1}, finalized);
-  }
   [[nodiscard]] bool may_finalize() const { return can_finalize(map.nodes, members, {1}, 5); }
 
   placement::map_order map;
@@ -27,15 +24,6 @@ struct upgraded_nodes {
 };
 
 } // namespace
-
-TEST_CASE_FIXTURE(upgraded_nodes, "shards stay at the version of 0.1.0 until the upgrade is finalized") {
-  CHECK(known() == 4);
-  members.pop_back();
-  CHECK(known() == 1);
-  CHECK(known(5) == 5);
-  map.map.version = 5;
-  CHECK(known() == 5);
-}
 
 TEST_CASE_FIXTURE(upgraded_nodes, "an upgrade can be finalized only while every node is alive and upgraded") {
   CHECK(may_finalize());
