@@ -46,16 +46,6 @@ struct sign_outs_query {
   bool operator==(const sign_outs_query&) const = default;
 };
 
-struct redrives_query {
-  hash128 queue;
-  bool operator==(const redrives_query&) const = default;
-};
-
-struct cancel_redrive_query {
-  std::uint64_t task = 0;
-  bool operator==(const cancel_redrive_query&) const = default;
-};
-
 struct checkpoint_query {
   /// The numbers are sent between nodes.
   enum class kind : std::uint8_t { create = 1, scan = 2, drop = 3 };
@@ -77,6 +67,6 @@ struct traffic_query {
 };
 
 using admin_query = std::variant<simple_query, history_query, takers_query, audit_query, sign_outs_query,
-                                 redrives_query, cancel_redrive_query, checkpoint_query, traffic_query>;
+                                 checkpoint_query, traffic_query>;
 
 } // namespace burrow::codec

@@ -1,6 +1,5 @@
 #include "cluster/codec/status_codec.hpp"
 
-#include "cluster/codec/release_0_2.hpp"
 #include "proto/status.pb.h"
 
 namespace burrow::codec {
@@ -22,8 +21,6 @@ void write_query(wire_query& out, simple_query in) { out.set_simple(static_cast<
 void write_query(wire_query& out, const history_query& in) { out.set_history_seconds(in.seconds); }
 void write_query(wire_query& out, const takers_query& in) { write_queue_hash(*out.mutable_takers(), in.queue); }
 void write_query(wire_query& out, const sign_outs_query& in) { out.set_sign_outs(in.entry); }
-void write_query(wire_query& out, const redrives_query& in) { write_queue_hash(*out.mutable_redrives(), in.queue); }
-void write_query(wire_query& out, const cancel_redrive_query& in) { out.set_cancel_redrive(in.task); }
 void write_query(wire_query& out, const traffic_query& in) { out.set_traffic_account(in.account); }
 
 void write_query(wire_query& out, const audit_query& in) {
@@ -68,13 +65,11 @@ admin_query read_admin_query(const wire_query& in) {
   case wire_query::kTakers: return takers_query{{in.takers().high(), in.takers().low()}};
   case wire_query::kAudit: return audit_query{audit.since(), audit.about(), audit.limit(), audit.until(), audit.skip()};
   case wire_query::kSignOuts: return sign_outs_query{in.sign_outs()};
-  case wire_query::kRedrives: return redrives_query{{in.redrives().high(), in.redrives().low()}};
-  case wire_query::kCancelRedrive: return cancel_redrive_query{in.cancel_redrive()};
   case wire_query::kCheckpoint: return read_checkpoint_query(in.checkpoint());
   case wire_query::kTrafficAccount: return traffic_query{in.traffic_account()};
   case wire_query::QUERY_NOT_SET: break;
   }
-  return release_0_2::parse_query(in.what());
+  return simple_query::unknown;
 }
 
 } // namespace
@@ -83,7 +78,6 @@ std::string encode_status(const status_message& m) {
   proto::node_status out;
   if (const auto* const q = std::get_if<status_question>(&m)) {
     out.mutable_question()->set_number(q->number);
-    out.mutable_question()->set_what(release_0_2::query_text(q->query));
     std::visit([&](const auto& query) { write_query(*out.mutable_question(), query); }, q->query);
   } else {
     const auto& a = std::get<status_answer>(m);

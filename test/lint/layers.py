@@ -44,7 +44,7 @@ SUBFOLDERS = {
     'cluster/queue': ['types', 'records', 'indexes', 'commands', LOOSE],
     'actors/gateway': ['api', 'access', PLUGINS, 'server'],
     'actors/webhooks': ['rules', LOOSE],
-    'node/admin': ['common', 'doctor', 'tasks', 'legacy_tasks', 'backup', 'survey', 'health', 'messages', 'queues',
+    'node/admin': ['common', 'doctor', 'tasks', 'backup', 'survey', 'health', 'messages', 'queues',
                    'metrics', 'identity', 'api'],
     'node/cli': ['client', 'output', 'names', 'commands', LOOSE],
 }

@@ -1,5 +1,5 @@
-// Requests about tasks that the node has to see before a queue does (node/admin/queues/redrive_requests.hpp): dry runs,
-// and redrives that need a plan because they have a filter or their queue has partitions.
+// Redrives that the node has to see before a queue does (node/admin/queues/redrive_requests.hpp): dry runs,
+// and those that need a plan because they have a filter or their queue has partitions.
 #pragma once
 
 #include "actors/common/operation.hpp"
@@ -9,7 +9,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <vector>
 
 namespace burrow {
 
@@ -23,17 +22,13 @@ struct redrive_forecast {
   std::map<std::string, std::uint64_t> blocked_groups{};
 };
 
-/// Goes with redrive, list_tasks, get_task and cancel_task.
+/// Goes with a redrive.
 struct partial_redrive {
   queue::task_filter filter;
   bool dry_run = false;
-  std::vector<queue::task_view> tasks; ///< of list_tasks: the response of the queue
   // Set by the node.
   redrive_forecast forecast;
   std::shared_ptr<operation> planned; ///< nothing was done yet: this is to be submitted to the queue
 };
-
-/// Whether the task runs in the memory of a node (node/admin/legacy_tasks/README.md).
-[[nodiscard]] constexpr bool is_partial(queue::task_id id) { return id.value >> 63 != 0; }
 
 } // namespace burrow

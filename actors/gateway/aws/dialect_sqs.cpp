@@ -149,11 +149,7 @@ class sigv4_signature final : public request_signature {
 std::shared_ptr<const dialect_description> describe(const options& own) {
   auto out = std::make_shared<dialect_description>();
   out->name = "sqs";
-  out->create = [own](const dialect_environment& node) {
-    auto with = own;
-    with.partial_redrives = node.partial_redrives;
-    return std::make_unique<dialect_sqs>(std::move(with), node);
-  };
+  out->create = [own](const dialect_environment& node) { return std::make_unique<dialect_sqs>(own, node); };
   out->routes = {"sqs", "sqs_send", "sqs_receive", "sqs_delete", "sqs_change"};
   out->routes.insert(out->routes.end(), sns::metric_routes.begin(), sns::metric_routes.end());
   out->rename_queues = rename_allowed_sources;
@@ -260,11 +256,7 @@ plan dialect_sqs::begin_action(const http_request& request, std::variant<input, 
     refusing.response = refused_in_any_service(*why, request);
     return refusing;
   }
-  plan out = plan_action(tools_, request, caller_of(request), std::move(std::get<input>(read)));
-  const auto* const cancel = out.operation ? std::get_if<queue::cancel_task>(&out.operation->what) : nullptr;
-  if (cancel != nullptr && is_partial(cancel->task) && options_.partial_redrives)
-    out.redrive = std::make_shared<partial_redrive>();
-  return out;
+  return plan_action(tools_, request, caller_of(request), std::move(std::get<input>(read)));
 }
 
 http_response dialect_sqs::refuse(const http_request& request, const problem& why) const {

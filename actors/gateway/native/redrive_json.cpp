@@ -119,9 +119,6 @@ std::optional<problem> read_number(std::string_view member, std::string_view raw
 }
 
 std::string failure_of(const queue::task_view& task) {
-  if (task.interrupted)
-    return "The node that ran this redrive stopped, or could not reach the queue, so messages may be left. Repeat the "
-           "request.";
   if (!task.to)
     return "Some messages came from a queue or subscription that was deleted, from a queue that is now a topic, or "
            "from a subscription that has reached its max_backlog. They are still in this queue; redrive them to "

@@ -1,6 +1,5 @@
 // The variants that hold any command, query or result, and the results that belong to no subject.
 #include "cluster/codec/operations/operations.hpp"
-#include "cluster/codec/release_0_2.hpp"
 
 namespace burrow::codec {
 namespace {
@@ -188,8 +187,6 @@ void write(proto::forward_error& out, const error& in) {
 error read(reader& r, const proto::forward_error& in) {
   const auto code = read_code(r, in.code());
   if (code == errc::ok) r.ok = false;
-  if (!in.has_cause() && release_0_2::is_upgrade_pending(in.context()))
-    return {code, in.context(), error_cause::upgrade_pending};
   return {code, in.context(), static_cast<error_cause>(in.cause() > UINT8_MAX ? 0 : in.cause())};
 }
 

@@ -41,9 +41,6 @@ struct task_view {
   std::uint64_t limit = 0;                                         ///< 0 = none
   std::uint32_t max_per_second = 0;
   std::optional<duration> older_than{}; ///< of a purge: it deletes messages that were this old when it started
-  /// It failed because it ran in the memory of a node, before version_task_parts. Never stored or forwarded. Any other
-  /// task fails only because a destination does not exist.
-  bool interrupted = false;
   bool operator==(const task_view&) const = default;
 };
 

@@ -48,8 +48,6 @@ struct query_handler {
     return traffic_reply(*admin.traffic, query.account);
   }
   std::string operator()(const codec::sign_outs_query& query) const { return admin.sessions->reply_to(query); }
-  std::string operator()(const codec::redrives_query& query) const { return admin.redrives->reply_to(query); }
-  std::string operator()(const codec::cancel_redrive_query& query) const { return admin.redrives->reply_to(query); }
   std::string operator()(const codec::checkpoint_query& query) const { return admin.backups->reply_to(query); }
 };
 
@@ -108,10 +106,9 @@ void admin_api::handle(const http_request& request, std::function<void(http_resp
 void admin_api::redrive(const std::shared_ptr<operation>& what, const std::shared_ptr<partial_redrive>& part,
                         std::function<void(operation_result)> done) {
   const auto work = [this, what, part, done = std::move(done)](bool runs) {
-    done(runs ? context_.redrives->carry_out(*what, *part) : operation_result{.what = error{errc::busy}, .bodies = {}});
+    if (!runs) return done({.what = error{errc::busy}, .bodies = {}});
+    done({.what = prepare_redrive(context_.shards, *what, *part), .bodies = {}});
   };
-  // Only starting a redrive reads messages. Clients poll the rest, often for many queues at once.
-  if (!std::holds_alternative<queue::redrive>(what->what)) return task_reads_.add(what->queue.tenant, work);
   const auto turn = redrive_turns_.begin(what->queue.tenant);
   if (!turn || !for_redrives_.add([work, turn] { work(true); })) work(false);
 }

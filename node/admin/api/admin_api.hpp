@@ -4,7 +4,6 @@
 #pragma once
 
 #include "node/admin/api/admin_context.hpp"
-#include "node/admin/common/account_lines.hpp"
 #include "node/base/background_thread.hpp"
 
 #include <map>
@@ -68,7 +67,6 @@ class admin_api {
   account_turns views_, redrive_turns_;
   background_thread for_accounts_{requests_max}; ///< whatever they ask, operators do not wait for it
   background_thread for_redrives_{requests_max};
-  account_lines task_reads_{for_redrives_};
   account_turns issuer_turns_; ///< by client address, because a sign-in needs no key
   background_thread for_issuers_{requests_max};
 };

@@ -1,7 +1,6 @@
 #include "node/admin/api/admin_context.hpp"
 
 #include "cluster/placement/announced.hpp"
-#include "node/admin/queues/redrive_requests.hpp"
 #include "node/base/node_process.hpp"
 
 #include <caf/all.hpp>
@@ -38,9 +37,6 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
                                                                .has_deny_policy = facts.has_deny_policy,
                                                                .scan_limit = s.scan_messages,
                                                                .examined_queues_max = s.scan_queues});
-  redrives = std::make_unique<redrive_requests>(
-      shards, facts.version,
-      std::make_unique<partial_redrives>(jobs, shards, read_clocks, facts.identity.node, ask_others));
   const auto sample_counters = [this] {
     // The history's timer serves the doctor too, so that an idle node needs no second one.
     if (const auto now = read_clocks().steady; trouble.is_sample_due(now))
@@ -76,7 +72,6 @@ void admin_context::stop() {
   removal.reset();
   layouts.reset();
   queues.reset();
-  redrives.reset();
   history.reset();
   sessions.reset();
   upgrade.reset();

@@ -31,7 +31,6 @@
 
 namespace burrow {
 
-class redrive_requests;
 
 struct admin_facts {
   loaded_settings with;
@@ -63,7 +62,7 @@ struct admin_facts {
 
 /// Shared by all request threads. The services are thread-safe.
 struct admin_context {
-  /// Well above what backups, purges, redrives and the permanent jobs can reach under their own limits.
+  /// Well above what backups and the permanent jobs can reach under their own limits.
   static constexpr std::size_t jobs_max = 128;
 
   /// Creates the services and starts their jobs.
@@ -92,7 +91,6 @@ struct admin_context {
   std::unique_ptr<layout_repair> layouts;
   std::unique_ptr<queue_api> queues;
   std::unique_ptr<other_nodes> others;
-  std::unique_ptr<redrive_requests> redrives;
   std::unique_ptr<node_history> history;
   std::unique_ptr<sign_outs> sessions;
   std::unique_ptr<metrics_scrape> scrape; ///< still usable after stop()

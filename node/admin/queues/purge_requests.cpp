@@ -1,7 +1,6 @@
 #include "node/admin/queues/purge_requests.hpp"
 
 #include "cluster/queue/types/queue_limits.hpp"
-#include "cluster/queue/types/version.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/base/text.hpp"
 
@@ -29,21 +28,9 @@ std::optional<std::uint64_t> home_in_name(std::string_view name) {
   return parse_number(digits);
 }
 
-bool is_within(const queue_ref& name, const queue_ref& range) {
-  return (range.tenant.empty() || name.tenant == range.tenant) && (range.queue.empty() || name.queue == range.queue);
-}
-
 error purges_unavailable() { return {errc::not_leader, "A shard did not respond. Retry later."}; }
 
 } // namespace
-
-purge_requests::purge_requests(job_runner& jobs, const shard_client& shards, const clock_source& clock,
-                               std::shared_ptr<const cluster_version> version)
-    : shards_(shards)
-    , version_(std::move(version))
-    , legacy_(jobs, shards, clock) {}
-
-bool purge_requests::is_finalized() const { return version_->in_force() >= queue::version_task_parts; }
 
 std::optional<purge_requests::forecast> purge_requests::survey(const queue_ref& name, duration older_than) const {
   auto partitions = shards_.partitions_of(name);
@@ -64,7 +51,6 @@ std::optional<purge_requests::forecast> purge_requests::survey(const queue_ref& 
 }
 
 result<json> purge_requests::start(const forecast& purge) {
-  if (!is_finalized()) return legacy_.begin(purge.partitions, purge.older_than);
   queue::redrive request;
   request.max_per_second = limits::redrive_rate_max;
   request.plan.emplace().older_than = purge.older_than;
@@ -73,7 +59,7 @@ result<json> purge_requests::start(const forecast& purge) {
 }
 
 result<json> purge_requests::list(const queue_ref& of, const queue_test& visible) {
-  auto stored = is_finalized() ? read(shards_of(of), of) : stored_purges{};
+  auto stored = read(shards_of(of), of);
   if (!stored.complete && !of.queue.empty()) return purges_unavailable();
   std::ranges::sort(stored.items, std::greater{},
                     [](const auto& one) { return std::pair(one.task.started, one.task.id); });
@@ -82,21 +68,14 @@ result<json> purge_requests::list(const queue_ref& of, const queue_test& visible
   const auto has_room = [&](bool runs) { return runs || ++ended <= ended_listed_max; };
   for (const auto& [name, task] : stored.items)
     if (visible(name) && has_room(task.state == queue::task_state::running)) tasks.push_back(json_of(name, task));
-  for (auto& task : legacy_.shown()) {
-    const queue_ref name{task.at("account"), task.at("queue")};
-    if (is_within(name, of) && visible(name) && has_room(task.at("state") == "running"))
-      tasks.push_back(std::move(task));
-  }
   json page{{"tasks", std::move(tasks)}};
   if (!stored.complete) page["complete"] = false;
   return page;
 }
 
 result<json> purge_requests::cancel(const std::string& task, const queue_ref& of, const queue_test& visible) {
-  for (const auto& one : legacy_.shown())
-    if (one.at("task") == task && visible({one.at("account"), one.at("queue")})) return legacy_.cancel(task);
   const auto number = home_in_name(task);
-  if (!number || *number > shards_.routing().shards || !is_finalized()) return errc::task_not_found;
+  if (!number || *number > shards_.routing().shards) return errc::task_not_found;
   const shard_id home{static_cast<std::uint16_t>(*number)};
   const auto stored = read({home}, of);
   if (!stored.complete) return purges_unavailable();

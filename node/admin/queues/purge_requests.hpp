@@ -1,9 +1,9 @@
 // /admin/v1/purge: starts, lists and cancels purges by age, which the queue's shards store and run. Blocks its caller.
 #pragma once
 
-#include "actors/common/cluster_version.hpp"
-#include "node/admin/legacy_tasks/purge_tasks.hpp"
 #include "node/admin/tasks/task_survey.hpp"
+
+#include <nlohmann/json.hpp>
 
 namespace burrow {
 
@@ -12,8 +12,8 @@ class purge_requests {
   /// The number of ended purges in a list. It has all running ones besides.
   static constexpr std::size_t ended_listed_max = 50;
 
-  purge_requests(job_runner& jobs, const shard_client& shards, const clock_source& clock,
-                 std::shared_ptr<const cluster_version> version);
+  explicit purge_requests(const shard_client& shards)
+      : shards_(shards) {}
 
   struct forecast {
     queue_partitions partitions;
@@ -35,7 +35,6 @@ class purge_requests {
                                                       const queue_test& visible);
 
  private:
-  [[nodiscard]] bool is_finalized() const;
   [[nodiscard]] std::vector<shard_id> shards_of(const queue_ref& of) const;
   struct stored_purges {
     std::vector<queue::purges_answer::item> items;
@@ -46,8 +45,6 @@ class purge_requests {
   [[nodiscard]] nlohmann::ordered_json json_of(const queue_ref& name, const queue::task_view& task) const;
 
   const shard_client& shards_;
-  const std::shared_ptr<const cluster_version> version_;
-  purge_tasks legacy_;
 };
 
 } // namespace burrow

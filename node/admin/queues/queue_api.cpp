@@ -291,7 +291,7 @@ queue_api::queue_api(job_runner& jobs, const queue_api_options& options)
           jobs, options.shards,
           lister_options{lister_scope::cluster, options.examined_queues_max, options.clock, options.has_deny_policy}))
     , views_(std::make_unique<message_views>(message_scanner{o_.shards, options.scan_limit}))
-    , purges_(std::make_unique<purge_requests>(jobs, options.shards, options.clock, options.version)) {}
+    , purges_(std::make_unique<purge_requests>(options.shards)) {}
 
 queue_api::~queue_api() = default;
 

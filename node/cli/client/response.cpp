@@ -2,7 +2,6 @@
 
 #include "actors/text/base64.hpp"
 #include "actors/text/json_document.hpp"
-#include "cluster/codec/release_0_2.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/client/keys.hpp"
 
@@ -13,8 +12,7 @@ namespace {
 
 /// Such a 503 is not an outage, and waiting does not end it.
 bool needs_finalized_upgrade(const cli_json& problem) {
-  return text_of(problem, "type") == "/problems/unavailable" &&
-         (problem.contains("upgrade_pending") || codec::release_0_2::is_upgrade_pending(text_of(problem, "detail")));
+  return text_of(problem, "type") == "/problems/unavailable" && problem.contains("upgrade_pending");
 }
 
 int exit_code_for_status(int status) {

@@ -45,14 +45,12 @@ http_response started_task_response(const request& r, const queue::task_reply& r
   return with_durability(std::move(response));
 }
 
-/// Runs a `Command` on the task that the path names: in the node if the task is there, and otherwise in the queue.
+/// Runs a `Command` on the task that the path names.
 template <class Command, class Result, class Then>
 step on_named_task(const request& r, Then then) {
   const auto id = queue::parse_task(r.id);
   if (!id) return refusal(problem_type::task_not_found);
-  step next = perform<Result>(r.queue, Command{*id}, std::move(then));
-  if (is_partial(*id) && r.with.options.partial_redrives) next.redrive = std::make_shared<partial_redrive>();
-  return next;
+  return perform<Result>(r.queue, Command{*id}, std::move(then));
 }
 
 } // namespace

@@ -36,9 +36,7 @@ void write_task(const request& r, reply& to, const queue::task_view& task) {
     to.number("MaxNumberOfMessagesPerSecond", task.max_per_second);
   to.number("ApproximateNumberOfMessagesMoved", static_cast<std::int64_t>(task.moved));
   to.number("ApproximateNumberOfMessagesToMove", static_cast<std::int64_t>(task.moved + task.failed + task.remaining));
-  if (task.interrupted)
-    to.text("FailureReason", "The node that ran the task stopped. Start the task again.");
-  else if (task.state == queue::task_state::failed && task.failed > 0)
+  if (task.state == queue::task_state::failed && task.failed > 0)
     to.text("FailureReason", names_of(fault::queue_missing).code);
   to.number("StartedTimestamp", task.started.ms);
 }
