@@ -110,9 +110,7 @@ answer_if_idle try_it(work& w, queue_state& q, const purge& what) {
 answer_if_idle try_it(work& w, queue_state& q, const configure& what) {
   const bool had_none = !q.record.has_settings() && !q.record.fanout.is_used() && q.record.schedules.count == 0 &&
                         !what.erases_layout && !what.copied;
-  // Before version_discards, only the leader counts. It would count this trial's with the purge behind a deletion.
-  const bool has_unstored = w.version() < version_discards && !q.discarded.empty();
-  const bool erases_discards = has_unstored || (what.deletes_queue && !q.record.discards.counts.empty());
+  const bool erases_discards = what.deletes_queue && !q.record.discards.counts.empty();
   const bool forgets_producers = what.deletes_queue && forgotten_producers(w, q).remembered_count() > 0;
   const bool retires_keys = what.deletes_queue && w.version() >= version_0_5 && w.memory(q).has_current_keys();
   auto made = run(w, q, what);

@@ -184,12 +184,6 @@ query_outcome ask(const apply_meta& meta, const query& question, view& state) {
   return out;
 }
 
-std::optional<queue_rules> loaded_rules(const queue_ref& queue, view& state) {
-  work txn({}, state, 0);
-  const queue_rules& rules = txn.open(queue).record.rules;
-  return txn.ok() ? std::optional(rules) : std::nullopt;
-}
-
 std::optional<std::size_t> count_subscriptions(const queue_ref& source, view& state) {
   work w({}, state, 0);
   const std::size_t count = w.open(source).record.fanout.subscribers.size();

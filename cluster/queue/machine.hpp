@@ -24,9 +24,6 @@ namespace burrow::queue {
 /// How many subscriptions the queue has. Nothing if its record is not in memory.
 [[nodiscard]] std::optional<std::size_t> count_subscriptions(const queue_ref& source, view& state);
 
-/// The rules of the queue. Nothing if its record is not in memory.
-[[nodiscard]] std::optional<queue_rules> loaded_rules(const queue_ref& queue, view& state);
-
 struct query_outcome {
   std::vector<load_request> missing; ///< as in outcome
   answer result;

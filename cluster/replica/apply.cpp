@@ -54,7 +54,7 @@ void replica::impl::apply_committed() {
         rates.start(now.steady);
         // All that was logged before is applied now; it may be later than what was when leadership began.
         if (applied.time > clock.now(voters_time()))
-          clock.start(follows_steps ? clock_reading{now.steady, no_instant} : voters_time(), applied.time);
+          clock.start({now.steady, no_instant}, applied.time);
         effects.push_back(role_effect{true, leads_in});
       }
     }
@@ -149,12 +149,8 @@ void replica::impl::finish_entry(const local_entry& local, queue::outcome& out) 
     rates.add(now.steady, a.queue, a.did);
     did += a.did;
   }
-  const bool stores_discards = out.version >= queue::version_discards;
-  if (stores_discards) discards.unstored.clear();
-  for (const auto& change : out.discards) {
-    if (!stores_discards) discards.unstored.apply(change);
-    if (auto line = discards.log.add(now.steady, change)) effects.push_back(notify_effect{std::move(*line)});
-  }
+  for (const auto& change : out.discards)
+    if (auto line = discards.add(now.steady, change)) effects.push_back(notify_effect{std::move(*line)});
   for (auto& e : out.effects) effects.push_back(notify_effect{std::move(e)});
 }
 

@@ -63,14 +63,13 @@ struct replica_context {
   voters_clock clocks;
   clock_history history;
   step_follower steps;
-  bool follows_steps = false;     ///< every node can read entries with offsets
   bool may_restart_clock = false; ///< it was started without a majority's time, and no entry has used it yet
   /// It serves from the moment an entry of its own term is applied: before, it may not know all that is so.
   bool leads = false, serves = false;
   bool due_stale = true;  ///< the state may have other deadlines and tasks than those that were looked up
   replica_status counted; ///< the counters of status()
   queue::activity did;    ///< to messages, by entries that were applied while it led
-  discard_reports discards;
+  discard_log discards;
 };
 
 } // namespace burrow

@@ -1,5 +1,4 @@
-// What a leader reports about discarded messages besides the stored counts: lines for the log, and the counts
-// themselves while the machine version in force does not store them (cluster/queue/records/README.md).
+// The lines that a leader logs about discarded messages (cluster/queue/records/README.md).
 #pragma once
 
 #include "cluster/queue/machine.hpp"
@@ -28,29 +27,6 @@ class discard_log {
   std::optional<duration> window_end_;
   std::map<queue_ref, queue::discard_counts> unreported_;
   queue::discard_counts of_other_queues_;
-};
-
-/// The counts of one leadership, before version_discards.
-class unstored_discards {
- public:
-  static constexpr std::size_t queues_max = 10'000; ///< further ones are only logged
-
-  void apply(const queue::discard_change& change);
-  void clear() { counts_.clear(); }
-  [[nodiscard]] bool contains(const queue_ref& queue) const { return counts_.contains(queue); }
-  /// Completes the result of a query as if the counts were stored.
-  void add_to(const queue::query& query, queue::answer& result) const;
-
- private:
-  void add_to(const queue::list_queues& query, queue::queues_answer& page) const;
-  void add_to(const queue::list_tenants& query, queue::tenants_answer& page) const;
-
-  std::map<queue_ref, queue::discard_counts> counts_;
-};
-
-struct discard_reports {
-  discard_log log;
-  unstored_discards unstored;
 };
 
 } // namespace burrow

@@ -114,9 +114,8 @@ void move_driver::send_leaving(shard_id to, answer_effect found) {
   auto* const page = found.outcome ? std::get_if<queue::leaving_answer>(&found.outcome.value()) : nullptr;
   if (page == nullptr) return moves_.read_failed(to, in_.now.steady);
   queue::arrive what{in_.options.shard, page->done_below, {}};
-  if (in_.follows_steps)
-    what.sender = queue::source_clock{std::max(in_.clock.running(in_.now), in_.applied.time),
-                                      in_.steps.offsets().date != duration{0}};
+  what.sender = queue::source_clock{std::max(in_.clock.running(in_.now), in_.applied.time),
+                                    in_.steps.offsets().date != duration{0}};
   std::vector<shared_bytes> bodies;
   std::map<queue::move_number, std::size_t> at;
   for (std::size_t i = 0; i < page->items.size(); ++i) at.emplace(page->items[i].number, i);

@@ -9,8 +9,6 @@
 namespace burrow {
 namespace {
 
-constexpr std::uint16_t version_clock_steps = queue::version_0_4;
-
 /// What a snapshot transfer has left that never came to its switch.
 void sweep_generations(write_batch& batch, shard_id of, generation valid_one) {
   const auto valid = keys::prefix(of, valid_one);
@@ -27,7 +25,6 @@ replica::impl::impl(replica_options o, const store& from, const stored_replica& 
     : replica_context(std::move(o), from, stored, at)
     , log(*this, writes, stored.log_bytes) {
   version.known = std::min(options.version_known, queue::version_supported);
-  follows_steps = version.known >= version_clock_steps;
   if (stored.garbage) sweep_generations(writes.batch(), options.shard, record.generation);
   if (options.witness) crashes = quarantine(options.witness->found(options.shard));
   if (crashes.closes(applied.index, core.status().last))
@@ -74,7 +71,6 @@ void replica::impl::lose_leadership() {
     if (!move_driver::is_own(from)) effects.push_back(answer_effect{from, no, {}});
   }
   rates.clear();
-  discards.unstored.clear();
   moves.clear();
   reports.forget();
   catch_up.stop();
@@ -162,7 +158,6 @@ void replica::called(clock_reading now, correlation_id call, result<queue::answe
 
 void replica::know_version(std::uint16_t version) {
   impl_->version.known = std::min(version, queue::version_supported);
-  impl_->follows_steps = impl_->version.known >= version_clock_steps;
 }
 
 void replica::disk_low(bool low) { impl_->disk_is_low = low; }

@@ -36,7 +36,6 @@ void replica::impl::answer_reads() {
       accounts.failing_queues = rates.failing(now.steady, listing->failing_queues_max);
       accounts.active_queues = rates.active(now.steady, listing->failing_queues_max);
     }
-    discards.unstored.add_to(asked.what, found);
     to_dates(found, steps.offsets().date);
     answer_effect answer{asked.from, std::move(found), {}};
     if (asked.want_bodies)
@@ -50,9 +49,6 @@ std::optional<queue::reply> replica::fruitless(clock_reading now, const queue::c
   auto& r = *impl_;
   r.advance_time(now);
   if (r.damaged || !r.serves) return std::nullopt;
-  // Deleting the queue has to erase these counts, of which the state knows nothing.
-  if (std::holds_alternative<queue::configure>(what.what) && r.discards.unstored.contains(what.queue))
-    return std::nullopt;
   const load_holder none;
   auto state = r.view(none);
   const queue::apply_meta meta{r.options.shard, {r.applied.index.value + 1}, r.shard_now(), r.steps.offsets().date};

@@ -71,7 +71,7 @@ queue_summary summary_of(const queue_state& q, instant now) {
   s.keyed = own.layout.keyed;
   s.layout_revision = own.layout.revision;
   s.endings = totals_of_endings(q.record, now);
-  // Before version_discards only this read's own are known here, and the leader adds those that it has applied.
+  // Before version_discards only this read's own are known here.
   s.discards = q.record.discards.counts.empty() ? q.discarded : q.record.discards.counts;
   return s;
 }
@@ -222,10 +222,8 @@ answer read_queue(work& w, queue_state& q, const get_settings&) {
                          is_deleted};
 }
 
-bool is_listed(work& w, const queue_record& r, const list_queues& what) {
-  // Before that version the leader adds its own counts to the result, and needs to know what kind of queue each is.
-  if (what.include_discards && (!r.discards.counts.empty() || (r.has_settings() && w.version() < version_discards)))
-    return true;
+bool is_listed(const queue_record& r, const list_queues& what) {
+  if (what.include_discards && !r.discards.counts.empty()) return true;
   if (what.include_discards && r.incarnation.topic != topic_counts{}) return true;
   return r.messages() > 0 ||
          (what.include_empty && (r.has_settings() || r.fanout.is_used() || r.schedules.count > 0)) ||
@@ -261,7 +259,7 @@ answer list(work& w, const list_queues& what) {
       if (what.skips_delivery_queues && q.record.fanout.is_delivery) continue;
       if (w.budget() > 0) work_off(w, q, w.budget());
       if (!w.ok()) return a;
-      if (!is_listed(w, q.record, what)) continue;
+      if (!is_listed(q.record, what)) continue;
       if (a.items.size() == limit) {
         a.more = true;
         return a;

@@ -54,12 +54,4 @@ void forget_attempts(message& item);
 /// The delay of an insert, which may come from a default.
 [[nodiscard]] duration delay_of(const queue_rules& rules, const insert_item& item, const defaults& fallback);
 
-// For shards that do not run version_ttl_after_delay yet.
-
-/// Whether an item has no ttl and asks for a delay that is long in some queues.
-[[nodiscard]] bool asks_for_long_delay(const insert& command);
-/// Gives each item with a long delay the explicit ttl that has the same effect, as far as max_ttl allows. False if a
-/// message would expire before it is due even so.
-[[nodiscard]] bool extend_ttls(insert& command, const queue_rules& rules);
-
 } // namespace burrow::queue

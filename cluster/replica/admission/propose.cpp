@@ -1,11 +1,8 @@
 // What becomes an entry: what is refused at once, and what the shard adds by itself.
-#include "cluster/queue/machine.hpp"
 #include "cluster/queue/types/operation_traits.hpp"
-#include "cluster/queue/types/retention.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/queue/types/version_needed.hpp"
 #include "cluster/replica/admission/flight_limit.hpp"
-#include "cluster/replica/admission/optional_fields.hpp"
 #include "cluster/replica/impl.hpp"
 
 #include <algorithm>
@@ -48,12 +45,6 @@ bool is_tenant_restore(const queue::action& command) {
   return arrival != nullptr && arrival->from.value == 0;
 }
 
-/// A gateway can learn of a finalized upgrade before the leader. Its deletion need not wait, since no ending is kept
-/// yet.
-void clear_ending_of_take(queue::action& command) {
-  if (auto* const take = std::get_if<queue::take>(&command)) take->returns_nothing = false;
-}
-
 /// The jobs still end, which frees their space.
 void omit_results_for_low_disk(queue::settle& command) {
   for (auto& report : command.targets) {
@@ -61,23 +52,6 @@ void omit_results_for_low_disk(queue::settle& command) {
     report.result.clear();
     report.result_omitted = queue::result_omission::low_disk;
   }
-}
-
-/// Until the machine starts the ttl of a long delay at its end, the leader gives such a message an explicit ttl.
-/// Errors: not_leader (retry in a moment), unavailable.
-result<void> protect_long_delays(replica_context& shard, proposal_queue& proposals, const queue_ref& name,
-                                 queue::insert& insert) {
-  const load_holder none;
-  auto state = shard.view(none);
-  const auto rules = shard.serves ? queue::loaded_rules(name, state) : std::nullopt;
-  if (rules && !state.failure()) {
-    if (queue::extend_ttls(insert, *rules)) return {};
-    return queue::upgrade_required(queue::version_ttl_after_delay);
-  }
-  if (!queue::asks_for_long_delay(insert)) return {};
-  // Applying this command changes nothing, but loads the queue's record for the retry.
-  if (shard.serves && proposals.has_room()) proposals.propose_own({name, {}, queue::unclaim{}});
-  return errc::not_leader;
 }
 
 } // namespace
@@ -99,30 +73,10 @@ void replica::impl::propose(proposal what) {
   if (auto* const outcomes = std::get_if<queue::settle>(&what.what.what);
       outcomes != nullptr && outcomes->has_results() && (disk_is_low || reports.most_are_low()))
     omit_results_for_low_disk(*outcomes);
-  if (version.in_force != 0 && version.in_force < queue::version_0_6 && version.known < queue::version_0_6)
-    clear_ending_of_take(what.what.what);
   if (auto fine = check(what); !fine) return refuse(fine.error());
-  if (const auto needed = queue::version_needed(what.what);
-      needed > queue::version_first && version.in_force < needed) {
+  if (const auto needed = queue::version_needed(command); needed > std::max(version.in_force, version.known))
     // Which one is in force is found out in a moment, and then whoever was refused has tried again.
-    if (version.known < needed && version.in_force == 0) return refuse(errc::not_leader);
-    if (version.known < needed) return refuse(queue::upgrade_required(needed));
-  }
-  if (version.in_force < version_optional_fields && has_optional_fields(command)) {
-    if (version.known < version_optional_fields && (version.in_force == 0 || !clear_optional_fields(what.what.what)))
-      return refuse(errc::not_leader);
-  }
-  if (what.what.revision == queue::any_revision && version.in_force < queue::version_partitions &&
-      version.known < queue::version_partitions) {
-    // 0.1.0 cannot decode a revision. If this node knows no later version yet, the shard may have layouts even so.
-    if (version.in_force == 0) return refuse(errc::not_leader);
-    what.what.revision = 0;
-  }
-  if (auto* const insert = std::get_if<queue::insert>(&what.what.what);
-      insert != nullptr && std::max(version.in_force, version.known) < queue::version_ttl_after_delay) {
-    if (auto fine = protect_long_delays(*this, proposals, what.what.queue, *insert); !fine)
-      return refuse(fine.error());
-  }
+    return refuse(version.in_force == 0 ? error{errc::not_leader} : queue::upgrade_required(needed));
   active = now.steady;
   const auto& tenant = what.what.queue.tenant;
   const shard_backlog backlog{options.shard, proposals.backlog_of(tenant)};

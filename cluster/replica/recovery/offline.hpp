@@ -1,6 +1,6 @@
 // A shard of a stopped node, run by hand: whatever it is told is written, applied and answered before the call returns.
 // For commands that work on a data directory. Its time stands still at that of its state, so nothing falls due
-// meanwhile.
+// meanwhile. It never switches the machine version, so run only commands that its stored data implies it knows.
 #pragma once
 
 #include "cluster/replica/replica.hpp"
@@ -21,8 +21,6 @@ class offline_replica {
 
   /// Leads, with all that its log holds applied. Errors: corrupt (the shard is damaged), io_failed.
   [[nodiscard]] result<void> start();
-  /// After start(): allows commands that need this machine version.
-  void know_version(std::uint16_t version) { replica_->know_version(version); }
   /// Errors: those of the outcome; corrupt, io_failed.
   [[nodiscard]] result<queue::reply> run(queue::command what);
   [[nodiscard]] result<queue::answer> ask(queue::query what);

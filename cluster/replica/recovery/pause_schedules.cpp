@@ -3,7 +3,6 @@
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/codec/log_records.hpp"
 #include "cluster/queue/records/schedule_records.hpp"
-#include "cluster/queue/types/version.hpp"
 #include "cluster/replica/recovery/offline.hpp"
 #include "cluster/storage/keys.hpp"
 
@@ -47,7 +46,6 @@ result<void> pause_schedules(store& data, shard_id shard, node_id self) {
   if (running->empty()) return {};
   offline_replica replica(data, shard, self);
   if (auto started = replica.start(); !started) return started;
-  replica.know_version(queue::version_schedules);
   for (const auto& item : *running) {
     const queue::change_schedule pause{
         .action = queue::schedule_action::set_paused, .run = {.name = item.name}, .paused = true};

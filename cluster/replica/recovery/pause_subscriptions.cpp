@@ -41,7 +41,6 @@ result<void> pause_subscriptions(store& data, shard_id shard, node_id self) {
   if (!*has_any) return {};
   offline_replica replica(data, shard, self);
   if (auto started = replica.start(); !started) return started;
-  replica.know_version(queue::version_subscriptions);
   queue::list_shard_subscriptions next;
   for (bool more = true; more;) {
     const auto listed = replica.ask({{}, next});

@@ -118,13 +118,13 @@ std::optional<duration> replica::impl::next_wake() {
   if (serves && reads.has_new()) by(now.steady);
   by(reads.wake());
   by(moves.wake(serves && !draining));
-  if (serves && follows_steps) by(steps.wake());
+  if (serves) by(steps.wake());
   by(body_reads.wake());
   by(ticks.wake());
   by(receiver.wake());
   if (time_ahead_told) by(*time_ahead_told + tell_ahead_every);
   by(rates.quiet_at());
-  by(discards.log.window_end());
+  by(discards.window_end());
   // Once idle, an entry log, bodies and records that nobody asks for any more are let go.
   const bool remembers = bodies.bytes() > 0 || unflushed.recent_bytes() > recent_bytes_idle;
   const bool keeps = remembers || core.status().last.value > log.first().value + 16;
@@ -139,8 +139,8 @@ void replica::impl::emit_timer() {
     unflushed.forget_recent();
   }
   rates.forget_quiet(now.steady);
-  if (const auto end = discards.log.window_end(); end && *end <= now.steady)
-    for (auto& line : discards.log.end_window()) effects.push_back(notify_effect{std::move(line)});
+  if (const auto end = discards.window_end(); end && *end <= now.steady)
+    for (auto& line : discards.end_window()) effects.push_back(notify_effect{std::move(line)});
   auto next = next_wake();
   if (next && *next <= now.steady) next = now.steady + 1ms;
   if (last_timer && *last_timer == next) return;

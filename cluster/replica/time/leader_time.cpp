@@ -24,9 +24,8 @@ std::optional<instant> replica_context::majority_time() const {
 }
 
 clock_reading replica_context::voters_time() const {
-  const auto wall = follows_steps || !has_peers() ? majority_time() : clocks.median(core.config(), record.replica, now);
-  const instant time = shifted(wall.value_or(no_instant), -steps.offsets().wall);
-  return {now.steady, follows_steps && !clocks_agree(time, clock.running(now)) ? no_instant : time};
+  const instant time = shifted(majority_time().value_or(no_instant), -steps.offsets().wall);
+  return {now.steady, clocks_agree(time, clock.running(now)) ? time : no_instant};
 }
 
 codec::logged_command replica_context::stamp_entry() {
@@ -38,19 +37,16 @@ void replica_context::start_clock() {
   steps = step_follower(history.logged(applied.offsets), now.steady);
   const instant wall = has_peers() ? clocks.median(core.config(), record.replica, now).value_or(now.wall) : now.wall;
   instant start = shifted(wall, -steps.offsets().wall);
-  if (follows_steps) {
-    const auto estimate = history.estimate(now);
-    const bool is_disputed = !majority_time();
-    if (!estimate) start = time_after_downtime(wall, steps.offsets(), applied.time);
-    if (estimate && !clocks_agree(start, *estimate) && (is_disputed || history.has_stepped(now))) start = *estimate;
-    may_restart_clock = is_disputed && !estimate;
-    start = std::max(start, applied.time);
-  }
-  clock.start({now.steady, start}, applied.time);
+  const auto estimate = history.estimate(now);
+  const bool is_disputed = !majority_time();
+  if (!estimate) start = time_after_downtime(wall, steps.offsets(), applied.time);
+  if (estimate && !clocks_agree(start, *estimate) && (is_disputed || history.has_stepped(now))) start = *estimate;
+  may_restart_clock = is_disputed && !estimate;
+  clock.start({now.steady, std::max(start, applied.time)}, applied.time);
 }
 
 void replica::impl::follow_clock() {
-  if (!serves || !follows_steps || damaged) return;
+  if (!serves || damaged) return;
   const auto majority = majority_time();
   // It started from the lower of two clocks that disagreed. That the third agrees with the other one is not a step.
   if (majority && std::exchange(may_restart_clock, false))

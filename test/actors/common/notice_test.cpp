@@ -51,24 +51,3 @@ TEST_CASE("a damaged shard is told once, counted, shown, and keeps no other from
   w.run(60s);
   CHECK(w.notices.size() == 1);
 }
-
-TEST_CASE("before version 7, a shard whose clock was set back tells so, and when it has met the clock") {
-  actor_world w;
-  caf::anon_send(w.supervisor(), know_version{6});
-  w.put(jobs, "hello");
-  w.run(1s);
-  w.shift_wall(-60s);
-  w.kill(w.replica_of(jobs)); // it takes its time anew when it leads again
-  w.run(1s);
-  REQUIRE(w.notices.size() == 1);
-  CHECK(w.notices.front().what == shard_notice::kind::time_ahead);
-  CHECK(w.notices.front().ahead > 55s);
-  CHECK(w.metrics().shard_time_ahead_now() > 55);
-  w.run(60s);
-  CHECK(w.notices.size() == 1);
-  CHECK(w.metrics().shard_time_ahead_now() < 40); // half a minute less, told every ten seconds
-  w.run(70s);
-  REQUIRE(w.notices.size() == 2);
-  CHECK(w.notices.back().what == shard_notice::kind::time_met);
-  CHECK(w.metrics().shard_time_ahead_now() == 0);
-}

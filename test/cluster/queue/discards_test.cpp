@@ -212,20 +212,15 @@ TEST_CASE_FIXTURE(subscriptions_fixture, "discards: version 5 reports them, and 
 }
 
 TEST_CASE_FIXTURE(moves_fixture, "discards: a deletion erases expiries that no entry has processed") {
-  std::uint16_t version = queue::version_discards;
-  SUBCASE("stored") {}
-  SUBCASE("counted by the leader") { version = queue::version_existence; }
-  SUBCASE("in a deletion that is logged without its flag") { version = queue::version_existence - 1; }
-  run({{{}, {}, queue::set_version{version}}});
+  run({{{}, {}, queue::set_version{queue::version_discards}}});
   put(items(3, 1s));
   pass(2s);
-  auto deletion = queue_deletion();
-  deletion.deletes_queue = version >= queue::version_existence;
+  const auto deletion = queue_deletion();
   CHECK_FALSE(queue::fruitless({shard, {index + 1}, now}, {ref, {}, deletion}, state));
   run_one<queue::settings_reply>(deletion);
   REQUIRE(last.discards.size() == 1);
   CHECK(last.discards[0].queue_deleted);
-  run_one<queue::purge_reply>(queue::purge{}); // as the gateways send it next
+  run_one<queue::purge_reply>(queue::purge{});
   CHECK(last.discards.empty());
 }
 
@@ -244,30 +239,6 @@ TEST_CASE("discards: the log names a limited number of queues in a window, and l
   for (const auto& line : lines) sum += line.counts;
   CHECK(sum.total().count == 300);
   CHECK_FALSE(log.window_end());
-}
-
-TEST_CASE("discards: a leader's own counts join the pages of a list without a gap") {
-  unstored_discards counts;
-  for (const char* name : {"a", "c", "d", "f"}) counts.apply(expiry_in({"ann", name}));
-  counts.apply(expiry_in({"bob", "b"}));
-  const std::vector<std::string> stored{"b", "c", "e"};
-  queue::list_queues list{"ann", {}, {}, 2};
-  list.include_discards = true;
-  std::string listed;
-  for (bool more = true; more;) {
-    queue::queues_answer page;
-    for (const auto& name : stored) {
-      page.more = page.items.size() == list.limit;
-      if (name > list.after && !page.more) page.items.emplace_back().name = name;
-    }
-    queue::answer result = page;
-    counts.add_to({{"ann", {}}, list}, result);
-    page = std::get<queue::queues_answer>(result);
-    for (const auto& item : page.items) listed += item.name + std::to_string(item.discards.total().count);
-    list.after = page.items.back().name;
-    more = page.more;
-  }
-  CHECK(listed == "a1b0c1d1e0f1");
 }
 
 } // namespace burrow::test

@@ -132,17 +132,4 @@ TEST_CASE_FIXTURE(delays_fixture, "long delays: a shorter retention starts when 
   CHECK(check() == "");
 }
 
-TEST_CASE_FIXTURE(delays_fixture, "long delays: before version 6 an explicit ttl has the same effect") {
-  const auto extended = [](queue::insert command, const queue::queue_rules& rules) {
-    return queue::extend_ttls(command, rules) ? command.items[0].ttl.value_or(duration{0}) : duration{-1};
-  };
-  queue::queue_rules rules;
-  CHECK(extended(delayed(1 * day), rules) == 0s);
-  CHECK(extended(delayed(7 * day), rules) == 11 * day);
-  CHECK(extended(delayed(7 * day, 1h), rules) == 1h);
-  rules.max_ttl_s = 3600;
-  CHECK(extended(delayed(40min), rules) == 1h);
-  CHECK(extended(delayed(1h), rules) == duration{-1});
-}
-
 } // namespace burrow::test

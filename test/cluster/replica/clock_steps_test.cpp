@@ -13,16 +13,16 @@ namespace {
 using namespace std::chrono_literals;
 
 struct stepped_shard {
-  explicit stepped_shard(std::uint64_t nodes, std::uint16_t version = queue::version_supported)
+  explicit stepped_shard(std::uint64_t nodes)
       : size(nodes)
-      , group(nodes, nodes, options_for(version)) {
+      , group(nodes, nodes, current_options()) {
     REQUIRE(group.leader() != 0);
     group.run(1s);
     put("first", 0s);
   }
-  static replica_options options_for(std::uint16_t version) {
+  static replica_options current_options() {
     replica_options options;
-    options.version_known = version;
+    options.version_known = queue::version_supported;
     return options;
   }
 
@@ -268,15 +268,6 @@ TEST_CASE("clock steps: a failure that is logged after a step backwards does not
   for (const bool paused : {true, false})
     shard.run(queue::change_schedule{.action = schedule_action::set_paused, .run = {.name = "s"}, .paused = paused});
   CHECK(stored().due == refused.due);
-}
-
-TEST_CASE("clock steps: nothing is logged for them before the upgrade is finalized") {
-  stepped_shard shard(1, queue::version_0_4 - 1);
-  const auto last = shard.status().last;
-  shard.step(2h);
-  CHECK(shard.status().last == last);
-  shard.group.subject(1).know_version(queue::version_0_4);
-  CHECK(shard.minutes_until(shard.wall()) == 0);
 }
 
 TEST_CASE("clock steps: under random steps and restarts, shard time keeps the pace of the steady clock") {

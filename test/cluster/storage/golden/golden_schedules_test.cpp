@@ -104,6 +104,7 @@ TEST_CASE("a golden shard keeps its schedules, and continues them") {
   CHECK(refused.last.value().result == "queue-full");
   CHECK(refused.retry_at == refused.due + recurring_interval);
   CHECK(golden_schedule(shard, "skips").last.value().result == "skipped");
+  shard.pass(3 * recurring_interval + duration{500}); // its clock has started over
   CHECK(send_golden_run(shard, "skips") == errc::already_exists);
   CHECK(send_golden_run(shard, "refused") == errc::ok);
 }
