@@ -15,7 +15,6 @@ namespace burrow {
 struct dispatch_request {
   std::shared_ptr<burrow::operation> operation;
   operation_options options{};
-  std::uint16_t machine_version = 0; ///< in force in the cluster. The dispatcher sets it
 };
 
 struct call {

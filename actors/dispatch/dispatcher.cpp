@@ -50,7 +50,7 @@ std::shared_ptr<operation_result> failed_result(error why) {
 dispatcher_state::dispatcher_state(caf::event_based_actor* self, dispatcher_options options)
     : self_(self)
     , options_(std::move(options))
-    , leaders_(options_.forward.net, self->clock(), options_.partitions.version)
+    , leaders_(options_.forward.net, self->clock())
     , core_(core_options(options_, leaders_.own_zone(), self->id()), leaders_, *this) {
   if (!options_.forward.net) return;
   calls_ = std::make_unique<forward_calls>(options_.forward.net, me());
@@ -104,7 +104,6 @@ void dispatcher_state::begin(const call_ptr& owner) {
     const auto respond = [this, owner](operation_result outcome) { run_step(owner, std::move(outcome)); };
     return gathering::scatter_gather(*this, *request.operation, request.options.after_is_marker, respond);
   }
-  owner->request.machine_version = leaders_.machine_version();
   run_step(owner, dispatch_steps::first_step(request, options_.routing));
 }
 

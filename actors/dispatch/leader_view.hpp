@@ -3,7 +3,6 @@
 // then the shard map's preferred leader does.
 #pragma once
 
-#include "actors/common/cluster_version.hpp"
 #include "actors/forwarding/forward_net.hpp"
 #include "cluster/routing/router.hpp"
 
@@ -20,16 +19,11 @@ class leader_view final : public partitioning::cluster_view {
   static constexpr duration response_valid_for{2'000};
 
   /// Without a `net`, every shard leads here.
-  leader_view(std::shared_ptr<forward_net> net, const caf::actor_clock& clock,
-              std::shared_ptr<const cluster_version> version = nullptr)
+  leader_view(std::shared_ptr<forward_net> net, const caf::actor_clock& clock)
       : net_(std::move(net))
-      , clock_(clock)
-      , version_(std::move(version)) {}
+      , clock_(clock) {}
 
   [[nodiscard]] partitioning::leader_location leader_of(shard_id shard) const override;
-  [[nodiscard]] std::uint16_t machine_version() const override {
-    return version_ ? version_->in_force() : queue::version_partitions;
-  }
   [[nodiscard]] zone_id own_zone() const { return net_ ? net_->zone() : zone_id{}; }
   /// An operation that was sent to the shard has ended, so the table of leaders is up to date.
   void note_result(shard_id shard) { last_result_[shard] = clock_.now(); }
@@ -40,7 +34,6 @@ class leader_view final : public partitioning::cluster_view {
 
   std::shared_ptr<forward_net> net_;
   const caf::actor_clock& clock_;
-  std::shared_ptr<const cluster_version> version_;
   std::unordered_map<shard_id, caf::actor_clock::time_point> last_result_;
   mutable std::map<node_id, zone_id> zones_; ///< a copy of the table's, so that an insert takes no lock
   mutable std::uint64_t zones_version_ = 0;

@@ -18,7 +18,7 @@ struct partition_options {
   std::shared_ptr<actor_metrics> metrics{}; ///< may be null
   /// Per account. Watches are forwarded operations, of which all accounts together have a limited number per peer.
   std::size_t remote_watches_max = limits::forward_flight_max / 2;
-  std::shared_ptr<const cluster_version> version{}; ///< null: the first version that has partitions
+  std::shared_ptr<const cluster_version> version{}; ///< for the dialects; null: the latest
 };
 
 } // namespace burrow

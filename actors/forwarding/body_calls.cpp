@@ -63,7 +63,7 @@ std::vector<body_fetcher::finished> body_calls::flush() {
 
 void body_calls::received(std::uint64_t id, told result) {
   auto* const bodies = std::get_if<bodies_effect>(&result.what);
-  if (bodies == nullptr) return lost(id); // a refusal, for example from a 0.1.0 node
+  if (bodies == nullptr) return lost(id); // a refusal
   bodies->to = {id & ~id_bit};
   received(std::move(*bodies));
 }

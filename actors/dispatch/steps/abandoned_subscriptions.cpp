@@ -47,10 +47,6 @@ class creation_with_room : public std::enable_shared_from_this<creation_with_roo
   step on_listed(operation_result& outcome) {
     auto* const listed = std::get_if<queue::subscriptions_answer>(&outcome.what);
     if (listed == nullptr) return std::move(outcome);
-    // Only a shard before version 8 calls a topic of this size full.
-    if (refusal_ == errc::too_many_subscriptions && listed->topic_revision != 0 &&
-        listed->items.size() == queue::subscriptions_per_queue_max)
-      return queue::upgrade_required(queue::version_0_5);
     evicted_ = 0;
     candidates_.clear();
     for (auto& view : listed->items)

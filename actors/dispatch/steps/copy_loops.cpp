@@ -39,9 +39,6 @@ step search_from(const std::shared_ptr<loop_search>& search, std::size_t index) 
   if (index == search->found.size()) return search->then();
   const queue_ref current{search->tenant, search->found[index].name};
   const auto follow_subscriptions = [search, index](operation_result& outcome) -> step {
-    // A leader that is too old for the query has none.
-    if (outcome.failed() && outcome.failed()->cause == error_cause::upgrade_pending)
-      return search_from(search, index + 1);
     const auto* const subscriptions = std::get_if<queue::subscriptions_answer>(&outcome.what);
     if (subscriptions == nullptr) return std::move(outcome);
     for (const auto& one : subscriptions->items) {

@@ -23,8 +23,7 @@ step check_not_topic(const queue_ref& source, const std::string& target, const s
 }
 
 /// A new id starts with the time, so that ids ascend. The rest comes from the target, which is unique in its queue.
-void place_subscription(const queue_ref& source, queue::subscribe& what, const placement::routing& how,
-                        std::uint16_t version) {
+void place_subscription(const queue_ref& source, queue::subscribe& what, const placement::routing& how) {
   if (!what.options) return;
   auto& options = *what.options;
   options.shard = placement::shard_of({source.tenant, receiving_queue(options)}, how);
@@ -37,7 +36,7 @@ void place_subscription(const queue_ref& source, queue::subscribe& what, const p
           .count();
   auto start = message_id::make(us / 1000, {static_cast<std::uint16_t>(us % 1000)},
                                 queue::subscription_id_seed(source.queue, options));
-  if (version >= queue::version_0_5) start = with_uuid_mark(start);
+  start = with_uuid_mark(start);
   what.id = placement::colocated_id(source, queue::delivery_queue_name(source.queue, {}), start, how).text26();
 }
 
@@ -54,7 +53,7 @@ step store_subscription(const dispatch_request& request, const placement::routin
   auto& command = std::get<queue::subscribe>(request.operation->what);
   const auto& options = command.options.value();
   const auto store = [&]() -> step {
-    place_subscription(source, command, routing, request.machine_version);
+    place_subscription(source, command, routing);
     if (command.action == queue::subscribe_action::create) return create_with_room(source, command);
     return request.operation;
   };

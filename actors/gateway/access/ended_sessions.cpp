@@ -9,7 +9,7 @@
 namespace burrow {
 namespace {
 
-/// An entry must fit into a question to a 0.1.0 node (64 bytes), so a long id is replaced by its digest.
+/// Entries are stored and exchanged, so a long id is replaced by its digest.
 std::string session_entry_key(const std::string& id) {
   constexpr std::size_t plain_bytes_max = 28, digest_bytes = 18;
   if (id.size() <= plain_bytes_max) return id;

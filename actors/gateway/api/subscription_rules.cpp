@@ -6,7 +6,6 @@
 #include "actors/webhooks/rules/target.hpp"
 #include "actors/webhooks/rules/url_credentials.hpp"
 #include "cluster/queue/types/version.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 #include "cluster/routing/operation.hpp"
 
 #include <algorithm>
@@ -172,13 +171,6 @@ queue::subscribe subscription_deletion(std::string id) {
 bool is_subscription_id(std::string_view text) {
   const auto is_allowed = [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z'); };
   return text.size() == queue::subscription_id_bytes && std::ranges::all_of(text, is_allowed);
-}
-
-const queue::subscriptions_answer* subscriptions_in(const operation_result& outcome) {
-  static const queue::subscriptions_answer none;
-  const auto* const failure = outcome.failed();
-  if (failure == nullptr) return std::get_if<queue::subscriptions_answer>(&outcome.what);
-  return failure->cause == error_cause::upgrade_pending ? &none : nullptr;
 }
 
 problem too_many_copies_problem() {

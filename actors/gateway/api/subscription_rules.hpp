@@ -48,8 +48,6 @@ struct subscription_rules {
 [[nodiscard]] queue::subscribe subscription_deletion(std::string id);
 /// Whether a subscription could have this id.
 [[nodiscard]] bool is_subscription_id(std::string_view text);
-/// The result of list_subscriptions, or null if it failed. A leader that is too old for the query has none.
-[[nodiscard]] const queue::subscriptions_answer* subscriptions_in(const operation_result& outcome);
 /// For errc::too_many_subscriptions.
 [[nodiscard]] std::string topic_limit_text();
 /// For errc::too_many_copies.

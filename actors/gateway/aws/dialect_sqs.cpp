@@ -164,7 +164,6 @@ dialect_sqs::dialect_sqs(options with, const dialect_environment& node)
              {},
              options_.max_delay_s,
              {node.webhooks, defaults_of(node.defaults), node.subscriptions_max},
-             node.machine_version,
              node.keys,
              node.has_alias,
              options_.is_lenient} {}

@@ -18,9 +18,8 @@ void write_body_members(json_writer& json, std::string_view body) {
     json.key("body").base64(body).member("body_encoding", "base64");
 }
 
-void write_trace(json_writer& json, const message_view& view, const queue::message_attributes& attributes) {
-  const auto trace = view.uses_trace_in_meta ? message_trace(attributes)
-                                             : trace_context{attributes.traceparent, attributes.tracestate};
+void write_trace(json_writer& json, const queue::message_attributes& attributes) {
+  const auto trace = message_trace(attributes);
   if (trace.parent.empty()) {
     json.null();
     return;
@@ -80,7 +79,7 @@ void write_full_members(json_writer& json, const message_view& view, const queue
   json.key("meta").object_of(attributes.meta);
   json.member("sender", null_if_empty(attributes.sender));
   json.member("producer", null_if_empty(attributes.producer));
-  write_trace(json.key("trace"), view, attributes);
+  write_trace(json.key("trace"), attributes);
   json.member("etag", etag_of(message.version()));
   write_dead_letter(json.key("dead_letter"), message);
   write_retry_members(json, message, view.now);

@@ -19,7 +19,6 @@ struct message_view {
   /// Of a partitioned queue: the position after the current message, whose partition is `first`. It starts as
   /// operation_result::cursor_before.
   std::optional<partition_cursor> position{};
-  bool uses_trace_in_meta = false; ///< see native::tools
 
   /// Makes a message the current one. Call it for each in order, with operation_result::shard_of().
   void advance(shard_id shard, place at);

@@ -49,8 +49,6 @@ struct tools {
   [[nodiscard]] bool runs_version(std::uint16_t version) const {
     return !options.machine_version || options.machine_version() >= version;
   }
-  /// 0.5.0 does not look for a trace in `meta`, and would store it twice if an export repeated it as `trace`.
-  [[nodiscard]] bool uses_trace_in_meta() const { return runs_version(queue::version_0_6); }
 };
 
 /// A request whose path and query are valid. It lives until the response, so steps may refer to it.

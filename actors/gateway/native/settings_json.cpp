@@ -101,8 +101,7 @@ class reader {
   void scalar(const setting_row& row, std::string_view at, std::string_view value) {
     out.named |= bit_of(*row.number);
     const auto number = parse_scalar(row, value);
-    // Earlier releases cannot decode these values in a command. A client that writes back what it has read must not
-    // need a finalized upgrade.
+    // These defaults have never been stored. To store them would change responses and ETags.
     const bool is_later_default =
         row.version >= queue::version_partitions && row.unset_means.empty() && number == row.default_value;
     set(out.values.rules, *row.number, is_later_default ? std::nullopt : number);

@@ -11,14 +11,13 @@
 namespace burrow::sqs {
 
 struct sqs_client {
-  explicit sqs_client(options with = {}, std::function<std::uint16_t()> machine_version = {})
-      : made(std::move(with), node(std::move(machine_version))) {}
+  explicit sqs_client(options with = {})
+      : made(std::move(with), node()) {}
 
-  static dialect_environment node(std::function<std::uint16_t()> machine_version) {
+  static dialect_environment node() {
     dialect_environment out;
     out.seal_keys = {{1, std::string(32, 'k')}};
     out.defaults = server();
-    out.machine_version = std::move(machine_version);
     return out;
   }
 

@@ -13,11 +13,11 @@ bool is_orphan(const identity::table& all, const identity::tenant& tenant) {
   return may_be_project(tenant) && !all.has_keys(tenant.number);
 }
 
-bool follow_project_name(identity::tenant& tenant, const std::string& name, bool records_origin) {
+bool follow_project_name(identity::tenant& tenant, const std::string& name) {
   const auto before = tenant;
   const bool is_chosen = tenant.project_name.empty() ? tenant.is_local : tenant.label != tenant.project_name;
   if (!is_chosen || tenant.label.empty()) tenant.label = name;
-  if (records_origin || !tenant.project_name.empty()) tenant.project_name = name;
+  tenant.project_name = name;
   return tenant != before;
 }
 

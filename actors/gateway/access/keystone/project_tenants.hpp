@@ -1,6 +1,6 @@
 // Which tenants belong to a Keystone project, and how they follow its name. Pure.
 //
-// A tenant from before version_tenant_origins does not say who created it. It is taken for a project's if its name has
+// A tenant from before 0.3.0 does not say who created it. It is taken for a project's if its name has
 // the form of a project's id, until a token or a lookup confirms that.
 #pragma once
 
@@ -14,6 +14,6 @@ namespace burrow::keystone {
 /// keys may be an operator's own, so it has not.
 [[nodiscard]] bool is_orphan(const identity::table& all, const identity::tenant& tenant);
 /// Gives the tenant the project's current name, but keeps a label that an operator chose. Returns whether it changed.
-bool follow_project_name(identity::tenant& tenant, const std::string& name, bool records_origin);
+bool follow_project_name(identity::tenant& tenant, const std::string& name);
 
 } // namespace burrow::keystone

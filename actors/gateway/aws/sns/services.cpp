@@ -2,8 +2,6 @@
 
 #include "actors/gateway/aws/common/sigv4_canonical.hpp"
 #include "actors/gateway/aws/sns/handlers.hpp"
-#include "cluster/queue/types/version.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 
 #include <algorithm>
 
@@ -105,8 +103,6 @@ http_response respond_to_sts(const request& r) {
 
 step first_step_of(const request& r, const action_row* row) {
   if (row == nullptr) return refusal_of(unknown_action(r, "SNS"));
-  if (r.with.machine_version && r.with.machine_version() < queue::version_topics)
-    return queue::upgrade_required(queue::version_topics);
   auto first = row->handle(r);
   // The token of a confirmation takes the place of a key.
   const bool needs_key = row->handle != confirm_subscription || has_signature(r.http);

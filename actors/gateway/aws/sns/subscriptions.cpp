@@ -47,8 +47,6 @@ checked<queue::subscription_options> url_options(const request& r, std::string_v
   if (const auto credentials = webhooks::extract_credentials(options.url)) {
     if (const auto valid = webhooks::check_credentials(*credentials); !valid)
       return invalid_parameter("Endpoint", valid.error().context);
-    // A node of 0.4.0 would not mask the password.
-    if (!r.with.runs_version(queue::version_0_5)) return refusal_of(queue::upgrade_required(queue::version_0_5));
     webhooks::set_credentials(options, *credentials);
   }
   set_base_url(r, options);

@@ -118,7 +118,6 @@ std::optional<refusal> set_redrive(std::string_view text, const queue::settings&
 struct allow_policy {
   std::string permission;
   std::vector<std::string> sources;
-  bool sources_are_null = false;
 };
 std::optional<allow_policy> read_allow(std::string_view text) {
   allow_policy out;
@@ -129,7 +128,7 @@ std::optional<allow_policy> read_allow(std::string_view text) {
                   [&](std::string_view member, std::string_view raw) {
                     if (member == "redrivePermission" && raw.starts_with('"')) out.permission = json_unquoted(raw);
                     if (member != "sourceQueueArns") return true;
-                    if (raw == "null") return out.sources_are_null = true;
+                    if (raw == "null") return true;
                     json_scan list{raw};
                     if (!list.take('[')) return false;
                     while (list.peek() == '"') {
@@ -160,9 +159,6 @@ std::optional<refusal> set_text(std::string_view name, std::string_view text, co
   if (!policy)
     return bad_policy(text, name,
                       "redrivePermission must be allowAll, denyAll, or byQueue with 1 to 10 sourceQueueArns.");
-  // A node of 0.1.0 would fail to parse this one and allow every source, so it must not be a label.
-  if (policy->sources_are_null && policy->permission == "denyAll")
-    out.values.properties.insert(out.values.labels.extract(stored_name(name)));
   return std::nullopt;
 }
 

@@ -1,5 +1,5 @@
 // Storage for tags, and for the queue attributes that have no native setting. A value is a label if it fits into the
-// native limits, so that the native API and nodes of 0.1.0 see it. Otherwise it is a property
+// native limits, so that the native API sees it. Otherwise it is a property
 // (cluster/queue/types/settings.hpp).
 //
 // A change is built in two steps: the setters write whole values into `values.labels`, and fit_into_labels() then

@@ -22,14 +22,9 @@ struct tools {
   digester digests;
   std::int64_t max_delay_s = 0; ///< of a send
   subscription_rules subscriptions{};
-  std::function<std::uint16_t()> machine_version{}; ///< as in dialect_environment
   bool authenticates = false;
   naming::alias_test has_alias{};
   bool is_lenient = false; ///< common/leniency.hpp
-
-  [[nodiscard]] bool runs_version(std::uint16_t version) const {
-    return !machine_version || machine_version() >= version;
-  }
 };
 
 /// What is known of a request beside its parameters.

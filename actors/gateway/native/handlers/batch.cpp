@@ -39,12 +39,6 @@ json_writer begin_batch_json(const std::vector<entry_result>& results) {
   return json;
 }
 
-void warn_of_ignored_diagnostics(request& r) {
-  if (std::ranges::count(r.warnings, warning_code::diagnostics_ignored, &warning::code) > 0) return;
-  r.warnings.push_back({warning_code::diagnostics_ignored,
-                        "The stack or reason of a job was not stored because the upgrade is not finalized."});
-}
-
 void warn_of_ignored_field(request& r, const std::string& name) {
   if (name.empty()) return;
   // Encoded, because clients split joined headers at commas.

@@ -23,7 +23,5 @@ void write_entry_result(json_writer& json, const entry_result& entry);
 }
 /// Does nothing if `name` is empty.
 void warn_of_ignored_field(request& r, const std::string& name);
-/// For a stack or a reason that was dropped before version_0_8. It warns once per request.
-void warn_of_ignored_diagnostics(request& r);
 
 } // namespace burrow::native

@@ -56,13 +56,11 @@ step list_finished_jobs(request& r) {
     query.before = r.with.seals.open_ending(r.queue, *r.query.cursor);
     if (!query.before) return refusal(problem_type::invalid_cursor);
   }
-  if (!r.with.runs_version(queue::version_0_7)) return queue::upgrade_required(queue::version_0_7);
   return perform<queue::endings_answer>(
       r.queue, query, [&r](const queue::endings_answer& page) { return finished_jobs_response(r, page); });
 }
 
 step erase_finished_job(request& r) {
-  if (!r.with.runs_version(queue::version_0_7)) return queue::upgrade_required(queue::version_0_7);
   return erase_job_by_id(r, r.id);
 }
 

@@ -27,14 +27,6 @@ void mark_as_publish(operation& command) {
   }
 }
 
-void drop_stacks(request& r, queue::insert& insert) {
-  for (auto& item : insert.items) {
-    if (!item.last_error || item.last_error->stack.empty()) continue;
-    item.last_error->stack.clear();
-    warn_of_ignored_diagnostics(r);
-  }
-}
-
 /// Completes an insert that has its items and its idempotency key.
 template <class Then>
 step submit_insert(request& r, std::shared_ptr<operation> command, Then then) {
@@ -45,9 +37,7 @@ step submit_insert(request& r, std::shared_ptr<operation> command, Then then) {
   const auto has_sequence = [](const queue::insert_item& item) { return item.sequence > 0; };
   if (!insert.idempotency_key.empty() || std::ranges::any_of(insert.items, has_sequence))
     insert.bounds = r.with.options.dedupe;
-  if (r.with.uses_trace_in_meta())
-    for (auto& item : insert.items) remove_duplicate_trace(item.attributes);
-  if (r.query.keep_origin && !r.with.runs_version(queue::version_0_8)) drop_stacks(r, insert);
+  for (auto& item : insert.items) remove_duplicate_trace(item.attributes);
   if (r.query.publish) mark_as_publish(*command);
   step next = perform<queue::insert_reply>(std::move(command), std::move(then));
   next.options.mergeable = !r.query.publish;

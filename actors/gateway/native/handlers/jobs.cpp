@@ -42,7 +42,6 @@ step read_by_message_ids(const request& r, const queue::get_jobs& query, const q
 }
 
 step look_up_jobs(const request& r, const queue::get_jobs& query, const jobs_handler& then) {
-  if (!r.with.runs_version(queue::version_0_6)) return queue::upgrade_required(queue::version_0_6);
   return read_jobs(r, query, r.query.wait, [&r, query, then](const queue::jobs_answer& by_name) {
     return read_by_message_ids(r, query, by_name, then);
   });

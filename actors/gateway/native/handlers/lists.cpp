@@ -50,7 +50,6 @@ struct message_page {
 std::string page_json(const request& r, message_page& page, const operation_result& outcome) {
   message_view view{&r.queue,         &r.with.seals,        page.now, page.has_receipts, page.lifo,
                     page.by_priority, outcome.cursor_before};
-  view.uses_trace_in_meta = r.with.uses_trace_in_meta();
   std::size_t expected_size = page.items.size() * 640;
   for (const auto& body : outcome.bodies) expected_size += body.size() + body.size() / 8;
   json_writer json;
@@ -125,7 +124,6 @@ void report_worker(const request& r, const queue::take& claim, http_response& re
   const auto name = r.http.field("burrow-worker");
   if (name.empty()) return;
   std::string reason = "the key is an operator's";
-  if (!r.with.runs_version(queue::version_0_9)) reason = "the upgrade is not finalized";
   if (!queue::is_worker_name(name)) reason = "it must have 1 to 64 printable ASCII characters";
   add_warning(response, warning_code::worker_ignored, "The worker's name was not stored because " + reason + ".");
 }
@@ -219,19 +217,15 @@ step take_page(const request& r, queue::take_action action) {
   if (query.lifo) take.order = *query.lifo ? queue::take_order::lifo : queue::take_order::fifo;
   if (r.shows_bodies()) take.bytes_max = limits::list_bytes_max;
   take.match_hidden = query.match_hidden;
-  take.returns_nothing =
-      action == queue::take_action::remove && !shows_items && r.with.runs_version(queue::version_0_6);
+  take.returns_nothing = action == queue::take_action::remove && !shows_items;
   take.fallback = r.with.options.defaults;
   if (is_claim) {
     if (auto invalid = read_key(r.http, hash_of(r.http.body), take)) return *invalid;
     if (!take.idempotency_key.empty()) take.bounds = r.with.options.dedupe;
-  }
-  if (is_claim && r.with.runs_version(queue::version_job_progress)) {
     if (r.prefers("one-per-group")) take.batching = queue::group_batching::one_per_group;
     take.outlives_ttl = r.prefers("outlive-ttl");
-  }
-  if (is_claim && r.with.runs_version(queue::version_0_9))
     if (const auto name = r.http.field("burrow-worker"); queue::is_worker_name(name)) take.worker = name;
+  }
 
   // The authorization may still drop the name.
   const auto respond = [&r, command](const queue::take_reply& taken, const operation_result& outcome) {

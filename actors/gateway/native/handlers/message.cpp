@@ -33,7 +33,6 @@ http_response message_response(const request& r, const queue::message& message, 
     response.body = message.client_body(body_at(outcome, 0));
   } else {
     message_view view{&r.queue, &r.with.seals, now};
-    view.uses_trace_in_meta = r.with.uses_trace_in_meta();
     view.advance(outcome.shard_of(0), message.place);
     json_writer json;
     write_message(json, view, r.detail(), message, body_at(outcome, 0));
@@ -105,7 +104,6 @@ step change_message(request& r) {
   queue::target target{r.id, {}};
   if (auto invalid = read_message_guard(r, target.guard)) return *invalid;
   if (r.query.run_now && r.query.hide != 0) return bad_parameter("run_now", "requires hide=0.");
-  if (r.query.run_now && !r.with.runs_version(queue::version_0_9)) return queue::upgrade_required(queue::version_0_9);
   if (!r.query.ttl && !r.query.hide && !r.query.at && target.guard == queue::condition{})
     return leave_message_unchanged(r);
   queue::change change;

@@ -5,7 +5,6 @@
 #include "actors/text/json_scan.hpp"
 #include "cluster/base/nearest.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 
 #include <algorithm>
 #include <span>
@@ -66,19 +65,12 @@ void warn_of_ignored_time(request& r, std::string_view reason) {
                           "The running_ms of a job was not stored because " + std::string(reason) + "."});
 }
 
-/// A node can learn of the finalization later than the one that has named the worker.
-std::optional<duration> storable_time(request& r, std::optional<duration> running) {
-  if (!running || r.with.runs_version(queue::version_0_9)) return running;
-  warn_of_ignored_time(r, "the upgrade is not finalized");
-  return std::nullopt;
-}
-
 /// Earlier releases ignored this field in ~ack and ~extend, so no value of it fails an entry.
 std::optional<duration> running_time_of(request& r, const receipt_entry& entry) {
   if (entry.report.running_ms.empty()) return std::nullopt;
   const auto running = entry.receipt ? entry.report.running_time() : std::nullopt;
   if (!running) warn_of_ignored_time(r, entry.receipt ? "it is not a whole number" : "its entry has no receipt");
-  return storable_time(r, running);
+  return running;
 }
 
 /// Gives `command` a target for each entry that `read_target` accepts.
@@ -111,9 +103,7 @@ checked_receipts check_ack_outcomes(request& r, receipt_batch& batch) {
     target.id = std::move(entry.id);
     target.running = running_time_of(r, entry);
     if (entry.unknown.empty() && keeps_message(entry)) entry.unknown = entry.report.read_into(target);
-    if (auto invalid = read_entry_guard(r, entry, target.guard)) return invalid;
-    if (entry.receipt || r.with.runs_version(queue::version_job_progress)) return std::nullopt;
-    return refusal(problem_type::receipt_required);
+    return read_entry_guard(r, entry, target.guard);
   };
   return check_entries(r, queue::settle{}, batch.entries, read_target);
 }
@@ -128,28 +118,11 @@ receipts_or_problem read_ack_body(request& r) {
   return checked;
 }
 
-/// A refusal would make the worker retry the whole batch until its claims expire.
-void drop_diagnostics(request& r, queue::settle_target& target) {
-  target.stack.clear();
-  target.reason.clear();
-  warn_of_ignored_diagnostics(r);
-}
-
 receipts_or_problem read_settle_body(request& r) {
   auto parsed = read_settle_batch(r.http.body, r.query.take);
   if (const auto* const invalid = std::get_if<problem>(&parsed)) return *invalid;
-  // Also without entries, so that a worker claims nothing that it could not settle.
-  if (!r.with.runs_version(queue::version_jobs)) return problem_from(queue::upgrade_required(queue::version_jobs));
-  // Before that version no queue keeps results, and a command with one would be refused.
-  const bool drops_results = !r.with.runs_version(queue::version_0_6);
   const auto read_target = [&](settle_entry& entry, queue::settle_target& target) -> std::optional<problem> {
     target = std::move(entry.target);
-    if (target.has_diagnostics() && !r.with.runs_version(queue::version_0_8)) drop_diagnostics(r, target);
-    target.running = storable_time(r, target.running);
-    if (drops_results) {
-      target.result.clear();
-      target.result_omitted = queue::result_omission::none;
-    }
     if (auto invalid = add_receipt(r, entry.receipt, target.guard)) return invalid;
     if (target.id.size() > limits::name_bytes_max) return refusal(problem_type::message_not_found);
     return std::nullopt;
@@ -170,9 +143,7 @@ void warn_of_ignored_progress(request& r, const std::string& reason) {
 std::string storable_progress(request& r, const receipt_entry& entry) {
   if (entry.progress.empty()) return {};
   job_value progress = read_job_progress(entry.progress);
-  if (!r.with.runs_version(queue::version_0_6))
-    warn_of_ignored_progress(r, "the upgrade is not finalized");
-  else if (!entry.receipt)
+  if (!entry.receipt)
     warn_of_ignored_progress(r, "its entry has no receipt");
   else if (progress.omitted == queue::result_omission::too_large)
     warn_of_ignored_progress(r, "it has more than " + std::to_string(queue::job_progress_bytes_max) + " bytes");

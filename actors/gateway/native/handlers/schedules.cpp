@@ -3,7 +3,6 @@
 #include "actors/gateway/native/schedule_json.hpp"
 #include "actors/text/json_write.hpp"
 #include "actors/text/percent.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 #include "cluster/schedule/runs.hpp"
 
 namespace burrow::native {
@@ -55,10 +54,7 @@ step read_schedules(const request& r, Then then) {
   const auto marker = r.query.marker.value_or("");
   if (marker.size() > limits::name_bytes_max) return invalid_request("`marker` must be the name of a schedule.");
   const queue::list_schedules query{r.id, marker, schedules_limit(r), detail != detail_level::attributes};
-  return on_failure(perform<queue::schedules_answer>(r.queue, query, then), [then](const error& why) -> step {
-    if (why.cause != error_cause::upgrade_pending) return why;
-    return then({}); // a leader that is too old for the query has no schedules
-  });
+  return perform<queue::schedules_answer>(r.queue, query, then);
 }
 
 /// The schedule is already stored, so a failure to read the settings only omits the warning.
@@ -110,7 +106,6 @@ step store_schedule(const request& r, bool is_patch) {
   if (const auto* const invalid = std::get_if<problem>(&parsed)) return *invalid;
   auto& command = std::get<queue::change_schedule>(parsed);
   if (command.paused) command.sets_hold = r.prefers("hold-pause");
-  if (!r.with.runs_version(queue::version_held_pauses)) command.sets_hold = false;
   command.is_bulk_hold = command.sets_hold && r.prefers("hold-pause=bulk");
   command.fallback = r.with.options.defaults;
   command.schedules_max = r.with.options.schedules_max;
@@ -170,7 +165,6 @@ step delete_schedule(request& r) {
 }
 
 step run_schedule(request& r) {
-  if (!r.with.runs_version(queue::version_job_progress)) return queue::upgrade_required(queue::version_job_progress);
   const auto send = [&r](const queue::schedules_answer& found) -> step {
     if (found.items.empty()) return refusal(problem_type::schedule_not_found);
     auto run = std::make_shared<operation>(schedules::plan_manual_run(found.items.front(), found.now));

@@ -289,8 +289,7 @@ step store_settings(const request& r, queue::configure_action action) {
   if (auto& rule = change.to.values.rules.dead_letter) rule->fallback_ttl_s = default_ttl_s(change.fallback);
   if (!body.dialect_data.empty())
     if (auto invalid = read_dialect_data(body.dialect_data, change.to)) return *invalid;
-  if (r.prefers("hold-pause") && r.with.runs_version(queue::version_held_pauses) &&
-      !queue::looks_like_delivery_queue(r.queue.queue))
+  if (r.prefers("hold-pause") && !queue::looks_like_delivery_queue(r.queue.queue))
     hold_pauses(change.to.values);
   step next = submit_settings(r, change);
   next.options.rule_kept = body.rule_kept;
@@ -322,7 +321,7 @@ step delete_settings(request& r) {
   change.deletes_queue = true;
   step next = perform<queue::settings_reply>(r.queue, change, [&r](const queue::settings_reply& reply) -> step {
     if (reply.problem != errc::ok) return refusal(problem_of(reply.problem), settings_refusal_detail(reply.problem));
-    // For a queue without settings, and for machine versions that do not delete the messages with them.
+    // For a queue without settings.
     return perform<queue::purge_reply>(r.queue, queue::purge{.forget_ids = true, .unless_configured = true},
                                        [](const queue::purge_reply&) { return with_durability(empty_response()); });
   });

@@ -12,7 +12,6 @@ constexpr std::uint64_t page_bytes = limits::mib;
 
 std::string events_text(const request& r, const queue::messages_answer& found, const operation_result& outcome) {
   message_view view{.queue = &r.queue, .seals = &r.with.seals, .now = found.now, .position = outcome.cursor_before};
-  view.uses_trace_in_meta = r.with.uses_trace_in_meta();
   std::string text;
   for (std::size_t i = 0; i < found.items.size(); ++i) {
     const auto& message = found.items[i];

@@ -64,7 +64,7 @@ queue::subscribe with_ttl_and_pause(queue::subscribe command, const subscription
   return command;
 }
 
-/// Only a value that changes is sent, so that the defaults work before the upgrade is finalized.
+/// Only a value that changes is sent.
 queue::subscribe with_rate(queue::subscribe command, const subscription_fields& fields,
                            const queue::subscription_view& current) {
   if (fields.rate != current.rate) command.rate = fields.rate;
@@ -112,14 +112,9 @@ step read_and_change(const request& r, const change_builder& build, unsigned att
   });
 }
 
-/// For a GET, to which a leader that is too old for subscriptions has none.
 template <class Then>
 step find_subscriptions(const request& r, Then then) {
-  const auto pass_on = [then](const operation_result& outcome) -> step {
-    if (const auto* const found = subscriptions_in(outcome)) return then(*found);
-    return outcome.failed() != nullptr ? *outcome.failed() : error{errc::corrupt};
-  };
-  return {make_operation(r.queue, queue::list_subscriptions{r.id}), pass_on};
+  return perform<queue::subscriptions_answer>(r.queue, queue::list_subscriptions{r.id}, std::move(then));
 }
 
 } // namespace

@@ -5,7 +5,6 @@
 #include "actors/text/json_scan.hpp"
 #include "actors/text/json_write.hpp"
 #include "actors/text/uuid.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 
 #include <algorithm>
 
@@ -68,8 +67,6 @@ step start_redrive(request& r) {
   if (auto invalid = read_key(r.http, hash_of(r.http.body), command)) return *invalid;
   if (!command.idempotency_key.empty()) command.bounds = options.dedupe;
   if (for_node && !options.partial_redrives) return refusal(problem_type::not_implemented);
-  if (queue::version_of(command) == queue::version_0_6 && !r.with.runs_version(queue::version_0_6))
-    return queue::upgrade_required(queue::version_0_6);
   // The node checks that the subscription exists, and looks up MessageIds.
   const auto is_uuid = [](const std::string& id) { return parse_message_uuid(id).has_value(); };
   const bool needs_node = command.needs_queue || std::ranges::any_of(command.ids, is_uuid);
@@ -109,7 +106,6 @@ step cancel_task(request& r) {
 
 step retry_messages(request& r) {
   warn_of_ignored_body(r);
-  if (!r.with.runs_version(queue::version_job_progress)) return queue::upgrade_required(queue::version_job_progress);
   return perform<queue::done_reply>(r.queue, queue::retry_jobs{},
                                     [](const queue::done_reply&) { return with_durability(empty_response(202)); });
 }
@@ -119,7 +115,6 @@ step retry_group(request& r) {
   const std::string group = r.query.group.value_or("");
   // SQS allows names of groups that a native insert does not.
   if (!queue::is_name(group) || !utf8_is_valid(group)) return bad_parameter("group", "must be the name of a group.");
-  if (!r.with.runs_version(queue::version_0_7)) return queue::upgrade_required(queue::version_0_7);
   return perform<queue::done_reply>(r.queue, queue::retry_jobs{group}, [](const queue::done_reply& reply) -> step {
     if (reply.problem != errc::ok)
       return refusal(problem_of(reply.problem), "The queue is still retrying many other groups. Retry later.");

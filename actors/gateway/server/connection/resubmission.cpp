@@ -5,10 +5,10 @@
 namespace burrow {
 namespace {
 
-/// Passes a request about tasks from the queue to the node, or back. Returns true if `what` is to be submitted again:
+/// Passes a redrive from the queue to the node, or back. Returns true if `what` is to be submitted again:
 /// to the node if `part` is set, and otherwise to the queue.
 bool continue_task_request(std::shared_ptr<operation>& what, std::shared_ptr<partial_redrive>& part,
-                           operation_result& outcome) {
+                           const operation_result& outcome) {
   if (part) {
     if (!part->planned) return false;
     what = std::move(part->planned);
@@ -16,10 +16,8 @@ bool continue_task_request(std::shared_ptr<operation>& what, std::shared_ptr<par
     return true;
   }
   const auto* const reply = std::get_if<queue::task_reply>(&outcome.what);
-  auto* const listed = std::get_if<queue::tasks_answer>(&outcome.what);
-  if (listed == nullptr && (reply == nullptr || reply->problem != errc::partitioned)) return false;
+  if (reply == nullptr || reply->problem != errc::partitioned) return false;
   part = std::make_shared<partial_redrive>();
-  if (listed != nullptr) part->tasks = std::move(listed->items);
   return true;
 }
 

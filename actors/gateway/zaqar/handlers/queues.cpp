@@ -139,7 +139,7 @@ step delete_queue(request& r) {
   forget.fallback = r.with.defaults;
   return perform<queue::settings_reply>(r.ref(), std::move(forget), [&r](const queue::settings_reply& reply) -> step {
     if (reply.problem != errc::ok) return refusal_of(error{reply.problem});
-    // For a queue without settings, and for machine versions that do not delete the messages with them.
+    // For a queue without settings.
     return purge_and_respond(r, {.forget_ids = false, .unless_configured = true});
   });
 }

@@ -33,7 +33,7 @@ step read_subscriptions(const request& r, std::string_view id, Then then) {
   what->queue = r.ref();
   what->what = queue::list_subscriptions{std::string{id}};
   return {std::move(what), [&r, next = std::move(then)](const operation_result& outcome) -> step {
-            const auto* const found = subscriptions_in(outcome);
+            const auto* const found = std::get_if<queue::subscriptions_answer>(&outcome.what);
             if (found == nullptr) return refusal_of(outcome.failed() ? *outcome.failed() : error{errc::corrupt});
             if (!uses_signed_url(r)) return next(*found);
             auto visible = *found;
@@ -215,7 +215,7 @@ step delete_subscription(request& r) {
 }
 
 step purge_subscriptions(const request& r, step (*then)(const request&)) {
-  // The command is refused until an upgrade is finalized, and a purge must work before that.
+  // Most queues have none, and then the purge needs no second log entry.
   return read_subscriptions(r, {}, [&r, then](const queue::subscriptions_answer& found) -> step {
     if (found.items.empty()) return then(r);
     return perform<queue::subscription_reply>(r.ref(), queue::subscribe{.action = queue::subscribe_action::erase_all},

@@ -1,5 +1,4 @@
 // Requests to operations, results to answers.
-#include "cluster/queue/types/version.hpp"
 #include "test/support/gateway/gateway_sqs.hpp"
 
 #include "cluster/queue/types/compat/settings_guard.hpp"
@@ -249,14 +248,17 @@ operation_result of_targets(std::vector<errc> problems) {
   return came(std::move(out));
 }
 
-TEST_CASE("handles have only letters and digits once the upgrade is finalized, and both forms are accepted") {
-  sqs_client before({}, [] { return queue::version_0_4; }), after;
-  CHECK(handle_of(before).starts_with("r1."));
-  CHECK(handle_of(after).find_first_not_of("0123456789abcdef") == std::string::npos);
-  for (const auto& handle : {handle_of(before), handle_of(after)}) {
+TEST_CASE("handles have only letters and digits, and the form of 0.4.0 is still accepted") {
+  sqs_client client;
+  const auto digits = handle_of(client);
+  REQUIRE(digits.find_first_not_of("0123456789abcdef") == std::string::npos);
+  std::string plain;
+  for (std::size_t at = 0; at < digits.size(); at += 2)
+    plain += static_cast<char>(std::stoi(digits.substr(at, 2), nullptr, 16));
+  CHECK(plain.starts_with("r1."));
+  for (const auto& handle : {plain, digits}) {
     const auto body = R"({"QueueUrl": "q", "ReceiptHandle": ")" + handle + "\"}";
-    for (auto* client : {&before, &after})
-      CHECK(client->ask(client->json("DeleteMessage", body), {of_targets({errc::ok})}).status == 200);
+    CHECK(client.ask(client.json("DeleteMessage", body), {of_targets({errc::ok})}).status == 200);
   }
 }
 

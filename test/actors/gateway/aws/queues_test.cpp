@@ -134,7 +134,7 @@ TEST_CASE("DeleteQueue fails while the queue's settings cannot be deleted") {
   queue::settings_reply held;
   held.problem = errc::busy;
   const auto response = client.ask(client.json("DeleteQueue", R"({"QueueUrl": "q"})"),
-                                   {settings_of_queue(), came(queue::purge_reply{}), came(held)});
+                                   {settings_of_queue(), came(held)});
   CHECK(response.status == 503);
 }
 

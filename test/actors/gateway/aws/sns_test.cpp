@@ -2,7 +2,6 @@
 #include "actors/gateway/aws/common/envelope.hpp"
 #include "actors/gateway/aws/sns/parameters.hpp"
 #include "cluster/queue/types/compat/settings_guard.hpp"
-#include "cluster/queue/types/version.hpp"
 #include "test/support/gateway/gateway_sqs.hpp"
 
 namespace burrow::sqs {
@@ -111,14 +110,6 @@ TEST_CASE("sns: a list continues after pages without topics") {
   CHECK(has_in_body(response, events_arn));
   CHECK_FALSE(has_in_body(response, "NextToken"));
   CHECK(client.asked<queue::list_queues>(1).after == "a");
-}
-
-TEST_CASE("sns: it waits for the upgrade, and STS does not") {
-  sqs_client client{{}, [] { return std::uint16_t{queue::version_topics - 1}; }};
-  const auto response = client.ask(sns_form(client, "ListTopics"));
-  CHECK(response.status == 503);
-  CHECK(has_in_body(response, "burrow upgrade finalize"));
-  CHECK(client.ask(client.form("Action=GetCallerIdentity")).status == 200);
 }
 
 TEST_CASE("sns: a request whose body was not read is refused by the service of its signature") {

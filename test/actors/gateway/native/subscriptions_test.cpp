@@ -3,8 +3,6 @@
 
 #include "actors/gateway/access/queue_rights.hpp"
 #include "actors/gateway/native/subscription_json.hpp"
-#include "cluster/queue/types/version.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -43,24 +41,6 @@ TEST_CASE("subscriptions: a change that loses a race keeps the winner's options,
   } while (made.resume(request, outcome));
   CHECK(revision == subscription_change_attempts_max);
   CHECK(made.response.value().status == 503);
-}
-
-TEST_CASE("subscriptions: a leader of 0.1.0 has none, and a change gets 503 with the reason") {
-  native n;
-  const operation_result too_old{queue::upgrade_required(queue::version_subscriptions), {}, 0};
-  const auto respond = [&](std::string_view method, const char* target, operation_result outcome,
-                           const char* body = "") {
-    auto& sent = n.request(method, target, {}, body);
-    auto steps = n.made.begin(sent);
-    REQUIRE_FALSE(steps.resume(sent, outcome));
-    return steps.response.value();
-  };
-  CHECK(respond("GET", "/v1.0/a/q/~subscriptions", too_old).body == "[]");
-  CHECK(respond("GET", one_subscription, too_old).status == 404);
-  CHECK(respond("GET", "/v1.0/a/q/~subscriptions", {error{errc::unavailable}, {}, 0}).status == 503);
-  const auto refused = respond("POST", "/v1.0/a/q/~subscriptions", too_old, R"({"queue": "b"})");
-  CHECK(refused.status == 503);
-  CHECK(refused.body.find("burrow upgrade finalize") != std::string::npos);
 }
 
 TEST_CASE("subscriptions: stored secrets are never shown, nor an overlap that has ended") {

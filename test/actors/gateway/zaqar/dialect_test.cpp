@@ -5,8 +5,6 @@
 #include "actors/gateway/zaqar/signed_url.hpp"
 #include "actors/gateway/zaqar/subscription_json.hpp"
 #include "cluster/queue/types/compat/settings_guard.hpp"
-#include "cluster/queue/types/version.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 
 #include <doctest/doctest.h>
 #include <nlohmann/json.hpp>
@@ -131,15 +129,6 @@ TEST_CASE("zaqar: a pre-signed URL ends when it expires and when authentication 
   CHECK(account_granted(false, std::chrono::seconds{86'399}) == "p");
   CHECK(account_granted(false, std::chrono::seconds{86'400}).empty());
   CHECK(account_granted(true, duration{0}).empty());
-}
-
-TEST_CASE("zaqar: a purge works under a leader that does not know subscriptions") {
-  zaqar_exchange x;
-  x.begin("POST", "/v2/queues/q/purge");
-  x.reply(queue::upgrade_required(queue::version_subscriptions));
-  CHECK(!x.pending<queue::purge>().unless_configured);
-  x.reply(queue::purge_reply{});
-  CHECK(x.response.value().status == 204);
 }
 
 TEST_CASE("zaqar: a subscription's retry policy precedes the queue's, unless either says otherwise") {

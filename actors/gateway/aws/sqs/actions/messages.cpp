@@ -332,8 +332,7 @@ class receiving final : public guarded_request {
     take.bytes_max = limits::list_bytes_max;
     take.hide = hide == 0 ? duration{1} : duration{std::chrono::seconds(hide)}; // with 0 it would not count as received
     take.fallback = r_.with.defaults;
-    if (settings.rules.grouping() == queue::group_mode::fifo && r_.with.runs_version(queue::version_job_progress))
-      take.batching = queue::group_batching::by_group;
+    if (settings.rules.grouping() == queue::group_mode::fifo) take.batching = queue::group_batching::by_group;
     take.request_hash = guard(revision);
     if (!r_.in.attempt.empty() && is_fifo(r_.name)) {
       if (!is_fifo_id(r_.in.attempt))

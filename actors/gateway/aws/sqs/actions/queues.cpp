@@ -149,12 +149,6 @@ http_response attributes_response(const request& r, const std::vector<std::strin
   return out.done(r.http.request_id);
 }
 
-step purge_then(const request& r, bool unless_configured, step then) {
-  return perform<queue::purge_reply>(
-      r.ref(), queue::purge{.forget_ids = is_fifo(r.name), .unless_configured = unless_configured},
-      [next = std::move(then)](const queue::purge_reply&) { return next; });
-}
-
 } // namespace
 
 step create_queue(request& r) {
@@ -204,11 +198,12 @@ step get_queue_attributes(request& r) {
 }
 
 step purge_queue(request& r) {
-  return read_queue(r, [&r](const queue::settings_answer&) { return purge_then(r, false, r.no_result()); });
+  return read_queue(r, [&r](const queue::settings_answer&) {
+    return perform<queue::purge_reply>(r.ref(), queue::purge{.forget_ids = is_fifo(r.name)},
+                                       [&r](const queue::purge_reply&) { return r.no_result(); });
+  });
 }
 
-/// From machine version 5, one command deletes the settings and the messages. Earlier versions need a purge before it,
-/// so that an interrupted request can be retried, and one after it for messages sent meanwhile.
 step delete_queue(request& r) {
   queue::configure command;
   command.action = queue::configure_action::forget;
@@ -217,9 +212,9 @@ step delete_queue(request& r) {
   command.fallback = r.with.defaults;
   const step erase = perform<queue::settings_reply>(r.ref(), command, [&r](const queue::settings_reply& done) -> step {
     if (done.problem != errc::ok) return error{done.problem};
-    return purge_then(r, true, r.no_result());
+    return r.no_result();
   });
-  return read_queue(r, [&r, erase](const queue::settings_answer&) { return purge_then(r, false, erase); });
+  return read_queue(r, [erase](const queue::settings_answer&) { return erase; });
 }
 
 } // namespace burrow::sqs

@@ -117,7 +117,7 @@ step settle_next(const request& r, const std::shared_ptr<handle_progress>& progr
     auto& guard = targets.emplace_back().guard;
     all[i].claim.add_to(guard);
     guard.held = is_fifo(r.name); // after the timeout, another worker may have the group
-    guard.accepts_earlier_claim = !guard.held && r.with.runs_version(queue::version_job_progress);
+    guard.accepts_earlier_claim = !guard.held;
   }
   auto record = [&r, progress](const queue::targets_reply& results) {
     for (const auto& item : results.items) {
@@ -138,8 +138,7 @@ step settle_next(const request& r, const std::shared_ptr<handle_progress>& progr
 } // namespace
 
 std::string receipt_handle(const request& r, const receipt& claim, instant received) {
-  auto plain = r.with.seals.seal(r.ref(), claim) + "." + std::to_string(received.ms / 1000);
-  if (!r.with.runs_version(queue::version_0_5)) return plain;
+  const auto plain = r.with.seals.seal(r.ref(), claim) + "." + std::to_string(received.ms / 1000);
   // Amazon's extended client for Python keeps only what follows the last hyphen.
   std::string digits;
   append_hex(digits, {reinterpret_cast<const unsigned char*>(plain.data()), plain.size()});
