@@ -85,7 +85,7 @@ void placement_shell::tick() {
   while (const auto then = looking_.take_late(now())) then(false, view_here());
   // Whoever was asked may have died, or have led no more: then the metadata has another leader in a moment.
   for (const auto number : looking_.numbers()) {
-    const groups_request request{.cluster = o_.cluster, .number = number, .accepts_pages = true};
+    const groups_request request{.cluster = o_.cluster, .number = number};
     if (lead_)
       lead_->ask(o_.self.node, request);
     else

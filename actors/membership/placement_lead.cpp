@@ -112,8 +112,6 @@ void placement_shell::answer_asking() {
   for (const auto& [node, request] : std::exchange(lead_->asking, {})) {
     if (node == o_.self.node) {
       looked(node, {request.number, whole});
-    } else if (!request.accepts_pages) {
-      o_.send(node, codec::encode_admin(groups_reply{request.number, whole}));
     } else {
       for (std::uint32_t page = 0; page < pages.size(); ++page)
         o_.send(node, codec::encode_admin(groups_reply{request.number, pages[page], page, page + 1 < pages.size()}));

@@ -10,19 +10,13 @@ namespace {
 
 /// Each report rewrites the subscription's record, so a busy subscription that only succeeds reports less often.
 constexpr duration report_every{1'000}, report_deliveries_every{10'000};
-/// Without recent attempts, a result that does not change is not worth more than this.
-constexpr duration report_same_every{60'000};
 /// A receiver that keeps failing and recovering must not fill the log.
 constexpr duration log_failure_every{600'000};
 
 } // namespace
 
-void attempt_reports::add(const queue::message& message, const attempt_outcome& outcome, bool keeps_recent,
-                          duration now) {
-  const bool is_same = reported_ && reported_->kind == outcome.kind && reported_->status == outcome.status;
-  if (!keeps_recent && is_same && now < reported_at_ + report_same_every) return unreported_.reset();
+void attempt_reports::add(const queue::message& message, const attempt_outcome& outcome) {
   unreported_ = outcome;
-  if (!keeps_recent) return;
   queue::add_recent_attempt(recent_,
                             {outcome.ended, outcome.status, outcome.error,
                              static_cast<std::uint32_t>(outcome.elapsed.count()), message.claims, message.id.text26()});

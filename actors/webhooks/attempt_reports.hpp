@@ -13,8 +13,7 @@ namespace burrow::webhooks {
 /// `now` is steady time.
 class attempt_reports {
  public:
-  /// Before version_webhook_controls only the last attempt is stored, and `keeps_recent` is false.
-  void add(const queue::message& message, const attempt_outcome& outcome, bool keeps_recent, duration now);
+  void add(const queue::message& message, const attempt_outcome& outcome);
   /// The subscription has changed, so the next attempt is reported at once.
   void restart() { reported_.reset(); }
   /// Nothing can be sent, for this reason.

@@ -234,7 +234,7 @@ void consumer::return_stale(duration now) {
   if (waiting_.empty() || !is_stale(waiting_.front())) return;
   pace_.stop_prefetch();
   // In a queue with groups, retries that found no turn would be claimed first again, and hide the groups behind them.
-  if (has_controls_ && !is_stopped && to_->view.ordered && lanes_.are_split()) {
+  if (!is_stopped && to_->view.ordered && lanes_.are_split()) {
     const auto is_stale_retry = [&](const claimed_message& one) { return is_stale(one) && one.message.claims > 1; };
     for (const auto& one : remove_waiting(is_stale_retry)) {
       const auto delay = retry_delay(to_->view.record.options.retry, one.message.claims - 1, one.message.place.value);
@@ -296,14 +296,14 @@ disposition consumer::attempted(const claimed_message& sent, const destination& 
     const auto is_behind = [&](const claimed_message& one) { return one.message.attributes.group == group; };
     for (const auto& one : remove_waiting(is_behind)) return_message(one);
   }
-  if (is_current || !has_controls_) return settle_failure(sent.message, outcome);
+  if (is_current) return settle_failure(sent.message, outcome);
   return_message(sent); // the rest of the backlog goes to the corrected target at once, too
   return disposition::retried;
 }
 
 std::optional<disposition> consumer::note_response(const claimed_message& sent, const attempt_outcome& outcome,
                                                    duration now) {
-  reports_.add(sent.message, outcome, has_controls_, now);
+  reports_.add(sent.message, outcome);
   if (outcome.status == queue::status_gone) {
     reports_.pause_as_gone(to_->view.revision, now);
     if (!pace_.is_paused(now) && !to_->view.paused)
@@ -326,11 +326,8 @@ std::optional<disposition> consumer::note_response(const claimed_message& sent, 
 
 void consumer::adapt_pace(bool is_delivered, duration since_claim) {
   if (is_delivered) pace_.count_delivery();
-  // With a rate, a message must be sent when it is claimed. Before machine version 6 an expired claim counts, so a
-  // crash would turn prefetched messages into dead letters.
-  const auto& options = to_->view.record.options;
-  const bool may_prefetch =
-      to_->view.rate == 0 && (has_controls_ || options.max_attempts > 1 || options.dead_letter.empty());
+  // With a rate, a message must be sent when it is claimed.
+  const bool may_prefetch = to_->view.rate == 0;
   if (lanes_.is_slowed(lane::fresh)) {
     pace_.stop_prefetch();
     if (waiting_.size() > 2 && !to_->view.ordered) return_all_waiting();
@@ -354,10 +351,7 @@ disposition consumer::settle_failure(const queue::message& message, const attemp
   const bool is_dead = is_last && can_be_dead_lettered(message);
   const auto back_off = retry_delay(options.retry, message.claims, hash_of(message.id.text26()).low);
   const auto delay = is_dead ? duration{0} : std::max(back_off, outcome.retry_after.value_or(duration{0}));
-  if (has_controls_)
-    settlements_.settle(message, queue::job_outcome::retry, delay, outcome.describe());
-  else
-    settlements_.extend_claim(message, delay);
+  settlements_.settle(message, queue::job_outcome::retry, delay, outcome.describe());
   return is_dead ? disposition::dead_lettered : disposition::retried;
 }
 

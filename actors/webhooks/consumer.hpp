@@ -48,8 +48,6 @@ class consumer {
   /// `large_bytes_max` is the account's memory for large bodies.
   consumer(destination_ptr to, std::size_t large_bytes_max, duration now);
 
-  /// From now on the cluster has `settle` and keeps recent attempts.
-  void enable_controls() { has_controls_ = true; }
   void update(destination_ptr to, duration now);
   /// Starts nothing more until the next update(), and returns the messages that were claimed ahead.
   void retire() { is_retired_ = true; }
@@ -138,7 +136,7 @@ class consumer {
   std::set<std::string> groups_in_flight_; ///< of an ordered queue; each has exactly one request
   per_resource<std::size_t> memory_;       ///< that of `take_`, `waiting_` and the requests in flight, and no more
   duration responsive_until_{0};
-  bool is_retired_ = false, has_controls_ = false;
+  bool is_retired_ = false;
 };
 
 } // namespace burrow::webhooks

@@ -29,11 +29,6 @@ bool needs_retry(const result<queue::reply>& outcome) {
 
 } // namespace
 
-void sender::enable_controls() {
-  if (std::exchange(has_controls_, true)) return;
-  for (auto& named : entries_) named.second.state.enable_controls();
-}
-
 void sender::assign(const std::string& source, const std::vector<destination_ptr>& destinations, duration now) {
   if (is_stopping_) return;
   const auto prefix = queue::delivery_queue_name(source, "");
@@ -49,7 +44,6 @@ void sender::assign(const std::string& source, const std::vector<destination_ptr
       found = entries_.emplace(to->delivery_queue.queue, entry{consumer{to, large_bytes_max, now}}).first;
     else
       found->second.state.update(to, now);
-    if (has_controls_) found->second.state.enable_controls();
     changed_.insert(&found->second);
   }
 }

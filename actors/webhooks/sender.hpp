@@ -43,8 +43,6 @@ class sender {
   explicit sender(account_budget share)
       : budget_(std::move(share)) {}
 
-  /// The cluster has enabled queue::version_webhook_controls.
-  void enable_controls();
   /// Replaces the subscriptions of one queue.
   void assign(const std::string& source, const std::vector<destination_ptr>& destinations, duration now);
   void notice(const std::string& delivery_queue, bool visible, duration now);
@@ -104,7 +102,7 @@ class sender {
   per_resource<bool> is_waiting_; ///< as the budget knows it
   sender_effects effects_;
   duration wake_at_ = duration::max();
-  bool is_stopping_ = false, has_controls_ = false;
+  bool is_stopping_ = false;
 };
 
 } // namespace burrow::webhooks

@@ -98,7 +98,6 @@ class sender_actor {
   void flush() {
     is_flushing_ = false;
     const auto at = now();
-    if (o_.shared->rules().has_controls()) core_.enable_controls();
     auto effects = core_.take_effects(at);
     for (const auto& line : effects.log_lines) spdlog::warn("{}", line);
     for (auto& [shard, calls] : effects.calls) send_calls(shard, calls);

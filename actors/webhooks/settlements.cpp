@@ -43,10 +43,6 @@ void settlements::settle(const queue::message& message, queue::job_outcome outco
   batch->targets.push_back({std::move(receipt.id), std::move(receipt.guard), outcome, delay, std::move(error)});
 }
 
-void settlements::extend_claim(const queue::message& message, duration delay) {
-  unsent_.emplace_back(queue::change{{receipt_of(message)}, std::nullopt, delay});
-}
-
 std::vector<queue::command> settlements::take_commands(const queue_ref& delivery_queue) {
   if (!acknowledged_.empty() && !is_acknowledging_) {
     is_acknowledging_ = true;

@@ -17,8 +17,6 @@ class settlements {
   /// Makes the message visible again. Its claim does not count as an attempt.
   void unclaim(const queue::message& message);
   void settle(const queue::message& message, queue::job_outcome outcome, duration delay, std::string error);
-  /// A retry before queue::version_jobs.
-  void extend_claim(const queue::message& message, duration delay);
 
   /// command_ended() must follow each.
   [[nodiscard]] std::vector<queue::command> take_commands(const queue_ref& delivery_queue);

@@ -167,7 +167,7 @@ result<admin_message> read_order(const proto::group_order& in) {
 void write_order(proto::groups_request& out, const groups_request& in) {
   write(*out.mutable_cluster(), in.cluster);
   out.set_number(in.number);
-  out.set_accepts_pages(in.accepts_pages);
+  out.set_accepts_pages(true);
 }
 
 void write_order(proto::groups_reply& out, const groups_reply& in) {
@@ -192,7 +192,7 @@ void write_order(proto::pin_order& out, const pin_order& in) {
 
 result<admin_message> read_order(const proto::groups_request& in) {
   if (!in.has_cluster()) return bad_order("request has no cluster id");
-  return admin_message{groups_request{read(in.cluster()), in.number(), in.accepts_pages()}};
+  return admin_message{groups_request{read(in.cluster()), in.number()}};
 }
 
 result<admin_message> read_order(const proto::groups_reply& in) {

@@ -26,7 +26,7 @@ struct member_facts {
   std::uint64_t disk_free = 0, disk_size = 0; ///< bytes
   bool draining = false;
   std::uint16_t machine = 1; ///< the highest queue machine version that the program knows (queue/types/version.hpp)
-  disk_condition disk = disk_condition::ok; ///< always ok for 0.2.0 and earlier
+  disk_condition disk = disk_condition::ok;
   bool operator==(const member_facts&) const = default;
 };
 

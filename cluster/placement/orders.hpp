@@ -31,7 +31,6 @@ struct group_order {
 struct groups_request {
   hash128 cluster;
   std::uint64_t number = 0;   ///< the asker's
-  bool accepts_pages = false; ///< 0.7.0 would take the first page for the whole view
   bool operator==(const groups_request&) const = default;
 };
 /// A view, or a page of it. The pages of a view are sent together and in order, and have the same `groups.now`.
@@ -50,7 +49,7 @@ struct move_order {
   bool operator==(const move_order&) const = default;
 };
 
-/// To the leader of shard 0: transfer a shard's leadership to this node and keep it there. 0.1.0 ignores it.
+/// To the leader of shard 0: transfer a shard's leadership to this node and keep it there.
 struct pin_order {
   hash128 cluster;
   shard_id shard;
@@ -58,7 +57,7 @@ struct pin_order {
   bool operator==(const pin_order&) const = default;
 };
 
-/// To the leader of shard 0: set the map's version, if every node supports it. 0.1.0 ignores it.
+/// To the leader of shard 0: set the map's version, if every node supports it.
 struct finalize_order {
   hash128 cluster;
   std::uint16_t version = 0;

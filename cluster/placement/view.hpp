@@ -59,7 +59,7 @@ struct shard_seen {
   bool changing = false; ///< a configuration is not committed or joint, or leadership is being handed over
   std::vector<member_seen> members;
   std::uint64_t bytes = 0;
-  std::vector<zone_votes> votes{}; ///< empty during the leader's first window, and if it runs 0.1.0
+  std::vector<zone_votes> votes{}; ///< empty during the leader's first window
   [[nodiscard]] config_mark mark() const { return {term, configured}; }
   bool operator==(const shard_seen&) const = default;
 };

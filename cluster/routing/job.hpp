@@ -54,7 +54,6 @@ class queue_context {
   [[nodiscard]] virtual instant now() const = 0;
   [[nodiscard]] virtual bool is_draining() const = 0;
   [[nodiscard]] virtual const router_options& options() const = 0;
-  [[nodiscard]] virtual std::uint16_t machine_version() const = 0;
   [[nodiscard]] virtual leader_location leader_of(shard_id shard) const = 0;
   /// Whether the shard has a leader in this node's zone.
   [[nodiscard]] virtual bool is_local(shard_id shard) const = 0;

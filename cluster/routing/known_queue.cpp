@@ -44,7 +44,6 @@ known_queue::known_queue(router_state& router, queue_ref name)
 instant known_queue::now() const { return router_.now; }
 bool known_queue::is_draining() const { return router_.draining; }
 const router_options& known_queue::options() const { return router_.options; }
-std::uint16_t known_queue::machine_version() const { return router_.view.machine_version(); }
 leader_location known_queue::leader_of(shard_id shard) const { return router_.view.leader_of(shard); }
 
 bool known_queue::is_local(shard_id shard) const {
@@ -148,7 +147,7 @@ part_number known_queue::add_part(job& sender, part id, operation what, bool is_
   const operation_ptr addressed = entry.what;
   router_.parts.emplace(number, std::move(entry));
   ++uses_;
-  if (layout_.is_partitioned() && limit_gate::applies_to(*this, *addressed))
+  if (layout_.is_partitioned() && limit_gate::applies_to(*addressed))
     limits_->submit(*this, number, addressed, &sender);
   else if (layout_.is_partitioned() && shared_reads::is_shareable(*addressed))
     shared_reads_->submit(*this, number, addressed);

@@ -30,8 +30,6 @@ class cluster_view {
  public:
   virtual ~cluster_view() = default;
   [[nodiscard]] virtual leader_location leader_of(shard_id shard) const = 0;
-  /// A version of the queue machine that all nodes can apply.
-  [[nodiscard]] virtual std::uint16_t machine_version() const { return queue::version_supported; }
 };
 
 struct router_options {

@@ -49,7 +49,6 @@ class known_queue final : public queue_context, private part_control {
   [[nodiscard]] instant now() const override;
   [[nodiscard]] bool is_draining() const override;
   [[nodiscard]] const router_options& options() const override;
-  [[nodiscard]] std::uint16_t machine_version() const override;
   [[nodiscard]] leader_location leader_of(shard_id shard) const override;
   [[nodiscard]] bool is_local(shard_id shard) const override;
   void withdraw(part_number number) override;

@@ -33,9 +33,7 @@ inline void add_summary(queue::queue_summary& sum, const queue::queue_summary& m
 }
 
 inline void add_group_waits(queue::group_waits& sum, const queue::group_waits& more) {
-  // A leader before 0.8.0 does not name its last hold, and then that of the queue is unknown.
-  const auto knows_last = [](const queue::group_waits& waits) { return waits.held.count == 0 || waits.last_hold; };
-  sum.last_hold = knows_last(sum) && knows_last(more) ? std::max(sum.last_hold, more.last_hold) : std::nullopt;
+  sum.last_hold = std::max(sum.last_hold, more.last_hold);
   sum.held = {sum.held.count + more.held.count, earliest_of(sum.held.first_until, more.held.first_until)};
   sum.limited = {sum.limited.count + more.limited.count,
                  earliest_of(sum.limited.first_until, more.limited.first_until)};

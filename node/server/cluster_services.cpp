@@ -369,7 +369,6 @@ result<void> cluster_services::start_membership(caf::actor_system& system) {
   c.warn = warn_about_cluster;
   sources_.missing = std::make_shared<missing_links>(registry_, warn_about_cluster);
   c.missing = sources_.missing;
-  c.may_relay = [version = version_] { return version->in_force() >= queue::version_0_4; };
   auto control = start_control_transport(system, std::move(c));
   if (!control) return error{errc::config_invalid, "cluster: " + control.error().context};
   control_ = control->actor;

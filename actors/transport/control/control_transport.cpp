@@ -266,8 +266,7 @@ private:
       return o_.metrics->dropped();
     }
     const auto target = peers_.out.find(m.to);
-    const bool needs_relay =
-        target != peers_.out.end() && !target->second.is_linked() && o_.may_relay && o_.may_relay();
+    const bool needs_relay = target != peers_.out.end() && !target->second.is_linked();
     const node_id relay = needs_relay ? peers_.choose_relay(target->second, now()) : node_id{};
     if (relay == node_id{}) return post(m.to, codec::control_order{m.kind, m.bytes});
     post(relay, codec::control_order{m.kind, m.bytes, m.to});

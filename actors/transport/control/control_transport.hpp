@@ -28,7 +28,6 @@ struct control_transport_options {
   clock_source clock;
   std::shared_ptr<cluster_metrics> metrics; ///< may be null
   std::function<void(const std::string&)> warn; ///< one line for operators, rate-limited; may be null
-  std::function<bool()> may_relay{};            ///< whether all nodes understand relayed orders; null = they do not
   std::shared_ptr<missing_links> missing{};     ///< is kept current; may be null
 };
 

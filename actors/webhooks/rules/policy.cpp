@@ -98,7 +98,7 @@ std::optional<std::string> policy::open_token(std::string_view sealed) const {
 }
 
 void policy::seal_headers(queue::subscription_options& options) const {
-  if (options.headers.empty() || !options.controls.sealed_headers.empty() || !has_controls()) return;
+  if (options.headers.empty() || !options.controls.sealed_headers.empty()) return;
   std::string values;
   byte_writer out(values);
   for (const auto& header : options.headers) out.sized(header.second);
@@ -134,18 +134,14 @@ policy::resealing policy::reseal(const queue::subscription_view& view, instant n
   std::string previous = previous_signs ? record.previous_secret : std::string();
   // Deliveries skip a previous secret whose key is lost, and it expires by itself.
   if (previous_signs && open_secret(previous)) previous = renewed(previous);
-  if (has_controls()) {
-    command.resealed_previous_secret = previous;
-    const std::string& sealed = record.options.controls.sealed_headers;
-    auto options = record.options;
-    const bool is_open = open_headers(options);
-    if (!options.headers.empty() && (!is_open || sealed.empty() || has_older_key(*options_.keys, sealed))) {
-      ++(is_open ? out.changed : out.locked);
-      seal_headers(options);
-      if (is_open) command.options = std::move(options);
-    }
-  } else if (previous_signs) { // the older command would end the overlap
-    out.locked += std::exchange(out.changed, 0);
+  command.resealed_previous_secret = previous;
+  const std::string& sealed = record.options.controls.sealed_headers;
+  auto options = record.options;
+  const bool is_open = open_headers(options);
+  if (!options.headers.empty() && (!is_open || sealed.empty() || has_older_key(*options_.keys, sealed))) {
+    ++(is_open ? out.changed : out.locked);
+    seal_headers(options);
+    if (is_open) command.options = std::move(options);
   }
   if (out.changed > 0) out.command = std::move(command);
   return out;

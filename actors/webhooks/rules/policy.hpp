@@ -56,8 +56,6 @@ struct policy_options {
   std::shared_ptr<const secret_keys> keys{}; ///< null: a random key that lasts as long as the policy
   /// Whether a node of the cluster listens there. Thread-safe; may be null.
   std::function<bool(const ip_address&, std::uint16_t port)> is_listener{};
-  /// Whether the cluster has enabled queue::version_webhook_controls. Thread-safe; null means that it has not.
-  std::function<bool()> has_controls{};
   bool uses_proxy = false;
   attribute_reader attributes_of = nullptr; ///< null: only the metadata is known
   sns_site sns{};
@@ -76,7 +74,6 @@ class policy {
   /// The error does not name the address, because the tenant must not learn what internal names resolve to.
   [[nodiscard]] result<void> check_address(const ip_address& address, std::uint16_t port) const;
   [[nodiscard]] const std::string& mail_url() const { return options_.mail_url; }
-  [[nodiscard]] bool has_controls() const { return options_.has_controls && options_.has_controls(); }
   [[nodiscard]] attribute_reader attributes_of() const { return options_.attributes_of; }
   [[nodiscard]] const sns_site& sns() const { return options_.sns; }
 
@@ -87,7 +84,7 @@ class policy {
   /// Encrypts the token of an SNS confirmation, as text.
   [[nodiscard]] std::string seal_token(std::string_view token) const;
   [[nodiscard]] std::optional<std::string> open_token(std::string_view sealed) const;
-  /// Encrypts the values of the headers, unless they are encrypted already or has_controls() is false.
+  /// Encrypts the values of the headers, unless they are encrypted already.
   void seal_headers(queue::subscription_options& options) const;
   /// The reverse. False if the node lacks the key; then nothing has changed.
   [[nodiscard]] bool open_headers(queue::subscription_options& options) const;

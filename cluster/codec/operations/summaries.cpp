@@ -184,19 +184,14 @@ void write(proto::answer& out, const queue::stats_answer& in) {
 }
 
 queue::stats_answer read(reader& r, const proto::stats_answer& in) {
-  // A leader of 0.4.0 does not count attempts. Its nearest counts lack only the claims that ended without an outcome.
-  const std::uint64_t finished = in.has_finished() ? in.finished() : in.deleted();
-  const std::uint64_t failed = in.has_failed() ? in.failed() : in.retried() + in.rejected();
-  // A leader of 0.5.0 knows only the jobs that wait to retry.
-  const auto setbacks = in.has_setbacks() ? read(r, in.setbacks()) : queue::setback_counts{.failed = in.retrying()};
   return {read(r, in.summary()),
-          {in.inserted(), in.claimed(), in.deleted(), in.expired(), in.dead(), in.retried(), in.rejected(), finished,
-           failed, in.abandoned(), static_cast<std::uint8_t>(in.refused_by()), in.republished()},
+          {in.inserted(), in.claimed(), in.deleted(), in.expired(), in.dead(), in.retried(), in.rejected(),
+           in.finished(), in.failed(), in.abandoned(), static_cast<std::uint8_t>(in.refused_by()), in.republished()},
           in.queue_exists(),
           {in.now_ms()},
           in.retrying(),
           duration{in.uncounted_ms()},
-          setbacks,
+          read(r, in.setbacks()),
           read(r, in.groups()),
           in.republished_delayed()};
 }

@@ -224,7 +224,7 @@ queue::remove read(reader& r, const proto::remove& in) { return {read_targets(r,
 void write(proto::command& out, const queue::settle& in) {
   const auto& [targets, fallback] = in;
   auto& encoded = *out.mutable_settle();
-  if (in.has_results()) write(*encoded.mutable_fallback(), fallback); // any other must stay readable for 0.5.0
+  if (in.has_results()) write(*encoded.mutable_fallback(), fallback); // no other settlement uses it
   for (const auto& one : targets) {
     const auto& [id, guard, outcome, after, error_text, result_text, result_omitted, stack, reason, running] = one;
     auto& target = *encoded.add_targets();

@@ -56,7 +56,6 @@ instant earliest(instant a, instant b) { return a == no_instant || (b != no_inst
 
 dispatcher::dispatcher(options settings, const partitioning::cluster_view& cluster, environment& node)
     : options_(std::move(settings))
-    , cluster_(cluster)
     , node_(node)
     , router_(options_.router, cluster)
     , publisher_(options_.topics)
@@ -106,7 +105,6 @@ void dispatcher::launch(request& r) {
   r.deadline = r.from.hops > 0 ? now_ + r.from.patience : r.held_until + options_.patience;
   if (r.from.hops == 0) {
     r.is_poll = r.op->wait > duration{0} && is_claim(*r.op) && !r.op->in_steps;
-    r.resends_without_id = r.is_poll && cluster_.machine_version() < queue::version_poll_retry_ids;
     give_retry_id(r);
   }
   sweep_soon();
@@ -117,12 +115,11 @@ void dispatcher::launch(request& r) {
 void dispatcher::give_retry_id(request& r) {
   operation& op = *r.op;
   retry_ids_.release(std::exchange(r.retry_id, {}));
-  if (has_peers() && !r.resends_without_id) {
+  if (has_peers()) {
     if (r.is_poll || r.is_undone_if_unknown) // both can stay open for long
       r.retry_id = retry_ids_.for_poll(op.queue);
     else if (op.wait == duration{0} && !op.in_steps && !is_read(op) && !std::holds_alternative<queue::unclaim>(op.what))
-      r.retry_id = cluster_.machine_version() < queue::version_many_gateways ? retry_ids_.for_command_in_one_sequence()
-                                                                             : retry_ids_.for_command(r.queue->shard);
+      r.retry_id = retry_ids_.for_command(r.queue->shard);
   }
   op.retry_id = r.retry_id;
 }
@@ -257,8 +254,10 @@ void dispatcher::disconnect(request_number number, const void* handle) {
   BURROW_ASSERT(r->from.hops > 0);
   if (r->op->client) r->op->client->gone = true;
   // Another node would undo the claim if it were told of a withdrawal.
-  if (r->at == stage::remote && all_nodes_end_waits()) effects_.emplace_back(end_wait_remote{number});
-  if (r->at == stage::remote) effects_.emplace_back(forget_remote{number});
+  if (r->at == stage::remote) {
+    effects_.emplace_back(end_wait_remote{number});
+    effects_.emplace_back(forget_remote{number});
+  }
   if (r->at == stage::here && r->queue->is_open) effects_.emplace_back(withdraw_here{number, r->queue});
   r->client = {};
   deliver(*r, failure(errc::unknown_outcome));
@@ -287,9 +286,7 @@ void dispatcher::drain() {
     request& r = requests_.at(number);
     // The empty result of a watch or a lookup only says "read again". That of a list says that there is no message.
     const bool is_list = std::holds_alternative<queue::list_messages>(r.op->what);
-    // An older leader would not reply, and every idle client would get an error. It undoes a withdrawn claim instead.
-    const bool is_at_older_leader = !all_nodes_end_waits() && r.at == stage::remote && (is_list || is_claim(*r.op));
-    if ((is_read(*r.op) && !is_list) || is_at_older_leader)
+    if (is_read(*r.op) && !is_list)
       abandon(r, empty_result_of(r));
     else
       end_wait(r);

@@ -146,7 +146,6 @@ class dispatcher {
     instant started{}, held_until{}, deadline{}, sent_at{};
     unsigned queue_losses = 0;
     bool is_poll = false;            ///< a claim that may be held
-    bool resends_without_id = false; ///< a poll before version_poll_retry_ids
     bool is_withdrawn = false;       ///< it is kept only to undo a claim that arrives
     bool has_ended_wait = false;     ///< a take whose wait a stop has ended
     bool is_unsure = false;          ///< an earlier attempt may have taken effect, or may still do so
@@ -182,7 +181,6 @@ class dispatcher {
   [[nodiscard]] bool leads_here(shard_id shard) const {
     return !has_peers() || node_.known_leader(shard) == options_.self;
   }
-  [[nodiscard]] bool all_nodes_end_waits() const { return cluster_.machine_version() >= queue::version_0_8; }
   [[nodiscard]] request* find(request_number number);
 
   // dispatcher.cpp
@@ -258,7 +256,6 @@ class dispatcher {
   void sweep_calls();
 
   options options_;
-  const partitioning::cluster_view& cluster_;
   environment& node_;
   partitioning::router router_;
   publishing::publisher publisher_;

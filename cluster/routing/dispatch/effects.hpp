@@ -81,7 +81,7 @@ struct forward_operation {
 struct withdraw_remote {
   request_number number = 0;
 };
-/// Like end_wait_here, for the other node. Before 0.8.0 a node takes it for a withdrawal.
+/// Like end_wait_here, for the other node.
 struct end_wait_remote {
   request_number number = 0;
 };

@@ -9,7 +9,6 @@ namespace burrow::dispatching {
 
 void dispatcher::start_publish(request_number number, operation_ptr op, requester client) {
   publishes_.emplace(number, std::move(client));
-  publisher_.set_machine_version(cluster_.machine_version());
   publisher_.start(number, std::move(op), now_);
 }
 

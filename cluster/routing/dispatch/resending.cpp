@@ -1,7 +1,6 @@
 // The search for a leader on other nodes. A node that does not lead has done nothing, so the search may always go on.
 // An operation whose outcome is unknown is resent only if may_resend() allows it.
 #include "cluster/base/assert.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 #include "cluster/routing/dispatch/dispatcher.hpp"
 #include "cluster/routing/job.hpp"
 #include "cluster/routing/operation_rules.hpp"
@@ -26,12 +25,6 @@ duration pause_before(unsigned attempt) {
 bool is_demand_on_partition(const operation& op) {
   return op.layout_revision != 0 &&
          (std::holds_alternative<queue::take>(op.what) || std::holds_alternative<queue::look>(op.what));
-}
-
-/// A node that is too old for a command cannot parse it (proto/forward.proto).
-error explain_malformed(const operation& op, const error& why) {
-  const auto needed = std::visit([]<class T>(const T& body) { return queue::traits<T>.version(body); }, op.what);
-  return needed >= queue::version_trailers ? queue::upgrade_required(needed) : why;
 }
 
 errc code_of(const operation_result& outcome) {
@@ -111,7 +104,6 @@ void dispatcher::send_failed(request_number number, errc why) {
 void dispatcher::operation_returned(request_number number, const peer_response& response, result_ptr outcome) {
   request* const r = find(number);
   if (r == nullptr || r->at != stage::remote) return;
-  if (code_of(*outcome) == errc::malformed) outcome->what = explain_malformed(*r->op, *outcome->failed());
   // A node that is shutting down has done nothing either, and hands its shards over.
   if (code_of(*outcome) == errc::draining) outcome = partitioning::failure(errc::not_leader);
   const bool is_relayed = note_relay(r->queue->shard, response.from, code_of(*outcome));
@@ -144,7 +136,7 @@ void dispatcher::call_lost(request_number number) {
 // ---- resending ------------------------------------------------------------------------------------------------------
 
 bool dispatcher::may_resend(const request& r) {
-  return is_read(*r.op) || is_repeatable_command(*r.op) || r.resends_without_id;
+  return is_read(*r.op) || is_repeatable_command(*r.op);
 }
 
 void dispatcher::mark_unsure(request& r) {

@@ -41,11 +41,6 @@ queue::request_id retry_ids::for_command(shard_id shard) {
   return add_sequence(gateways).next();
 }
 
-queue::request_id retry_ids::for_command_in_one_sequence() {
-  auto& gateways = gateways_of_[0];
-  return (gateways.empty() ? add_sequence(gateways) : commands_.at(gateways.front())).next();
-}
-
 queue::request_id retry_ids::for_poll(const queue_ref& name) {
   const std::size_t hash = std::hash<queue_ref>{}(name);
   sequence& lane = choose_lane(busy_queues_[hash % busy_queues_.size()] == hash ? hash : 0);

@@ -30,8 +30,6 @@ class retry_ids {
 
   /// The id is valid on any shard.
   [[nodiscard]] queue::request_id for_command(shard_id shard);
-  /// Always from one sequence: before queue::version_many_gateways, a shard remembers only a few.
-  [[nodiscard]] queue::request_id for_command_in_one_sequence();
   /// The gateway is 0 if all lanes are full.
   [[nodiscard]] queue::request_id for_poll(const queue_ref& name);
   /// The command will never be sent again. Does nothing if the gateway is 0.

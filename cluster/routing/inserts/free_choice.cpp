@@ -29,8 +29,7 @@ shard_id free_choice::choose(const queue_context& queue, const std::vector<shard
 
 void free_choice::avoid(shard_id shard, errc why, instant now) {
   // A refusal is cheap to provoke again, but finding out that a shard is still down delays an insert by seconds.
-  const bool was_refused = why == errc::queue_full || why == errc::busy;
-  loads_[shard].avoided_until = now + (was_refused ? duration{1'000} : duration{10'000});
+  loads_[shard].avoided_until = now + (why == errc::busy ? duration{1'000} : duration{10'000});
 }
 
 } // namespace burrow::partitioning

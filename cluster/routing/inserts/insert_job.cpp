@@ -21,8 +21,6 @@ bool is_shard_trouble(errc code) {
          code == errc::unavailable;
 }
 
-bool found_no_room(const queue::insert_result& item) { return item.problem == errc::queue_full; }
-
 error atomic_over_partitions() {
   return {errc::invalid_parameter,
           "An atomic batch must fit into one partition, but the groups or ids of its entries belong to several. Give "
@@ -63,7 +61,7 @@ class insert_job final : public job {
       ++moves_;
       send_later(share.items);
     } else if (reply != nullptr && reply->items.size() == share.items.size()) {
-      on_reply(queue, sent.shard, share, *outcome);
+      on_reply(sent.shard, share, *outcome);
     } else {
       on_error(queue, sent.shard, share, error_of(*outcome));
     }
@@ -106,22 +104,12 @@ class insert_job final : public job {
     if (open_ == 0) queue.finish(request_.number, results_.take_result());
   }
 
-  void on_reply(const queue_context& queue, shard_id shard, const insert_share& share, operation_result& outcome) {
+  /// A full queue is not spilled: its limits are for the whole queue, so no other partition has room either.
+  void on_reply(shard_id shard, const insert_share& share, operation_result& outcome) {
     auto& reply = std::get<queue::insert_reply>(outcome.what);
-    // With limits for the whole queue, no other partition has room either.
-    const bool has_shares = queue.machine_version() < queue::version_whole_queue_limits;
-    const bool spills = has_shares && std::ranges::any_of(reply.items, found_no_room) && may_spill(queue, share);
-    if (spills) choice_.avoid(shard, errc::queue_full, queue.now());
-    if (spills && command().atomic) return spill(shard, share.items);
     results_.add_reply(reply, outcome.zone);
-    item_list turned_away;
-    for (std::size_t i = 0; i < share.items.size(); ++i) {
-      if (spills && found_no_room(reply.items[i]))
-        turned_away.push_back(share.items[i]);
-      else
-        results_.set(share.items[i], shard, std::move(reply.items[i]), reply.problem);
-    }
-    if (spills) spill(shard, turned_away);
+    for (std::size_t i = 0; i < share.items.size(); ++i)
+      results_.set(share.items[i], shard, std::move(reply.items[i]), reply.problem);
   }
 
   void on_error(const queue_context& queue, shard_id shard, const insert_share& share, const error& why) {

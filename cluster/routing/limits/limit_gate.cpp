@@ -13,13 +13,6 @@ namespace {
 /// Between surveys, a router adds at most room / (divisor * partitions), counting at most `racing_partitions_max`.
 constexpr std::uint64_t fresh_divisor = 2, stale_divisor = 50, racing_partitions_max = 8;
 constexpr duration figures_fresh_for{100}, figures_valid_for{10'000};
-/// Before version_whole_queue_limits, a partition may drop once the queue is within 1/20 of max_bytes, because bodies
-/// rarely fill a share exactly.
-constexpr std::uint64_t nearly_full_divisor = 20;
-
-bool has_whole_limits(const queue_context& queue) {
-  return queue.machine_version() >= queue::version_whole_queue_limits;
-}
 
 bool is_insert(const operation& command) { return std::holds_alternative<queue::insert>(command.what); }
 
@@ -50,27 +43,14 @@ queue_usage added_by(const operation& command, const operation_result& outcome) 
   return added;
 }
 
-queue_usage equal_share(queue_usage limits, std::size_t partitions) {
-  for (const quantity which : quantities)
-    if (limits.*which > 0) limits.*which = (limits.*which - 1) / partitions + 1;
-  return limits;
-}
-
 std::uint64_t racing_partitions(const queue_context& queue) {
   return std::min<std::uint64_t>(queue.layout().partitions(), racing_partitions_max);
 }
 
-error early_drop_refusal() {
-  return {errc::unavailable,
-          "The message's partition would drop messages although the queue is below its limit. Upgrade all nodes and "
-          "run burrow upgrade finalize, or raise the limit.",
-          error_cause::upgrade_pending};
-}
-
 } // namespace
 
-bool limit_gate::applies_to(const queue_context& queue, const operation& command) {
-  return is_insert(command) || (is_claim(command) && !is_claim_note(command) && has_whole_limits(queue));
+bool limit_gate::applies_to(const operation& command) {
+  return is_insert(command) || (is_claim(command) && !is_claim_note(command));
 }
 
 // ---- events -----------------------------------------------------------------------------------------------------
@@ -89,9 +69,9 @@ bool limit_gate::holds_result(queue_context& queue, part_number number, const re
   const queue_usage added = limited_part(added_by(*sent.command, *outcome), limits_.value_or(queue_usage{}));
   ledger_.settle(number, shard, added);
   advance_soon(queue);
-  const bool may_overflow = drops_oldest_ && has_whole_limits(queue) && !is_zero(added) &&
+  const bool may_overflow = drops_oldest_ && !is_zero(added) &&
                             std::holds_alternative<queue::insert_reply>(outcome->what);
-  if (!may_overflow || fits(added, plus(allowance(queue, shard), added))) return false;
+  if (!may_overflow || fits(added, plus(allowance(queue), added))) return false;
   held_.push_back({number, nullptr, sent.sender, queue.now() + hold_max, begun_, outcome});
   return true;
 }
@@ -160,7 +140,7 @@ bool limit_gate::is_survey_due(const queue_context& queue) const {
   if (!ledger_.has_settled() || surveyed_at_ == no_instant) return false;
   // Surveys ahead at half of each bound, so that steady traffic does not wait.
   const duration age = queue.now() - surveyed_at_;
-  const queue_usage unused = minus(limits_.value_or(queue_usage{}), survey_->total());
+  const queue_usage unused = room();
   const auto is_half_used = [&](quantity which) {
     return 2 * ledger_.total().*which > unused.*which / (stale_divisor * racing_partitions(queue));
   };
@@ -172,7 +152,7 @@ void limit_gate::begin_survey(queue_context& queue) {
   queue_usage drop_above;
   // Only inserts make room, as in a queue with one partition.
   const bool has_grown = !held_.empty() || ledger_.total().messages + ledger_.total().bytes > 0;
-  if (drops_oldest_ && has_grown && has_whole_limits(queue)) drop_above = limits_.value_or(queue_usage{});
+  if (drops_oldest_ && has_grown) drop_above = limits_.value_or(queue_usage{});
   drop_above.claimed = 0;
   ++begun_;
   ledger_.begin_survey();
@@ -200,28 +180,26 @@ void limit_gate::end_survey(queue_context& queue, std::uint64_t dropped) {
 // ---- admission --------------------------------------------------------------------------------------------------
 
 bool limit_gate::try_pass(const queue_context& queue, const gated_part& waiting, const job*& alone) {
-  const bool is_whole = has_whole_limits(queue), is_overdue = waiting.deadline <= queue.now();
-  const auto no_others = is_whole ? std::optional(queue_usage{}) : std::nullopt;
+  const bool is_overdue = waiting.deadline <= queue.now();
+  const std::optional no_others{queue_usage{}};
   if (!limits_) {
     if (is_overdue) pass(queue, waiting, {}, is_insert(*waiting.command) ? no_others : std::nullopt);
     return is_overdue;
   }
   const queue_usage amount = limited_part(amount_of(*waiting.command), *limits_);
   const bool is_limited = is_insert(*waiting.command) ? limits_->messages + limits_->bytes > 0 : limits_->claimed > 0;
-  if (!is_limited || (!is_whole && !drops_oldest_)) {
+  if (!is_limited) {
     parts_.dispatch(waiting.number);
     return true;
   }
-  const shard_id shard = waiting.command->shard;
-  const bool drops_afterwards = is_whole && drops_oldest_ && is_insert(*waiting.command);
-  if (drops_afterwards || fits(amount, allowance(queue, shard))) {
+  const bool drops_afterwards = drops_oldest_ && is_insert(*waiting.command);
+  if (drops_afterwards || fits(amount, allowance(queue))) {
     pass(queue, waiting, drops_afterwards ? queue_usage{} : amount, no_others);
     return true;
   }
   const bool is_confirmed = surveyed_at_ != no_instant && waiting.surveys_before < finished_;
-  const bool is_alone = fits(amount, amount) || (waiting.sender == alone && fits(amount, room(queue, shard)));
+  const bool is_alone = fits(amount, amount) || (waiting.sender == alone && fits(amount, room()));
   if (!is_overdue && !(is_confirmed && is_alone)) return false;
-  if (!is_whole && !is_overdue && survey_->is_running()) return false; // the figures are not current meanwhile
   if (is_insert(*waiting.command)) alone = waiting.sender;
   pass_near_limit(queue, waiting, amount);
   return true;
@@ -230,16 +208,11 @@ bool limit_gate::try_pass(const queue_context& queue, const gated_part& waiting,
 /// The partition decides, because only it knows which items are retries or replacements.
 void limit_gate::pass_near_limit(const queue_context& queue, const gated_part& waiting, const queue_usage& amount) {
   const shard_id shard = waiting.command->shard;
-  const queue_usage unused = room(queue, shard);
+  const queue_usage unused = room();
   // A part that cannot add anything must not keep others waiting.
   const bool is_full =
       std::ranges::any_of(quantities, [&](quantity which) { return amount.*which > 0 && unused.*which == 0; });
   const queue_usage reserved = is_full ? queue_usage{} : minus(amount, minus(amount, unused));
-  if (!has_whole_limits(queue)) {
-    if (!survey_->at(shard).is_current) return parts_.respond(waiting.number, failure(errc::busy));
-    if (would_drop_early(queue, shard, amount)) return parts_.respond(waiting.number, failure(early_drop_refusal()));
-    return pass(queue, waiting, reserved, std::nullopt);
-  }
   queue_usage others = minus(plus(survey_->total(), ledger_.total()), plus(survey_->at(shard).held, ledger_.at(shard)));
   if (amount.claimed > 0)
     others.claimed = std::max(others.claimed, minus(limits_.value_or(queue_usage{}).claimed, claims_for(shard)));
@@ -256,16 +229,12 @@ void limit_gate::pass(const queue_context& queue, const gated_part& waiting, con
   parts_.dispatch(waiting.number);
 }
 
-queue_usage limit_gate::room(const queue_context& queue, shard_id shard) const {
-  const queue_usage limits = limits_.value_or(queue_usage{});
-  if (has_whole_limits(queue)) return minus(limits, survey_->total());
-  return minus(equal_share(limits, queue.layout().partitions()), survey_->at(shard).held);
-}
+queue_usage limit_gate::room() const { return minus(limits_.value_or(queue_usage{}), survey_->total()); }
 
-queue_usage limit_gate::allowance(const queue_context& queue, shard_id shard) const {
+queue_usage limit_gate::allowance(const queue_context& queue) const {
   const duration age = queue.now() - surveyed_at_;
   if (surveyed_at_ == no_instant || age >= figures_valid_for) return {};
-  queue_usage allowed = room(queue, shard);
+  queue_usage allowed = room();
   for (const quantity which : quantities)
     allowed.*which /= (age < figures_fresh_for ? fresh_divisor : stale_divisor) * racing_partitions(queue);
   return allowed;
@@ -275,17 +244,6 @@ queue_usage limit_gate::allowance(const queue_context& queue, shard_id shard) co
 bool limit_gate::fits(const queue_usage& amount, const queue_usage& within) const {
   return std::ranges::all_of(quantities, [&](quantity which) {
     return amount.*which == 0 || ledger_.total().*which + amount.*which <= within.*which;
-  });
-}
-
-/// Whether a partition that drops at its equal share would leave the queue well below its limit.
-bool limit_gate::would_drop_early(const queue_context& queue, shard_id shard, const queue_usage& amount) const {
-  const queue_usage limits = limits_.value_or(queue_usage{}), share = equal_share(limits, queue.layout().partitions());
-  const queue_usage own = survey_->at(shard).held, wanted = plus(plus(own, ledger_.at(shard)), amount);
-  const queue_usage afterwards = plus(minus(survey_->total(), own), share);
-  return std::ranges::any_of(std::array{&queue_usage::messages, &queue_usage::bytes}, [&](quantity which) {
-    const std::uint64_t tolerance = which == &queue_usage::bytes ? limits.bytes / nearly_full_divisor : 0;
-    return limits.*which > 0 && wanted.*which > share.*which && afterwards.*which < limits.*which - tolerance;
   });
 }
 

@@ -22,7 +22,7 @@ class limit_gate final : public job {
   explicit limit_gate(part_control& parts)
       : parts_(parts) {}
 
-  [[nodiscard]] static bool applies_to(const queue_context& queue, const operation& command);
+  [[nodiscard]] static bool applies_to(const operation& command);
   /// `sender` tells the parts of one request from those of others.
   void submit(queue_context& queue, part_number number, operation_ptr command, const job* sender);
   /// Call it with the result of every part that the gate applies to. If it returns true, the gate responds later.
@@ -58,10 +58,9 @@ class limit_gate final : public job {
   void pass_near_limit(const queue_context& queue, const gated_part& waiting, const queue_usage& amount);
 
   /// What is unused of each limit, by the latest survey.
-  [[nodiscard]] queue_usage room(const queue_context& queue, shard_id shard) const;
-  [[nodiscard]] queue_usage allowance(const queue_context& queue, shard_id shard) const;
+  [[nodiscard]] queue_usage room() const;
+  [[nodiscard]] queue_usage allowance(const queue_context& queue) const;
   [[nodiscard]] bool fits(const queue_usage& amount, const queue_usage& within) const;
-  [[nodiscard]] bool would_drop_early(const queue_context& queue, shard_id shard, const queue_usage& amount) const;
   [[nodiscard]] std::uint64_t claims_for(shard_id shard) const;
   [[nodiscard]] bool is_survey_due(const queue_context& queue) const;
 

@@ -22,7 +22,7 @@ std::string note_key(const operation& whole, shard_id target) {
 } // namespace
 
 bool keeps_claim_notes(const queue_context& queue) {
-  return queue.layout().partitions() > 2 && queue.machine_version() >= queue::version_claim_notes;
+  return queue.layout().partitions() > 2;
 }
 
 bool had_no_notes(const queue::layout& layout, shard_id keeper, shard_id target) {

@@ -208,8 +208,7 @@ void publisher::attempt(request_number number) {
     if (!chosen) return request.is_fresh ? finish(number, partitioning::failure(chosen.error())) : read_topic(number);
     // While a fleet subscribes, no revision lasts from a read to the insert.
     command.audience.value().read_during_request = request.attempts > 0 &&
-                                                   request.topic->read_step > request.began_after &&
-                                                   machine_version_ >= queue::version_0_5;
+                                                   request.topic->read_step > request.began_after;
   }
   if (!request.batch && !needs_split(std::get<queue::insert>(next->what))) {
     leave_line(request.op->queue, number);

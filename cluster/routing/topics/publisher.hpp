@@ -49,8 +49,6 @@ class publisher {
     return std::holds_alternative<queue::insert>(op.what) &&
            (cache_.contains(op.queue) || (!lines_.empty() && lines_.contains(op.queue)));
   }
-  /// A version of the queue machine that all nodes can apply.
-  void set_machine_version(std::uint16_t version) { machine_version_ = version; }
   /// The operation must be an insert, and is not modified. Request numbers ascend in the order of arrival.
   void start(request_number request, operation_ptr op, instant now);
   void completed(step_number step, result_ptr outcome, instant now);
@@ -116,7 +114,6 @@ class publisher {
   std::unordered_map<tenant_id, tenant_pace> paces_;
   std::multimap<instant, tenant_id> turns_; ///< exactly one for each tenant in `paces_`
   std::vector<effect> effects_;
-  std::uint16_t machine_version_ = queue::version_supported;
 };
 
 } // namespace burrow::publishing

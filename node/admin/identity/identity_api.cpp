@@ -150,9 +150,8 @@ identity_api::answer identity_api::order_all_keys(order_reader& reader, const or
   if (!done) return problem_of_order(done.error());
   json out{{"missing", json::array()}, {"changed", done->changed}, {"next", done->next ? json(*done->next) : json()}};
   if (seals) out["locked"] = count_locked_secrets(*known_);
-  if (!seals || done->next || version_->in_force() < queue::version_subscriptions) return out;
-  const bool has_controls = version_->in_force() >= queue::version_webhook_controls;
-  const webhooks::policy keys({.keys = known_->keys(), .has_controls = [has_controls] { return has_controls; }});
+  if (!seals || done->next) return out;
+  const webhooks::policy keys({.keys = known_->keys()});
   const auto resealed = reseal_webhooks(shards_, keys);
   if (!resealed) return problem_from(resealed.error());
   const auto signing_keys = reseal_sns_keys(system_, metadata_, *known_->keys());

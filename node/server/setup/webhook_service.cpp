@@ -45,8 +45,7 @@ class webhook_service::client_slot {
 
 webhook_service::webhook_service(caf::actor_system& system, const settings& with,
                                  const std::shared_ptr<identity_store>& identities, metadata_reach metadata,
-                                 std::shared_ptr<listener_table> listeners,
-                                 std::shared_ptr<const cluster_version> version)
+                                 std::shared_ptr<listener_table> listeners)
     : system_(system)
     , ca_file_(with.webhooks_ca)
     , proxy_(with.webhooks_proxy)
@@ -57,12 +56,9 @@ webhook_service::webhook_service(caf::actor_system& system, const settings& with
   const auto is_listener = [table = listeners_](const ip_address& address, std::uint16_t port) {
     return table->contains(address, port);
   };
-  const auto has_controls = [cluster = std::move(version)] {
-    return cluster->in_force() >= queue::version_webhook_controls;
-  };
   rules_ = std::make_shared<const webhooks::policy>(webhooks::policy_options{
       webhooks::address_guard::parse(with.webhooks_allow).value(), with.webhooks_mail_url, identities->keys(),
-      is_listener, has_controls, !proxy_.empty(), attributes_for_webhook, sns_site_of(with, identities, sns_keys_)});
+      is_listener, !proxy_.empty(), attributes_for_webhook, sns_site_of(with, identities, sns_keys_)});
 }
 
 webhook_tester webhook_service::tester() const {

@@ -1,7 +1,6 @@
 // Starts and stops the delivery of webhooks on this node (actors/webhooks).
 #pragma once
 
-#include "actors/common/cluster_version.hpp"
 #include "actors/gateway/api/node_hooks.hpp"
 #include "actors/webhooks/rules/policy.hpp"
 #include "node/base/settings/settings.hpp"
@@ -28,8 +27,7 @@ class webhook_service {
  public:
   /// `listeners` is null on a node without a cluster.
   webhook_service(caf::actor_system& system, const settings& with, const std::shared_ptr<identity_store>& identities,
-                  metadata_reach metadata, std::shared_ptr<listener_table> listeners,
-                  std::shared_ptr<const cluster_version> version);
+                  metadata_reach metadata, std::shared_ptr<listener_table> listeners);
   /// Gives requests in flight a few seconds to finish. The replicas must still be running.
   ~webhook_service();
   webhook_service(const webhook_service&) = delete;

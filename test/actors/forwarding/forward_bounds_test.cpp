@@ -60,7 +60,11 @@ TEST_CASE("a claim that is made as the link ends is undone by the forward server
   n.settle();
   // The forward server sends the outcome into a link that has just ended, which it has not been told yet.
   n.network().refuse = [](node_id from, node_id) { return from == actor_nodes::id(1); };
-  n.take(0, jobs, 1, 1s); // held, so without a number: sent again it is another claim
+  operation take;
+  take.queue = jobs;
+  take.what.emplace<queue::take>().hide = 30s;
+  take.in_steps = true; // so it has no retry id: sent again it is another claim
+  n.begin(0, std::move(take));
   n.run(100ms);
   CHECK(n.visible(1, jobs) == 1);
 }

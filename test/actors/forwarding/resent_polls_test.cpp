@@ -13,13 +13,6 @@ using namespace std::chrono_literals;
 
 /// Node 1 leads, and holds a long poll of node 0.
 struct resent_poll_fixture {
-  static actor_world_options finalized() {
-    actor_world_options options;
-    options.version =
-        std::make_shared<cluster_version>(std::make_shared<prometheus::Registry>(), queue::version_supported);
-    return options;
-  }
-
   resent_poll_fixture() {
     n.all_believe(1);
     poll = n.take(0, jobs, 1, 20s);
@@ -40,7 +33,7 @@ struct resent_poll_fixture {
     CHECK(n.visible(1, jobs) == visible);
   }
 
-  actor_nodes n{2, finalized()};
+  actor_nodes n{2};
   call_ptr poll;
 };
 

@@ -98,7 +98,7 @@ TEST_CASE("while a cluster grows to 64 nodes, each gets each map once, however m
   }
 }
 
-TEST_CASE("a large view is sent in pages only to a node that accepts them") {
+TEST_CASE("a large view is sent in pages") {
   founder planner;
   planner.admit(2);
   placement::report_order report{founder::cluster, 2, {}, {}};
@@ -107,12 +107,7 @@ TEST_CASE("a large view is sent in pages only to a node that accepts them") {
     for (const char zone : {'a', 'b', 'c'}) report.shards.back().votes.push_back({zone_id(64, zone), 1});
   }
   planner.receive(2, report);
-  planner.receive(2, placement::groups_request{founder::cluster, 1, false});
-  REQUIRE(planner.pages_sent.size() == 1);
-  CHECK(planner.pages_sent[0].groups.shards.size() == limits::shards_max + 1);
-
-  planner.pages_sent.clear();
-  planner.receive(2, placement::groups_request{founder::cluster, 2, true});
+  planner.receive(2, placement::groups_request{founder::cluster, 1});
   REQUIRE(planner.pages_sent.size() == 2);
   placement::view_pages receiver;
   CHECK_FALSE(receiver.add(founder::id, planner.pages_sent[0]));

@@ -16,7 +16,7 @@ namespace {
 using namespace std::chrono_literals;
 
 struct delivery_setup {
-  std::uint16_t version = 6, concurrency = 8;
+  std::uint16_t concurrency = 8;
   std::uint32_t rate = 0;
   bool is_ordered = false;
   queue::delivery_format format = queue::delivery_format::raw;
@@ -39,7 +39,7 @@ class delivery_world {
   delivery_world(const delivery_setup& setup, std::uint64_t seed)
       : setup_(setup)
       , random_(seed) {
-    shard_.run({{}, {}, queue::set_version{setup.version}});
+    shard_.run({{}, {}, queue::set_version{queue::version_supported}});
     queue::configure configure;
     configure.to.named =
         bit_of(queue::setting::max_body) | bit_of(queue::setting::groups) | bit_of(queue::setting::priorities);
@@ -76,7 +76,6 @@ class delivery_world {
         account_budget{[this](resource kind, std::size_t amount) { return budget_.acquire(1, kind, amount); },
                        [this](resource kind, std::size_t amount) { budget_.release(1, kind, amount); },
                        [this](resource kind) { budget_.withdraw(1, kind); }, limits_});
-    if (setup_.version >= 6) sender_->enable_controls();
     sender_->assign(source_.queue, {std::make_shared<destination>(to_)}, now());
   }
 
@@ -118,7 +117,7 @@ class delivery_world {
  private:
   static replica_options shard_options() {
     replica_options options{shard_id{1}, node_id{1}, false, nullptr};
-    options.version_known = 6;
+    options.version_known = queue::version_supported;
     return options;
   }
   [[nodiscard]] duration now() const { return shard_.now().steady; }
@@ -234,12 +233,8 @@ TEST_CASE("webhook delivery: seeded receivers get every message that they accept
     random dice(seed);
     delivery_setup setup{.is_ordered = dice.chance(300)};
     if (dice.chance(300)) setup.format = queue::delivery_format::zaqar;
-    if (dice.chance(150)) {
-      setup.version = 5;
-    } else {
-      setup.concurrency = draw_from<std::uint16_t>(dice, {1, 2, 8, 8, 64});
-      setup.rate = draw_from<std::uint32_t>(dice, {0, 0, 0, 1, 20});
-    }
+    setup.concurrency = draw_from<std::uint16_t>(dice, {1, 2, 8, 8, 64});
+    setup.rate = draw_from<std::uint32_t>(dice, {0, 0, 0, 1, 20});
     delivery_world world(setup, seed);
     const auto failing_per_mille = draw_from<std::uint64_t>(dice, {50, 300, 1000});
     const auto count = static_cast<int>(dice.between(1, 30));

@@ -87,6 +87,8 @@ struct sender_bench {
     return out;
   }
 
+  queue::settle_target pop_failure() { return pop<queue::settle>().second.targets.at(0); }
+
   /// Replies to the take with as many messages as its limits allow, and returns that number.
   std::uint32_t serve_take(std::uint32_t claims = 1) {
     const auto [number, take] = pop<queue::take>();
@@ -157,7 +159,7 @@ TEST_CASE("webhook sender: a failure hides the message, and after five one reque
   sender_bench b;
   b.serve_take(3);
   b.respond(500, 8);
-  const auto hide = b.pop<queue::change>().second.hide.value_or(0s);
+  const auto hide = b.pop_failure().after.value_or(0s);
   CHECK((hide >= 20s && hide < 24s));
   CHECK_FALSE(b.has<queue::take>());
   b.run(100ms);
@@ -166,9 +168,8 @@ TEST_CASE("webhook sender: a failure hides the message, and after five one reque
   CHECK(b.serve_take() >= 8);
 }
 
-TEST_CASE("webhook sender: after the upgrade, failures are settled together with their error") {
+TEST_CASE("webhook sender: failures are settled together with their error") {
   sender_bench b;
-  b.core.enable_controls();
   b.serve_take(2);
   b.respond(503, 3);
   const auto targets = b.pop<queue::settle>().second.targets;
@@ -177,7 +178,6 @@ TEST_CASE("webhook sender: after the upgrade, failures are settled together with
   CHECK(targets[0].after.value_or(0s) >= 10s);
   CHECK(targets[0].error == "the receiver responded with status 503");
   CHECK(b.pop<queue::subscribe>().second.attempts.size() == 3);
-  CHECK_FALSE(b.has<queue::change>());
 }
 
 TEST_CASE("webhook sender: messages that the receiver rejects do not slow down new ones") {
@@ -307,7 +307,7 @@ TEST_CASE("webhook sender: a group sends one message at a time, and a failure re
   CHECK(b.requests.size() == 1);
   b.respond(500);
   CHECK(b.requests.empty());
-  CHECK(b.pop<queue::change>().second.targets.at(0).guard.receipt_place == place{2});
+  CHECK(b.pop_failure().guard.receipt_place == place{2});
   CHECK(b.pop<queue::unclaim>().second.places.size() == 6);
 }
 
@@ -330,7 +330,6 @@ TEST_CASE("webhook sender: after the leader changes it finishes what it began, a
 
 TEST_CASE("webhook sender: it reports its last attempts before it stops") {
   sender_bench b;
-  b.core.enable_controls();
   b.serve_take();
   b.respond(500);
   b.pop<queue::subscribe>();
@@ -362,15 +361,15 @@ TEST_CASE("webhook sender: Retry-After pauses the subscription, and only a lone 
   b.respond(429, 8, "2");
   CHECK(b.serve_unclaims() == 8);
   b.run(1999ms);
-  CHECK_FALSE((b.has<queue::change>() || b.has<queue::take>()));
+  CHECK_FALSE((b.has<queue::settle>() || b.has<queue::take>()));
   b.run(1ms);
   CHECK(b.serve_take(3) == 1);
   b.respond(503, 1, "0");
-  CHECK(b.pop<queue::change>().second.hide.value_or(0s) >= 20s);
+  CHECK(b.pop_failure().after.value_or(0s) >= 20s);
   b.run(1s);
   b.serve_take();
   b.respond(503, 1, "600");
-  CHECK(b.pop<queue::change>().second.hide == 600s);
+  CHECK(b.pop_failure().after == 600s);
   b.run(600s);
   b.serve_take();
   b.respond(204);
@@ -378,7 +377,7 @@ TEST_CASE("webhook sender: Retry-After pauses the subscription, and only a lone 
   CHECK(b.requests.size() == 1);
   b.respond(429);
   CHECK(b.serve_unclaims() > 0);
-  CHECK_FALSE(b.has<queue::change>());
+  CHECK_FALSE(b.has<queue::settle>());
   b.run(1s);
   for (int n = 0; n < 28; ++n) {
     b.serve_all();

@@ -105,7 +105,6 @@ TEST_CASE("the largest view arrives in pages") {
     received = receiver.add({1}, sent_as_order(page));
   }
   CHECK((received == whole));
-  CHECK(sent_as_order(groups_request{widest_cluster_id, 1, true}).accepts_pages);
 }
 
 TEST_CASE("pages of different views are not joined, and a view that lacks one is not used") {

@@ -77,34 +77,3 @@ TEST_CASE("a deadline is awaited twice as long while time runs at half speed") {
   CHECK(clock.steady_at(wall_start + 23s, after(0s)) == 106s);
   CHECK(clock.now(after(6s)) == wall_start + 23s);
 }
-
-TEST_CASE("a replica whose clock was set back tells by how much it is ahead, again and again, and when they met") {
-  replica_world world({});
-  REQUIRE(world.start());
-  queue::insert what;
-  queue::insert_item item;
-  item.name = "one";
-  item.body_size = 1;
-  item.body_hash = hash_of("x");
-  what.items.push_back(item);
-  what.fallback.body_bytes_max = 1 << 20;
-  REQUIRE(world.reply_to(world.propose({{"acme", "jobs"}, {}, what}, {shared_bytes(std::string("x"))})) != nullptr);
-  world.settle();
-  CHECK(world.times_ahead.empty());
-  world.crash();
-  world.shift_wall(-3'600'000);
-  REQUIRE(world.start());
-  world.run(1s);
-  REQUIRE(world.times_ahead.size() == 1);
-  CHECK(world.times_ahead.front() > 3590s);
-  CHECK(world.status().time_ahead > 3590s);
-  world.run(25s);
-  CHECK(world.times_ahead.size() == 3);
-  world.shift_wall(3'600'000);
-  world.run(20s);
-  REQUIRE(world.times_ahead.size() == 4);
-  CHECK(world.times_ahead.back() == 0s);
-  CHECK(world.status().time_ahead == 0s);
-  world.run(100s);
-  CHECK(world.times_ahead.size() == 4);
-}

@@ -42,7 +42,6 @@ class call_world : partitioning::cluster_view, dispatching::environment {
 
  private:
   [[nodiscard]] partitioning::leader_location leader_of(shard_id) const override { return {believed_, {}}; }
-  [[nodiscard]] std::uint16_t machine_version() const override { return queue::version_supported; }
   dispatching::queue_entry& entry_of(const operation&) override { return entry_; }
   [[nodiscard]] node_id known_leader(shard_id) const override { return believed_; }
   [[nodiscard]] bool holds_replica(shard_id) const override { return true; }

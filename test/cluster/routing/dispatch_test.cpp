@@ -17,7 +17,6 @@ using namespace std::chrono_literals;
 /// The dispatcher of node 1. Node 2 leads all shards.
 struct dispatch_fixture : partitioning::cluster_view, dispatching::environment {
   [[nodiscard]] partitioning::leader_location leader_of(shard_id) const override { return {leader, {}}; }
-  [[nodiscard]] std::uint16_t machine_version() const override { return version; }
   dispatching::queue_entry& entry_of(const operation&) override { return entry; }
   [[nodiscard]] node_id known_leader(shard_id) const override { return leader; }
   [[nodiscard]] bool holds_replica(shard_id) const override { return true; }
@@ -103,7 +102,6 @@ struct dispatch_fixture : partitioning::cluster_view, dispatching::environment {
   }
 
   const node_id leader{2};
-  std::uint16_t version = queue::version_supported;
   instant now{1};
   dispatching::queue_entry entry{.shard = {1}};
   dispatching::dispatcher core{{.self = {1}}, *this, *this};
@@ -125,14 +123,6 @@ TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: a lost long poll is resent with i
   expected.again = true;
   CHECK(sent[1].retry_id == expected);
   CHECK(sent[1].wait.count() == 14'990);
-}
-
-TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: before the upgrade is finalized, a long poll is resent without an id") {
-  version = queue::version_poll_retry_ids - 1;
-  core.call_lost(start(20s));
-  pass(10ms);
-  REQUIRE(sent.size() == 2);
-  CHECK(sent[1].retry_id == queue::request_id{});
 }
 
 TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: a long poll does not keep the replies to other commands") {
@@ -168,16 +158,6 @@ TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: an open command does not keep the
   respond(start(0s), errc::busy);
   start(0s);
   CHECK(sent.back().retry_id.answered_below == sent.back().retry_id.number);
-}
-
-TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: commands share one sequence while shards remember few gateways") {
-  version = queue::version_many_gateways - 1;
-  for (std::uint16_t n = 0; n < 1000; ++n) {
-    entry.shard = {static_cast<std::uint16_t>(1 + n % 2)};
-    start(0s);
-  }
-  CHECK(sent.back().retry_id.gateway == sent.front().retry_id.gateway);
-  CHECK(sent.back().retry_id.number == 1000);
 }
 
 TEST_CASE("dispatch: a shard gets a limited number of sequences, and each number once") {
@@ -312,16 +292,6 @@ TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: a poll that was passed on stops w
   pass(0ms);
   CHECK(ended_waits == 1);
   CHECK(withdrawals == 0);
-}
-
-TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: before the upgrade is finalized, a stop withdraws a claim or list") {
-  version = queue::version_0_7;
-  start(20s);
-  start_list(20s);
-  drain();
-  CHECK(taken_counts == std::vector<std::size_t>{0, 0});
-  CHECK(withdrawals == 2);
-  CHECK(ended_waits == 0);
 }
 
 TEST_CASE_FIXTURE(dispatch_fixture, "dispatch: claims that visit several partitions do not fill the lanes of polls") {

@@ -7,9 +7,7 @@ namespace {
 
 struct group_retry_fixture : routed_queue {
   group_retry_fixture()
-      : routed_queue(3) {
-    finalize_upgrade();
-  }
+      : routed_queue(3) {}
   request_number retry_group_of(std::size_t partition) {
     operation whole;
     whole.what = queue::retry_jobs{key_in(partition)};

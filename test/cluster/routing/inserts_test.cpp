@@ -77,19 +77,6 @@ TEST_CASE("routing: free items leave the zone when its partitions are overloaded
   CHECK(q.stored() == local_max + 5);
 }
 
-TEST_CASE("routing: in version 5, a free insert is refused when all partitions are full, a keyed one when its own is") {
-  routed_queue q(3);
-  queue::queue_rules rules;
-  rules.max_messages = 6;
-  q.set_rule(q.own, queue::setting::max_messages, rules);
-  const auto key = q.key_in(2);
-  CHECK(q.insert(q.own, {{"1", key}, {"2", key}, {"3", key}}).items[2].problem == errc::queue_full);
-  const auto reply = q.insert(q.own, {{"a"}, {"b"}, {"c"}, {"d"}, {"e"}});
-  for (std::size_t n = 0; n < 4; ++n) CHECK(reply.items[n].status == queue::insert_status::created);
-  CHECK(reply.items[4].problem == errc::queue_full);
-  CHECK(q.stored() == 6);
-}
-
 TEST_CASE("routing: a free insert spills over only if it was certainly not stored") {
   routed_queue q;
   int inserts = 0;

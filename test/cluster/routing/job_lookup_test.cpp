@@ -6,7 +6,6 @@ namespace {
 
 struct queue_with_endings : routed_queue {
   queue_with_endings() {
-    finalize_upgrade();
     queue::queue_rules rules;
     rules.keep_finished_s = 3600;
     set_rule(own, queue::setting::keep_finished, rules);

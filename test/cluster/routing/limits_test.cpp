@@ -46,7 +46,6 @@ std::ptrdiff_t count_problems(const queue::insert_reply& reply, errc problem) {
 
 TEST_CASE("limits: one key can use the whole limit, and then every partition refuses") {
   limited_queue q;
-  q.finalize_upgrade();
   SUBCASE("messages") { q.limit(queue::setting::max_messages, 100); }
   SUBCASE("bytes") { q.limit(queue::setting::max_bytes, 400); }
   auto& other = q.add_dispatcher("b");
@@ -60,7 +59,6 @@ TEST_CASE("limits: one key can use the whole limit, and then every partition ref
 
 TEST_CASE("limits: a batch over all partitions stops at the limit, and a full queue accepts a replacement") {
   limited_queue q;
-  q.finalize_upgrade();
   q.limit(queue::setting::max_messages, 50);
   auto items = q.next_items(80);
   for (auto& item : items) item.name = item.body;
@@ -72,7 +70,6 @@ TEST_CASE("limits: a batch over all partitions stops at the limit, and a full qu
 
 TEST_CASE("limits: what can never fit is not refused as queue_full") {
   limited_queue q;
-  q.finalize_upgrade();
   q.limit(queue::setting::max_bytes, 40);
   CHECK(q.insert(q.own, {{std::string(41, 'x')}}).items[0].problem == errc::body_too_large);
   auto batch = insert_operation(q.next_items(11));
@@ -83,7 +80,6 @@ TEST_CASE("limits: what can never fit is not refused as queue_full") {
 
 TEST_CASE("limits: after growth nothing is dropped below the limit, and then the oldest go first") {
   limited_queue q(1);
-  q.finalize_upgrade();
   SUBCASE("messages") { q.limit(queue::setting::max_messages, 100); }
   SUBCASE("bytes") { q.limit(queue::setting::max_bytes, 400); }
   q.drop_oldest();
@@ -101,7 +97,6 @@ TEST_CASE("limits: after growth nothing is dropped below the limit, and then the
 
 TEST_CASE("limits: routers that make room at the same time drop no message twice") {
   limited_queue q;
-  q.finalize_upgrade();
   q.limit(queue::setting::max_messages, 40);
   q.drop_oldest();
   const std::array routers{&q.own, &q.add_dispatcher("b"), &q.add_dispatcher("c")};
@@ -118,7 +113,6 @@ TEST_CASE("limits: routers that make room at the same time drop no message twice
 
 TEST_CASE("limits: concurrent inserts exceed the limit by at most one for each other router") {
   limited_queue q;
-  q.finalize_upgrade();
   q.limit(queue::setting::max_messages, 100);
   const std::array routers{&q.own, &q.add_dispatcher("b"), &q.add_dispatcher("c")};
   for (int n = 0; n < 100; ++n)
@@ -130,7 +124,6 @@ TEST_CASE("limits: concurrent inserts exceed the limit by at most one for each o
 
 TEST_CASE("limits: a home without a leader neither stops inserts nor causes drops") {
   limited_queue q;
-  q.finalize_upgrade();
   q.limit(queue::setting::max_messages, 20);
   q.drop_oldest();
   auto& other = q.add_dispatcher("b");
@@ -144,7 +137,6 @@ TEST_CASE("limits: a home without a leader neither stops inserts nor causes drop
 /// Holds the messages 1000 to 1039, ten in each partition, and then gets a limit.
 struct overfull_queue : limited_queue {
   overfull_queue() {
-    finalize_upgrade();
     for (std::size_t n = 0; n < 40; ++n) {
       pass(duration{1});
       insert(own, next_items(1, key_in(n % 4)));
@@ -210,7 +202,6 @@ TEST_CASE("trims: one fails while a partition has no leader, and drops nothing f
 
 TEST_CASE("trims: a queue with one partition loses nothing") {
   limited_queue q(1);
-  q.finalize_upgrade();
   q.insert(q.own, q.next_items(20));
   q.limit(queue::setting::max_messages, 10);
   q.drop_oldest();
@@ -238,7 +229,6 @@ TEST_CASE("trims: one of a queue runs at a time, one more follows later copies, 
 
 TEST_CASE("limits: partitions with messages share max_claimed") {
   limited_queue q;
-  q.finalize_upgrade();
   q.limit(queue::setting::max_claimed, 8);
   const auto claim = [&] { return routed_queue::expect<queue::take_reply>(q.run(q.own, claim_operation(20))).count; };
   q.insert(q.own, q.next_items(20, q.key_in(2)));
@@ -249,18 +239,6 @@ TEST_CASE("limits: partitions with messages share max_claimed") {
     CHECK(claim() == 4);
   }
   CHECK(claim() == 0);
-}
-
-TEST_CASE("limits: before the upgrade is finalized, an insert is refused rather than dropping messages early") {
-  limited_queue q;
-  q.limit(queue::setting::max_messages, 100);
-  q.drop_oldest();
-  CHECK(routed_queue::error_code(q.run(q.own, insert_operation(q.next_items(60)))) == errc::unavailable);
-  q.insert(q.own, q.next_items(25, q.key_in(2)));
-  CHECK(routed_queue::error_code(q.run(q.own, insert_operation(q.next_items(1, q.key_in(2))))) == errc::unavailable);
-  for (int n = 0; n < 15; ++n) CHECK(q.insert(q.own, q.next_items(5)).dropped == 0);
-  CHECK(q.insert(q.own, q.next_items(5)).dropped == 5);
-  CHECK(q.stored() == 100);
 }
 
 TEST_CASE("shared reads: simultaneous polls need two looks at each partition, and none gets an older result") {

@@ -5,9 +5,8 @@ namespace burrow::test {
 namespace {
 
 struct growing_queue : routed_queue {
-  explicit growing_queue(bool is_finalized = true)
+  growing_queue()
       : routed_queue(1) {
-    if (is_finalized) finalize_upgrade();
     send_keys(0, 40);
     grow(4);
   }
@@ -55,16 +54,6 @@ TEST_CASE("spread: groups keep their partition") {
   growing_queue grown;
   for (int n = 40; n < 60; ++n) grown.run(grown.own, growing_queue::keyed_insert(n, std::to_string(n)));
   CHECK(grown.bodies_at(grown.home()).size() == 60);
-}
-
-TEST_CASE("spread: it starts with the first change of settings after the upgrade") {
-  growing_queue grown(false);
-  grown.send_keys(40, 60);
-  CHECK(grown.bodies_at(grown.home()).size() == 60);
-  grown.finalize_upgrade();
-  grown.grow(4);
-  CHECK(grown.send_keys(0, 100) == 60);
-  CHECK(grown.bodies_at(grown.home()).size() < 90);
 }
 
 TEST_CASE("spread: the old partition is needed only while it may remember keys") {

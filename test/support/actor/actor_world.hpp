@@ -33,7 +33,6 @@ struct actor_world_options {
   std::size_t remote_watches_max = partition_options{}.remote_watches_max;
   std::size_t queue_actors_per_tenant_max = 10'000;
   std::shared_ptr<const leaders> led_by{}; ///< of a node among others
-  std::shared_ptr<const cluster_version> version{}; ///< as its dispatcher sees it
   bool tree = true; ///< false: only the system, for tests of single actors
 };
 
@@ -92,8 +91,7 @@ public:
   [[nodiscard]] partition_options partitions() const {
     return {.budgets = budgets_,
             .metrics = metrics_,
-            .remote_watches_max = options_.remote_watches_max,
-            .version = options_.version};
+            .remote_watches_max = options_.remote_watches_max};
   }
 
   /// An actor that keeps what it is told; ended with the world.

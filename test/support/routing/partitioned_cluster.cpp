@@ -37,14 +37,8 @@ partitioned_cluster::partitioned_cluster(std::uint16_t shards)
   for (std::uint16_t n = 1; n <= shards; ++n) {
     const std::uint64_t node = 1U + n % 6U;
     leaders[shard_id{n}] = {node_id{node}, zone_id(1, "abc"[node % 3])};
-    static_cast<void>(log(shard_id{n}, {{}, {}, queue::set_version{queue::version_partitions}}, {}));
+    static_cast<void>(log(shard_id{n}, {{}, {}, queue::set_version{queue::version_supported}}, {}));
   }
-}
-
-void partitioned_cluster::finalize_upgrade() {
-  version_ = queue::version_supported;
-  for (const auto& [shard, unused] : machines_)
-    static_cast<void>(log(shard, {{}, {}, queue::set_version{version_}}, {}));
 }
 
 partitioned_cluster::dispatcher& partitioned_cluster::add_dispatcher(partitioning::router_options options) {

@@ -29,8 +29,6 @@ class partitioned_cluster : public partitioning::cluster_view {
   };
 
   explicit partitioned_cluster(std::uint16_t shards = 12);
-  /// Until this is called, the shards have the first machine version that has partitions.
-  void finalize_upgrade();
 
   /// The reference stays valid. `options.shards` is set here.
   dispatcher& add_dispatcher(partitioning::router_options options);
@@ -64,7 +62,6 @@ class partitioned_cluster : public partitioning::cluster_view {
   [[nodiscard]] std::size_t held_parts() const { return held_.size(); }
 
   [[nodiscard]] partitioning::leader_location leader_of(shard_id shard) const override;
-  [[nodiscard]] std::uint16_t machine_version() const override { return version_; }
 
   queue_ref name{"tenant", "jobs"};
   std::map<shard_id, partitioning::leader_location> leaders; ///< a shard that is missing fails with not_leader
@@ -96,7 +93,6 @@ class partitioned_cluster : public partitioning::cluster_view {
   void attach_bodies(shard_id shard, operation_result& outcome) const;
 
   placement::routing routing_;
-  std::uint16_t version_ = queue::version_partitions;
   instant now_{1'700'000'000'000};
   std::map<shard_id, machine> machines_;
   std::map<std::tuple<shard_id, log_index, std::uint32_t>, shared_bytes> bodies_;

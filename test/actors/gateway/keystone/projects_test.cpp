@@ -50,14 +50,12 @@ TEST_CASE("keystone: a tenant of unknown origin is a project's only by its name,
 TEST_CASE("keystone: a label follows the project's name unless an operator chose it") {
   identity::tenant one;
   one.label = "??????";
-  CHECK(follow_project_name(one, "a", false));
-  CHECK((one.label == "a" && one.project_name.empty())); // 0.2.0 can read the record
-  CHECK_FALSE(follow_project_name(one, "a", false));
-  CHECK(follow_project_name(one, "a", true));
-  CHECK(follow_project_name(one, "b", true));
+  CHECK(follow_project_name(one, "a"));
+  CHECK_FALSE(follow_project_name(one, "a"));
+  CHECK(follow_project_name(one, "b"));
   CHECK(one.label == "b");
   one.label = "ours";
-  CHECK(follow_project_name(one, "c", true));
+  CHECK(follow_project_name(one, "c"));
   CHECK((one.label == "ours" && one.project_name == "c"));
 }
 

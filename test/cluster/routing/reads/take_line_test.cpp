@@ -191,7 +191,6 @@ TEST_CASE_FIXTURE(takes_fixture, "partition takes: a retry with a key gets the s
 
 TEST_CASE_FIXTURE(takes_fixture,
                   "partition takes: with a partition down, new keys are served and no key claims twice") {
-  cluster.finalize_upgrade();
   fill(3);
   const auto original = run(keyed_claim("first"));
   const auto location = cluster.leaders.extract(original.shard);
@@ -219,15 +218,12 @@ TEST_CASE_FIXTURE(takes_fixture,
 TEST_CASE_FIXTURE(takes_fixture, "partition takes: a key is refused if its note could be in a missing partition") {
   fill(1);
   cluster.leaders.erase(shards[1]);
-  CHECK(code_of(run(keyed_claim("before the upgrade"))) == errc::not_leader);
-  cluster.finalize_upgrade();
   cluster.leaders.erase(shards[2]);
   CHECK(code_of(run(keyed_claim("two are down"))) == errc::not_leader);
 }
 
 TEST_CASE("partition takes: a missing note proves nothing for one window after growth from two partitions") {
   routed_queue grown(2);
-  grown.finalize_upgrade();
   grown.insert(grown.own, {{"a", grown.key_in(1)}});
   CHECK(grown.run(grown.own, takes_fixture::keyed_claim("before")).shard == grown.shard(1));
   grown.configure(grown.own, partitions_change(3));
@@ -240,7 +236,6 @@ TEST_CASE("partition takes: a missing note proves nothing for one window after g
 
 TEST_CASE("partition takes: a queue that has always kept notes serves new keys after growth") {
   routed_queue grown(3);
-  grown.finalize_upgrade();
   grown.insert(grown.own, {{"a", grown.key_in(0)}});
   CHECK(grown.run(grown.own, takes_fixture::keyed_claim("before")).shard == grown.shard(0));
   grown.configure(grown.own, partitions_change(4));
@@ -250,7 +245,6 @@ TEST_CASE("partition takes: a queue that has always kept notes serves new keys a
 }
 
 TEST_CASE_FIXTURE(takes_fixture, "partition takes: a key claims only after its note is stored") {
-  cluster.finalize_upgrade();
   put(shards[2], "x");
   std::size_t failures = shards.size() - 1;
   cluster.fault_for = [&](const operation& part) -> std::optional<partitioned_cluster::fault> {

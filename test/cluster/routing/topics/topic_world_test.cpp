@@ -26,7 +26,6 @@ struct topic_gateway final : partitioning::cluster_view, dispatching::environmen
       : core({.self = {number}, .seed = number, .topics = {letter_filters::compile}}, *this, *this) {}
 
   [[nodiscard]] partitioning::leader_location leader_of(shard_id) const override { return {leader, {}}; }
-  [[nodiscard]] std::uint16_t machine_version() const override { return version; }
   dispatching::queue_entry& entry_of(const operation&) override { return entry; }
   [[nodiscard]] node_id known_leader(shard_id) const override { return leader; }
   [[nodiscard]] bool holds_replica(shard_id) const override { return true; }
@@ -35,7 +34,6 @@ struct topic_gateway final : partitioning::cluster_view, dispatching::environmen
   void note_result(shard_id) override {}
 
   node_id leader{8};
-  std::uint16_t version = 0;
   dispatching::queue_entry entry{.shard = topic_shard};
   dispatching::dispatcher core;
 };
@@ -45,9 +43,8 @@ class topic_world : topics_fixture {
   explicit topic_world(std::uint64_t seed)
       : chance_(seed) {
     state.vary_pages.emplace(seed);
-    const std::uint16_t version = seed % 2 == 0 ? queue::version_0_5 : queue::version_topics;
-    for (const shard_id id : {topic_shard, other_shard}) on(id).run({{{}, {}, queue::set_version{version}}});
-    for (std::uint64_t n = 1; n <= 3; ++n) gateways_.emplace_back(n).version = version;
+    for (const shard_id id : {topic_shard, other_shard}) on(id).run({{{}, {}, queue::set_version{queue::version_supported}}});
+    for (std::uint64_t n = 1; n <= 3; ++n) gateways_.emplace_back(n);
     create_queue("dead", topic_shard);
     create_queue("dead", other_shard);
   }
