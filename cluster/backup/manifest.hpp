@@ -34,9 +34,6 @@ struct shard_copy {
   bool operator==(const shard_copy&) const = default;
 };
 
-/// The program of an earlier machine version cannot restore an encrypted backup.
-inline constexpr std::uint16_t version_encrypted = 6;
-
 struct manifest {
   /// Format 1 is the single-node backup (node/offline/backup_manifest.hpp).
   static constexpr std::uint64_t format = 2, format_encrypted = 3;

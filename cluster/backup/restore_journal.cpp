@@ -148,7 +148,7 @@ result<manifest> restore_journal::choose_backup(target& from, const std::string&
 
 result<bool> restore_journal::prepare(const std::string& backup_id) {
   if (interrupted_ && interrupted_->backup_id != backup_id) interrupted_.reset();
-  // For a tenant, 0.2.0 computes the same hash, so either release continues the latest restore of the other.
+  // For a tenant, 0.2.0 computes the same hash, so a restore that it began can continue.
   const auto suffix = [](const std::string& name) { return name.empty() ? name : '/' + name; };
   const auto request =
       hash_of(backup_id + (options_.restarts_ttl ? " true " : " false ") + options_.tenant + suffix(options_.queue),

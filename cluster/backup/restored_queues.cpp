@@ -154,10 +154,8 @@ result<void> restored_queues::subscribe(planned_subscription& planned, queue::se
   queue::configure command;
   command.action = queue::configure_action::merge;
   command.to.named = queue::bit_of(queue::setting::default_ttl) | queue::bit_of(queue::setting::max_claimed);
-  // Only if they are set, because a cluster that is not finalized refuses them.
-  if (settings.rules.rate) command.to.named |= queue::bit_of(queue::setting::rate);
-  if (settings.rules.rate_period_s) command.to.named |= queue::bit_of(queue::setting::rate_period);
-  if (settings.rules.rate_burst) command.to.named |= queue::bit_of(queue::setting::rate_burst);
+  command.to.named |= queue::bit_of(queue::setting::rate) | queue::bit_of(queue::setting::rate_period) |
+                      queue::bit_of(queue::setting::rate_burst);
   command.to.values = std::move(settings);
   return send_command(cluster_, {shard, {{options_.as, planned.delivery_queue()}, {}, std::move(command)}});
 }

@@ -8,8 +8,6 @@
 
 namespace burrow::identity {
 
-/// The machine version from which a key can have an issuer.
-inline constexpr std::uint16_t version_issuer_keys = 7;
 inline constexpr std::size_t conditions_max = 8, condition_bytes_max = 384, issuer_name_bytes_max = 32;
 
 using key_list = std::vector<table::credential_ptr>;

@@ -25,8 +25,6 @@ enum class role : std::uint8_t {
   monitor = 6,
   worker = 7, ///< a consumer and a producer
 };
-/// The machine version from which a key can have the role `worker`. An older node cannot read a page with such a key.
-inline constexpr std::uint16_t version_worker_role = 6;
 [[nodiscard]] std::string_view to_string(role r);
 [[nodiscard]] std::optional<role> role_of(std::string_view name);
 /// Those that belong to no tenant.
@@ -63,10 +61,6 @@ using secret_hash = std::array<unsigned char, 32>;
 /// In a time that does not depend on where they differ.
 [[nodiscard]] bool same(const secret_hash& a, const secret_hash& b);
 
-/// The machine version from which all nodes keep a tenant's origin and honour the revocation of its URLs.
-inline constexpr std::uint16_t version_tenant_origins = 6;
-/// Likewise for tenant::aliases and credential::original_expiry.
-inline constexpr std::uint16_t version_aliases = 7, version_original_expiry = 7;
 inline constexpr std::size_t tenant_aliases_max = 16;
 
 struct tenant {
@@ -82,7 +76,7 @@ struct tenant {
   std::uint64_t requests = 0, bytes = 0; ///< a second, over all nodes; 0 likewise
   std::uint32_t weight =
       1; ///< how many turns it has where a shard has more to do than it can (replica/admission/admission.hpp)
-  // These are set only from version_tenant_origins on.
+  // A tenant that was stored before 0.3.0 has none of these.
   std::string project_name{}; ///< the last known name of its Keystone project; empty if it is not known to have one
   bool is_local = false;      ///< an operator created it, and not a Keystone token
   instant urls_revoked{};     ///< part of the signature of its pre-signed URLs; no_instant: never revoked

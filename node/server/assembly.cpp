@@ -294,7 +294,7 @@ result<void> running_node::start_providers(const metadata_reach& metadata,
   if (!uses_keystone(with_.values)) return {};
   const auto spreader = cluster ? cluster->identity_spreader : caf::actor{};
   providers_.keystone = std::make_unique<keystone_service>(
-      identity_api{*system_, *shards_, metadata, identities_, spreader, audit_, version_}, identities_);
+      identity_api{*system_, *shards_, metadata, identities_, spreader, audit_}, identities_);
   return providers_.keystone->start(with_.values, registry_);
 }
 
@@ -331,7 +331,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, const start
   const auto shown = set_listeners(s, options);
   if (!shown) return shown.error();
   if (auto resolved = resolve_listeners(options); !resolved) return resolved;
-  options.threads = http_threads_of(with_, data_.identity.format);
+  options.threads = static_cast<unsigned>(s.http_threads);
   options.buffered_bytes_max = resources_.sizes().http_buffer_bytes;
   options.before_metrics = [this] { resources_.refresh_metrics(); };
   options.connections_max = s.http_connections;

@@ -23,7 +23,7 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
       jobs, backup_options{s.data, facts.store, s.node, s.backup_rate, s.disk_low, facts.audit, facts.metrics});
   backups = std::make_unique<cluster_backups>(
       jobs, system, *others, *backup,
-      cluster_backup_options{s, facts.identity, facts.store, shards, facts.metadata, supervisor, facts.version,
+      cluster_backup_options{s, facts.identity, facts.store, shards, facts.metadata, supervisor,
                              facts.audit, facts.metrics, facts.registry, identity_table});
   removal = std::make_unique<tenant_removal>(
       jobs, tenant_removal_options{shards, facts.identities, identity_table, facts.audit, s.node});
@@ -33,7 +33,6 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
                                                                .audit = facts.audit,
                                                                .claimed_max = s.max_claimed,
                                                                .operators_see_bodies = s.dashboard_bodies,
-                                                               .version = facts.version,
                                                                .has_deny_policy = facts.has_deny_policy,
                                                                .scan_limit = s.scan_messages,
                                                                .examined_queues_max = s.scan_queues});

@@ -17,8 +17,7 @@ using json = nlohmann::ordered_json;
 
 identity_api identity_api_of(const admin_context& admin) {
   const auto& facts = admin.facts;
-  return {admin.system, admin.shards, facts.metadata, facts.identities, facts.identity_spreader(),
-          facts.audit,  facts.version};
+  return {admin.system, admin.shards, facts.metadata, facts.identities, facts.identity_spreader(), facts.audit};
 }
 
 /// Why an owner may not revoke the URLs of `tenant` now.

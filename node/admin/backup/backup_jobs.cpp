@@ -277,9 +277,7 @@ std::string cluster_backups::restore_account_numbers(backup::target& from, const
     return "stored ARNs and queue URLs may fail, because the old account number is unknown: " + numbers.error().context;
   std::erase(*numbers, current_number);
   if (numbers->empty()) return {};
-  result<void> added = error{errc::unavailable, "the upgrade is not finalized"};
-  if (o_.version->in_force() >= identity::version_aliases)
-    added = add_account_aliases(o_.tenants, request.as, *numbers);
+  const auto added = add_account_aliases(o_.tenants, request.as, *numbers);
   if (added) return {};
   const auto reason = added.error().context.empty() ? std::string(to_string(added.code())) : added.error().context;
   return fmt::format("ARNs and queue URLs with the old account number will fail ({}); to keep them, give tenant {} the "

@@ -1,7 +1,6 @@
 #include "node/admin/backup/cluster_backups.hpp"
 
 #include "actors/text/json_document.hpp"
-#include "cluster/queue/types/version.hpp"
 #include "node/admin/backup/leased_job.hpp"
 #include "node/admin/common/actor_shards.hpp"
 #include "node/base/files/durable_file.hpp"
@@ -124,12 +123,6 @@ target_options cluster_backups::target_at(const std::string& location) const {
 }
 
 result<void> cluster_backups::check_target(const std::string& target, bool writes) const {
-  if (o_.version->in_force() < queue::version_backups) return queue::upgrade_required(queue::version_backups);
-  if (writes && !o_.values.backup_key_file.empty() && o_.version->in_force() < backup::version_encrypted)
-    return error{errc::unavailable,
-                 "backup.key_file is set, but the previous release could not restore an encrypted backup; run burrow "
-                 "upgrade finalize first, or remove the setting until then",
-                 error_cause::upgrade_pending};
   if (!is_s3(target)) {
     if (!target.starts_with('/'))
       return error{errc::config_invalid,
@@ -296,7 +289,7 @@ duration cluster_backups::watch_once() {
 duration cluster_backups::follow_schedule(backup_registry::values& values, const node_status& own) {
   const duration every = std::chrono::seconds(o_.values.backup_every);
   const auto interval = std::clamp(every / 4, busy_watch_interval, schedule_watch_interval);
-  if (!shards_led(own).contains({0}) || o_.version->in_force() < queue::version_backups) return interval;
+  if (!shards_led(own).contains({0})) return interval;
   const auto now = read_clocks().wall;
   const instant last{static_cast<std::int64_t>(parse_number(values[backup::scheduled_key]).value_or(0))};
   const auto latest_end = std::max(backup::decode_lease(values[backup::lease_key]).until, schedule_failed_);

@@ -2,7 +2,6 @@
 // status. cluster/backup/README.md explains how they work.
 #pragma once
 
-#include "actors/common/cluster_version.hpp"
 #include "actors/identity/identity_changes.hpp"
 #include "node/admin/backup/backup_registry.hpp"
 #include "node/admin/backup/checkpoint_server.hpp"
@@ -27,7 +26,6 @@ struct cluster_backup_options {
   const shard_client& shards;
   metadata_reach metadata;
   caf::actor supervisor;
-  std::shared_ptr<const cluster_version> version;
   std::shared_ptr<audit_log> audit;
   std::shared_ptr<node_metrics> metrics;
   std::shared_ptr<prometheus::Registry> registry;
@@ -60,7 +58,7 @@ class cluster_backups {
   cluster_backups(const cluster_backups&) = delete;
   cluster_backups& operator=(const cluster_backups&) = delete;
 
-  /// Errors: busy, config_invalid (the target), unavailable (shard 0, or the version), io_failed.
+  /// Errors: busy, config_invalid (the target), unavailable (shard 0), io_failed.
   [[nodiscard]] result<void> start_backup(const backup_request& request);
   /// Errors: as above.
   [[nodiscard]] result<void> start_restore(const tenant_restore_request& request);

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 namespace burrow {
@@ -19,48 +20,9 @@ const char* oldest_release_for(std::uint16_t version) {
   return queue::released_versions.back().release;
 }
 
-// Extend the features with each release that raises queue::version_supported.
+/// What is off until the upgrade to this release is finalized. Each release begins an empty list.
+constexpr std::array<std::string_view, 0> waiting_features{};
 static_assert(queue::version_supported == 13);
-
-struct versioned_feature {
-  std::uint16_t version;
-  const char* description;
-};
-constexpr versioned_feature versioned_features[] = {
-    {5, "backups of a cluster"},
-    {5, "subscriptions and partitioned queues"},
-    {5, "claims and queue metadata in the Zaqar API"},
-    {5, "SQS message attributes, policies and tags above the limits of 0.1.0"},
-    {5, "SQS retention, dead letters and DeleteQueue as on Amazon SQS"},
-    {5, "fixes to message groups, delayed messages, and retries after a leader change"},
-    {6, "burrow work, the workers of the clients, and the role worker"},
-    {6, "retry delays, queue rates, schedules, due times, and delays above 14 days"},
-    {6, "topics, subscription filters, and the SNS API"},
-    {6, "encrypted backups, imports without copies, and burrow tenant revoke-urls"},
-    {6, "fixes to long delays, producer sequences, quotas, and the limits of partitioned queues"},
-    {6, "counts of discarded messages that survive a restart"},
-    {6, "limits, recent attempts, early retries and encrypted headers of webhooks"},
-    {7, "?, L and # in cron, pauses that survive a deployment, account aliases, and repeated key rotations"},
-    {7, "delivery of waiting copies after an unsubscribe, and idempotency keys on added partitions"},
-    {7, "burrow queue retry, burrow schedule run, and fixes to groups, retries and the ttl of jobs"},
-    {7, "keys for OpenID Connect tokens"},
-    {7, "due times and schedules that follow a step of the clock"},
-    {7, "cluster status and key changes across a cut link between two nodes"},
-    {8, "more than 64 subscriptions of a topic, and credentials in the URL of an SNS subscription"},
-    {8, "deleting chosen messages of a queue with require_receipt"},
-    {8, "SQS receipt handles, ids and move tasks as on Amazon SQS"},
-    {8, "fixes to the ttl of dead letters, imported messages, and queues or topics that are created again"},
-    {9, "the queue settings release_holds_group, group_rate and group_rate_period"},
-    {9, "the states, progress and results of jobs, and the queue setting keep_finished"},
-    {9, "pauses in exports, and a fix to the ttl of imported messages"},
-    {9, "the queue setting expected_wait, and verdicts on jobs that keep failing or are only handed back"},
-    {10, "listing and erasing finished jobs, and a fix to the names of redriven jobs"},
-    {10, "burrow queue retry --group, and the queue setting group_rate_burst"},
-    {11, "fixes to overlapping retries, and to the long polls of a node that stops"},
-    {11, "the stacks of failed jobs, and the reasons of released ones"},
-    {12, "fixes to resent deletes, and to claims with an idempotency key after a queue gets more partitions"},
-    {12, "the names of workers, running times, the errors of Celery's retries, and burrow queue retry --run-now"},
-};
 
 template <class T>
 nlohmann::ordered_json json_or_null(const std::optional<T>& value) {
@@ -153,8 +115,7 @@ nlohmann::ordered_json upgrade_json(const upgrade_state& state) {
       {"waiting", nlohmann::ordered_json::array()},
       {"shards_behind", state.shards_behind().size()},
       {"nodes", nlohmann::ordered_json::array()}};
-  for (const auto& feature : versioned_features)
-    if (feature.version > state.version) out["waiting"].push_back(feature.description);
+  if (!finalized) out["waiting"] = waiting_features;
   for (const auto& node : state.nodes) out["nodes"].push_back(upgrade_node_json(node));
   return out;
 }

@@ -11,7 +11,7 @@
 
 namespace burrow {
 
-/// What a node says about itself. A node that runs 0.1.0 does not report.
+/// What a node says about itself.
 struct upgrade_report {
   std::uint16_t version = 0; ///< the cluster version that it has stored
   std::uint64_t uptime_s = 0;

@@ -1,6 +1,5 @@
 #include "node/admin/doctor/doctor.hpp"
 
-#include "cluster/queue/types/version.hpp"
 #include "cluster/storage/format.hpp"
 #include "cluster/storage/keys.hpp"
 #include "node/admin/doctor/recent_counters.hpp"
@@ -293,8 +292,6 @@ class examiner {
     const auto every = static_cast<std::int64_t>(f.with.backup_every);
     const char* advice = every > 0 ? "see burrow backup status, and the log of the node that leads shard 0"
                                    : "burrow backup create DIRECTORY --incremental, or set backup.to and backup.every";
-    if (f.member && f.format != 0 && f.format < queue::version_backups)
-      advice = "a cluster can be backed up only after burrow upgrade finalize";
     if (!f.backup_unix) return say(severity::warn, "backup", f.with.data, "no backup has been created", advice);
     const auto age = std::max<std::int64_t>(0, f.now_unix - *f.backup_unix);
     const auto seen = fmt::format("the last backup is {} old", human_time(static_cast<double>(age)));

@@ -9,9 +9,9 @@
 
 namespace burrow {
 
-std::vector<finding> diagnose_full_topics(const queue_list& queues, std::uint16_t version) {
+std::vector<finding> diagnose_full_topics(const queue_list& queues) {
   constexpr std::size_t warning_percent = 80;
-  const std::size_t limit = queue::subscriptions_limit(true, version);
+  const std::size_t limit = queue::subscriptions_limit(true);
   std::map<queue_ref, std::size_t> subscriptions;
   for (const auto& one : queues)
     if (one.summary().is_delivery_queue) ++subscriptions[queue::source_of(one.ref())];

@@ -4,12 +4,11 @@
 #include "node/admin/doctor/doctor.hpp"
 #include "node/admin/survey/survey.hpp"
 
-#include <cstdint>
 #include <vector>
 
 namespace burrow {
 
-/// Warns from 80 % of the limit that this machine version has.
-[[nodiscard]] std::vector<finding> diagnose_full_topics(const queue_list& queues, std::uint16_t version);
+/// Warns from 80 % of the limit.
+[[nodiscard]] std::vector<finding> diagnose_full_topics(const queue_list& queues);
 
 } // namespace burrow

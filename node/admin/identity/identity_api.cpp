@@ -3,7 +3,6 @@
 #include "actors/gateway/access/keystone/project_tenants.hpp"
 #include "cluster/identity/claims.hpp"
 #include "cluster/identity/token.hpp"
-#include "cluster/queue/types/version.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/common/shard_usage.hpp"
 #include "node/admin/identity/identity_audit.hpp"
@@ -108,13 +107,7 @@ identity_api::answer identity_api::order_keys(const order& what) const {
   if (reader.text("action") == "reseal" || reader.flag("restored")) return order_all_keys(reader, what);
   const auto now = read_clocks().wall;
   auto wanted = read_key_order(reader, *known_, now, what.who);
-  wanted.keeps_original_expiry = version_->in_force() >= identity::version_original_expiry;
   if (reader.mistake()) return *reader.mistake();
-  const bool is_worker = wanted.made && wanted.made->role == identity::role::worker;
-  if (is_worker && version_->in_force() < identity::version_worker_role)
-    return problem_from(queue::upgrade_required(identity::version_worker_role));
-  if (wanted.made && !wanted.made->issuer.empty() && version_->in_force() < identity::version_issuer_keys)
-    return problem_from(queue::upgrade_required(identity::version_issuer_keys));
   const auto made = wanted.made ? wanted.made->id : std::string{};
   if (auto noted =
           audit_->write({"key-" + wanted.action, what.who, "begins", what.request_id, audit_facts_of(wanted, *known_)});
@@ -170,7 +163,6 @@ identity_api::answer identity_api::order_tenants(const order& what) const {
 }
 
 identity_api::answer identity_api::revoke_urls(const std::string& tenant, const order& what) const {
-  if (!records_origin()) return problem_from(queue::upgrade_required(identity::version_tenant_origins));
   tenant_order wanted;
   wanted.action = "revoke-urls";
   wanted.tenant = tenant;
@@ -195,14 +187,14 @@ bool identity_api::needs_rename(const std::string& id, const std::string& name) 
   const auto tenant = known_->read([&](const identity::table& all) { return all.named(id); });
   if (!tenant || tenant->deleted) return false;
   auto renamed = *tenant;
-  return keystone::follow_project_name(renamed, name, records_origin());
+  return keystone::follow_project_name(renamed, name);
 }
 
 result<void> identity_api::rename_project_tenant(const std::string& id, const std::string& name) const {
   const auto edit = [&](identity::page& page) -> result<void> {
     auto* const tenant = page.find_tenant(id);
     if (tenant == nullptr) return errc::account_not_found;
-    keystone::follow_project_name(*tenant, name, records_origin());
+    keystone::follow_project_name(*tenant, name);
     return {};
   };
   const auto done = table().change(id, edit, identity_changes::answers::once_changed);
@@ -210,9 +202,6 @@ result<void> identity_api::rename_project_tenant(const std::string& id, const st
 }
 
 identity_api::answer identity_api::change_tenant(tenant_order wanted, const order& what) const {
-  if (wanted.aliases && version_->in_force() < identity::version_aliases)
-    return problem_from(queue::upgrade_required(identity::version_aliases));
-  wanted.records_origin = records_origin();
   if (wanted.action == "create") {
     const auto held = await_usage_of(shards_, wanted.tenant);
     if (!held.exact)

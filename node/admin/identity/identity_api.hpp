@@ -1,7 +1,6 @@
 // What /admin/v1/keys, tenants and auth do, apart from HTTP: who may do what, shown and ordered.
 #pragma once
 
-#include "actors/common/cluster_version.hpp"
 #include "actors/identity/identity_changes.hpp"
 #include "node/admin/doctor/doctor.hpp"
 #include "node/admin/identity/identity_orders.hpp"
@@ -16,15 +15,13 @@ class shard_client;
 class identity_api {
  public:
   identity_api(caf::actor_system& system, const shard_client& shards, metadata_reach metadata,
-               std::shared_ptr<identity_store> known, caf::actor spreader, std::shared_ptr<audit_log> audit,
-               std::shared_ptr<const cluster_version> version)
+               std::shared_ptr<identity_store> known, caf::actor spreader, std::shared_ptr<audit_log> audit)
       : system_(system)
       , shards_(shards)
       , metadata_(std::move(metadata))
       , known_(std::move(known))
       , spreader_(std::move(spreader))
-      , audit_(std::move(audit))
-      , version_(std::move(version)) {}
+      , audit_(std::move(audit)) {}
 
   using answer = std::variant<nlohmann::ordered_json, problem>;
   /// A page of keys: of one tenant, or all (empty); behind the id `after`.
@@ -51,7 +48,6 @@ class identity_api {
 
  private:
   [[nodiscard]] answer change_tenant(tenant_order wanted, const order& what) const;
-  [[nodiscard]] bool records_origin() const { return version_->in_force() >= identity::version_tenant_origins; }
   [[nodiscard]] answer order_all_keys(order_reader& reader, const order& what) const;
   [[nodiscard]] identity_changes table() const { return {system_, metadata_, known_, spreader_}; }
 
@@ -61,7 +57,6 @@ class identity_api {
   std::shared_ptr<identity_store> known_;
   caf::actor spreader_;
   std::shared_ptr<audit_log> audit_;
-  std::shared_ptr<const cluster_version> version_;
 };
 
 /// Of keys that end within two weeks; nothing if there are none.

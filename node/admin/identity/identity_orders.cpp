@@ -322,7 +322,7 @@ result<std::vector<std::string>> carry_out(identity_changes table, const key_cha
     }
     return edit_key(page, what.id, [&](identity::credential& key) {
       const auto end = now + what.overlap;
-      if (what.action == "rotate" && what.keeps_original_expiry && !key.original_expiry)
+      if (what.action == "rotate" && !key.original_expiry)
         key.original_expiry = key.expires;
       if (what.action != "rotate")
         key.disabled = what.action == "disable", key.restored = key.restored && key.disabled;
@@ -343,8 +343,8 @@ result<std::vector<std::string>> carry_out(identity_changes table, const tenant_
       found->number = what.number;
       found->created = now;
       found->begins_anew = what.begins_anew;
-      found->is_local = what.records_origin && !what.is_project;
-      if (what.records_origin && what.is_project) found->project_name = what.label.value_or("");
+      found->is_local = !what.is_project;
+      if (what.is_project) found->project_name = what.label.value_or("");
     }
     if (found == nullptr) return errc::account_not_found;
     if (what.action == "delete") {

@@ -38,7 +38,6 @@ struct key_change {
   std::string secret;    ///< of `made`; empty: it has a certificate or an issuer
   bool replaces = false; ///< the certificate was that of a tenant's key which is gone with its tenant
   duration overlap{0};
-  bool keeps_original_expiry = false; ///< version_original_expiry is in force
 };
 [[nodiscard]] key_change read_key_order(order_reader& order, const identity_store& known, instant now,
                                         const std::string& who);
@@ -55,7 +54,6 @@ struct tenant_order {
   std::optional<std::vector<std::uint64_t>> aliases;
   std::uint64_t number = 0;    ///< of a new one
   bool begins_anew = false;    ///< likewise
-  bool records_origin = false; ///< version_tenant_origins is in force
   /// A token creates it, and `label` is the project's name. It is no error if another node has done that first, and the
   /// request does not wait for other nodes to confirm: they read the tenant from shard 0 if they lack it.
   bool is_project = false;

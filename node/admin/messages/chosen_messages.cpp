@@ -145,8 +145,7 @@ std::optional<chosen_messages> parse_chosen_messages(const nlohmann::ordered_jso
   return request;
 }
 
-result<deleted_messages> delete_chosen_messages(const message_scanner& scanner, const chosen_messages& request,
-                                                std::uint16_t version) {
+result<deleted_messages> delete_chosen_messages(const message_scanner& scanner, const chosen_messages& request) {
   deleted_messages deleted;
   const auto remove = [&](const queue_partitions& partitions, std::vector<chosen_message> batch) -> result<void> {
     if (request.dry_run) {
@@ -154,10 +153,9 @@ result<deleted_messages> delete_chosen_messages(const message_scanner& scanner, 
       deleted.count += batch.size();
       return {};
     }
-    const queue::remove removal{.targets = {}, .is_purge = version >= queue::version_0_5};
+    const queue::remove removal{.targets = {}, .is_purge = true};
     const auto counts = submit_to_chosen(scanner, partitions, batch, removal);
     if (!counts) return counts.error();
-    if (counts->receipt_required > 0) return queue::upgrade_required(queue::version_0_5);
     deleted.count += counts->changed;
     return {};
   };

@@ -37,10 +37,9 @@ struct retried_jobs {
                                                                    const std::string& account);
 
 /// Returns how many were deleted, or would be. After an error some may be gone, and the request is safe to repeat.
-/// Blocks its caller. Errors: not_leader, if a shard did not respond; unavailable, if the queue has require_receipt
-/// and the machine `version` in force is too old to ignore that.
+/// Blocks its caller. Errors: not_leader, if a shard did not respond.
 [[nodiscard]] result<deleted_messages> delete_chosen_messages(const message_scanner& scanner,
-                                                              const chosen_messages& request, std::uint16_t version);
+                                                              const chosen_messages& request);
 
 /// Makes those visible that are in back-off, unless the request has `worker` or `runs_now`. A dry run counts them.
 /// Otherwise it is like a deletion.

@@ -154,7 +154,7 @@ std::optional<scan_result> add_dead_letters(const message_scanner& scanner, cons
       if (!holder.summary().next_expiry.empty()) row["oldest_expires"] = at_text(holder.summary().next_expiry.expires);
       if (options.newest_first) std::ranges::reverse(group.message_ids);
       group.message_ids.resize(std::min(group.message_ids.size(), limits::redrive_ids_max));
-      if (choice.with_ids) previewed_ids{group.message_ids}.write(row, choice.access);
+      if (choice.with_ids) previewed_ids{group.message_ids}.write(row);
       rows.add(holder.ref(), group, std::move(row));
     }
   }

@@ -59,7 +59,6 @@ class message_lookup {
     const auto stored = scanner_.shards.read_one<queue::settings_answer>(source.query(0, queue::get_settings{}));
     if (!stored) return false;
     if (const auto& rule = stored->value.rules.dead_letter) follow(rule->queue);
-    // Before version 5 a shard does not know this query.
     const auto subscriptions =
         scanner_.shards.read_one<queue::subscriptions_answer>(source.query(0, queue::list_subscriptions{}));
     omits_queues_ = omits_queues_ || !subscriptions || subscriptions->more;

@@ -17,7 +17,6 @@ namespace burrow {
 struct message_access {
   std::vector<std::string> patterns{}; ///< of its key; none = all queues
   bool shows_content = true;           ///< bodies, metadata, errors, reasons, progress, results and workers
-  bool shows_stamps = false;           ///< only once every node accepts them
 
   /// Removes what the caller may not see, so that neither a response nor a filter can reveal it.
   void redact(queue::message& message) const;

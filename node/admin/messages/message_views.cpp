@@ -210,7 +210,7 @@ result<message_page> message_views::messages(const message_choice& choice) const
   std::vector<previewed_message> previews;
   auto page = scan_matches(choice, [&](const queue::message& message, instant now, shard_id shard) {
     list.push_back(inspected_message_json(message, now));
-    if (choice.access.shows_stamps) list.back()["stamp"] = queue::stamp_of(message);
+    list.back()["stamp"] = queue::stamp_of(message);
     previews.push_back({choice.queue, shard, nullptr});
   });
   if (!page) return page;
@@ -241,7 +241,7 @@ result<message_page> message_views::selection(const message_choice& choice) cons
     newest_ms = std::max(newest_ms, message.created.ms);
   });
   if (!page) return page;
-  ids.write(page->body, choice.access);
+  ids.write(page->body);
   if (!choice.criteria.group.empty()) page->body["group"] = choice.criteria.group;
   page->body["claimed"] = claimed;
   page->body["deferred"] = deferred;
@@ -299,9 +299,9 @@ std::optional<message_views::line_before> message_views::look_before(const queue
 
 result<std::vector<std::string>> message_views::subscription_discards(const queue_partitions& source) const {
   std::vector<shard_read> queries;
-  // Without an answer there are no notes: before version 5 a shard does not know this query.
   const auto all = scanner_.shards.read_one<queue::subscriptions_answer>(source.query(0, queue::list_subscriptions{}));
-  for (const auto& one : all.value_or(queue::subscriptions_answer{}).items) {
+  if (!all) return errc::not_leader;
+  for (const auto& one : all->items) {
     const queue_ref delivery{source.name.tenant, queue::delivery_queue_name(source.name.queue, one.record.id)};
     queries.push_back({source.shards.front(), {delivery, queue::queue_stats{}}});
   }
@@ -309,7 +309,7 @@ result<std::vector<std::string>> message_views::subscription_discards(const queu
   const bool answered = scanner_.shards.read(queries, [&](std::size_t i, answer_effect& reply) {
     const auto* const stats = std::get_if<queue::stats_answer>(&*reply.outcome);
     if (stats != nullptr && !stats->summary.discards.empty())
-      notes[i] = subscription_discard_note(all.value().items[i].record.id, stats->summary.discards);
+      notes[i] = subscription_discard_note(all->items[i].record.id, stats->summary.discards);
   });
   if (!answered) return errc::not_leader;
   std::erase(notes, std::string());

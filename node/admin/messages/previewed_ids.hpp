@@ -2,7 +2,6 @@
 #pragma once
 
 #include "cluster/queue/types/tasks/stamp.hpp"
-#include "node/admin/messages/message_scan.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -14,7 +13,7 @@ struct previewed_ids {
   void add(const queue::message& message) { stamped.push_back(queue::stamped_id(message)); }
 
   /// Sets `ids` and `stamps`.
-  void write(nlohmann::ordered_json& into, const message_access& access) const {
+  void write(nlohmann::ordered_json& into) const {
     std::vector<std::string> ids, stamps;
     for (const auto& text : stamped) {
       const queue::chosen_id parts(text);
@@ -22,7 +21,7 @@ struct previewed_ids {
       stamps.emplace_back(parts.stamp);
     }
     into["ids"] = ids;
-    if (access.shows_stamps) into["stamps"] = stamps;
+    into["stamps"] = stamps;
   }
 };
 

@@ -1,12 +1,10 @@
 #include "node/admin/queues/queue_api.hpp"
 
-#include "actors/common/cluster_version.hpp"
 #include "actors/gateway/access/gate.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "actors/text/json_document.hpp"
 #include "cluster/base/nearest.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
-#include "cluster/queue/types/version.hpp"
 #include "node/admin/common/admin_json.hpp"
 #include "node/admin/health/delivery_views.hpp"
 #include "node/admin/health/discard_views.hpp"
@@ -134,10 +132,7 @@ purge_requests::queue_test visible_to(const queue_api::viewer& of) {
 }
 
 message_access message_access_of(const queue_api::viewer& of, const queue_api_options& options) {
-  auto access =
-      of ? message_access{.patterns = of->queues} : message_access{.shows_content = options.operators_see_bodies};
-  access.shows_stamps = options.version->in_force() >= queue::version_0_6;
-  return access;
+  return of ? message_access{.patterns = of->queues} : message_access{.shows_content = options.operators_see_bodies};
 }
 
 /// A page uses only a part of a second's rate, because an account in debt has its other requests refused.
@@ -396,7 +391,7 @@ queue_api::answer queue_api::messages(std::string_view query, const viewer& of, 
   choice.limit = read.number("limit", 50, 1, messages_page_max);
   if (const auto& mistake = read.mistake()) return *mistake;
   auto page = views_->messages(choice);
-  if (page) page->body["can_run_now"] = o_.version->in_force() >= queue::version_0_9;
+  if (page) page->body["can_run_now"] = true;
   return metered_page(std::move(page), choice.criteria, meter);
 }
 
@@ -439,8 +434,7 @@ queue_api::answer queue_api::kinds(std::string_view query, const viewer& of) {
   if (const auto& mistake = read.mistake()) return *mistake;
   auto found = kind_view(views_->scanner(), name, access, cursor);
   if (!found) return problem_from(found.error());
-  const bool has_durations = after.empty() && o_.version->in_force() >= queue::version_0_9;
-  auto finished = has_durations ? kind_durations(o_.shards, name) : result<json>{json()};
+  auto finished = after.empty() ? kind_durations(o_.shards, name) : result<json>{json()};
   if (!finished) return problem_from(finished.error());
   (*found)["finished"] = std::move(*finished);
   return std::move(*found);
@@ -560,10 +554,10 @@ queue_api::answer queue_api::delete_messages(const order& command) {
                                          {{"queue", name.tenant + '/' + name.queue}, {"ids", std::to_string(count)}}});
     if (!logged) return problem{problem_type::not_written, logged.error().context, {}};
   }
-  const auto removed = delete_chosen_messages(views_->scanner(), *request, o_.version->in_force());
+  const auto removed = delete_chosen_messages(views_->scanner(), *request);
   if (!removed) return problem_from(removed.error());
   json counts{{"removed", removed->count}, {"skipped", count - std::min(count, removed->count)}};
-  if (request->dry_run) removed->preview.write(counts, message_access_of(command.of, o_));
+  if (request->dry_run) removed->preview.write(counts);
   return counts;
 }
 
@@ -571,8 +565,6 @@ queue_api::answer queue_api::retry_messages(const order& command) {
   const auto request = parse_chosen_messages(command.body, command.of ? command.of->account : "");
   if (!request) return invalid_chosen_messages();
   if (command.of && !command.of->covers(request->queue)) return not_theirs();
-  if (request->runs_now && o_.version->in_force() < queue::version_0_9)
-    return problem_from(queue::upgrade_required(queue::version_0_9));
   if (!request->worker.empty() && !message_access_of(command.of, o_).shows_content)
     return problem{problem_type::forbidden,
                    "Operators cannot select workers, because dashboard.bodies hides them. Use a key of the account.",

@@ -28,7 +28,6 @@ struct queue_api_options {
   std::shared_ptr<audit_log> audit;
   std::uint64_t claimed_max = 0; ///< of queues that do not say; 0 = no bound
   bool operators_see_bodies = true;
-  std::shared_ptr<const cluster_version> version;
   bool (*has_deny_policy)(const queue::settings&) = nullptr;
   std::size_t scan_limit = 0;          ///< limits.scan_messages
   std::size_t examined_queues_max = 0; ///< limits.scan_queues

@@ -82,7 +82,7 @@ void add_policy_finding(const queue_list& queues, std::vector<finding>& findings
 
 } // namespace
 
-std::vector<finding> diagnose_survey(const shard_client& shards, const survey* all, std::uint16_t version) {
+std::vector<finding> diagnose_survey(const shard_client& shards, const survey* all) {
   auto findings = diagnose_queues(all);
   if (all == nullptr) return findings;
   add_policy_finding(*all->queues, findings);
@@ -91,7 +91,7 @@ std::vector<finding> diagnose_survey(const shard_client& shards, const survey* a
   for (const auto& one : *all->queues)
     if (one.is_partitioned()) partitioned.push_back({one.ref(), one.summary().partitions, one.summary().keyed});
   std::ranges::move(diagnose_partitions(partitioned), std::back_inserter(findings));
-  std::ranges::move(diagnose_full_topics(*all->queues, version), std::back_inserter(findings));
+  std::ranges::move(diagnose_full_topics(*all->queues), std::back_inserter(findings));
   std::ranges::move(diagnose_references(*all), std::back_inserter(findings));
   return findings;
 }

@@ -8,8 +8,7 @@ namespace burrow {
 class shard_client;
 struct survey;
 
-/// `all` is null if there is no survey yet. `version` is the machine version in force. Blocks while it reads schedules.
-[[nodiscard]] std::vector<finding> diagnose_survey(const shard_client& shards, const survey* all,
-                                                   std::uint16_t version);
+/// `all` is null if there is no survey yet. Blocks while it reads schedules.
+[[nodiscard]] std::vector<finding> diagnose_survey(const shard_client& shards, const survey* all);
 
 } // namespace burrow

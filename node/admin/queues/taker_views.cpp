@@ -42,9 +42,8 @@ json text_of_takers(const std::vector<taker>& all) {
 
 /// Somebody who is answered by several nodes is one taker.
 void add_takers(json& to, const json& more) {
-  for (auto t : more) {
+  for (const auto& t : more) {
     if (t.contains("worker")) continue;
-    t.emplace("claim_shards", std::vector<int>(t.at("claims").size())); // an older node sends none
     const auto known = std::ranges::find_if(
         to, [&](const json& one) { return one.at("who") == t.at("who") && one.at("client") == t.at("client"); });
     if (known == to.end()) {
@@ -179,7 +178,6 @@ worker_table workers_of(const claim_census& census, const remembered_takers& rem
 
 std::string takers_told(const recent_takers& known, hash128 queue) {
   json all = text_of_takers(known.of(queue));
-  // Workers have names only after the upgrade is finalized, so no older node reads these.
   for (const auto& one : known.workers_of(queue))
     all.push_back({{"worker", one.name}, {"who", one.who}, {"client", one.client}, {"last", one.last.ms}});
   return all.dump(-1, ' ', false, json::error_handler_t::replace);

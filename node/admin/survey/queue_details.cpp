@@ -48,7 +48,7 @@ void take_settings(surveyed_queue& to, const queue::settings& stored) {
   to.settings.max_bytes = refuses ? rules.max_bytes.value_or(0) : 0;
   to.settings.max_claimed = rules.max_claimed.value_or(0);
   if (!to.summary().is_delivery_queue)
-    to.settings.needs_receivers = queue::dead_letter_behavior_of(rules, queue::version_0_5).needs_target;
+    to.settings.needs_receivers = queue::dead_letter_behavior_of(rules, queue::version_oldest_served).needs_target;
 }
 
 void take_stats(surveyed_queue& to, queue::stats_answer stats) {
@@ -127,7 +127,7 @@ std::optional<single_survey> survey_one_queue(const shard_client& shards, const 
   const auto stats = shards.read_one<queue::stats_answer>(layout->query(0, queue::queue_stats{}));
   if (!stats) return std::nullopt;
   std::optional<queue::subscriptions_answer> subscribed = queue::subscriptions_answer{};
-  if (stats->summary.subscriptions > 0) // the first machine versions refuse the query
+  if (stats->summary.subscriptions > 0)
     subscribed = shards.read_one<queue::subscriptions_answer>(layout->query(0, queue::list_subscriptions{}));
   if (!subscribed) return std::nullopt;
 

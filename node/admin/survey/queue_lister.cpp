@@ -199,7 +199,6 @@ void queue_lister::list_shards(pass& current) {
 
 /// Finds the empty queues of accounts that their shard did not name.
 void queue_lister::list_unnamed_accounts(pass& current) {
-  // A leader of 0.1.0 names only the accounts that have messages there.
   std::set<tenant_id> known, partitioned;
   for (const auto& [account, shard] : current.requested) known.insert(account);
   for (const auto& part : *previous_.parts) {

@@ -1,9 +1,6 @@
 #include "node/base/resources/node_resources.hpp"
 
 #include "actors/common/thread_name.hpp"
-#include "cluster/queue/types/version.hpp"
-#include "cluster/storage/format.hpp"
-#include "node/base/files/cluster_files.hpp"
 #include "node/base/resource_usage.hpp"
 #include "node/base/resources/disk_reserve.hpp"
 
@@ -85,18 +82,6 @@ void node_resources::reclaim_periodically() {
       spdlog::warn("store: the space of deleted messages was not freed: {}", reclaimed.error().context);
     lock.lock();
   }
-}
-
-unsigned http_threads_of(const loaded_settings& with, std::uint32_t format) {
-  const auto wanted = with.values.http_threads;
-  if (with.is_set("http.threads") || format >= keys::format_of_machine(queue::version_many_gateways))
-    return static_cast<unsigned>(wanted);
-  const auto map = read_cluster_file(with.values.data);
-  const auto threads = http_threads_before_version_5(wanted, map && *map ? (**map).nodes.size() : 1);
-  if (threads < wanted)
-    spdlog::info("using {} HTTP threads instead of {} until the node restarts after the cluster's upgrade", threads,
-                 wanted);
-  return static_cast<unsigned>(threads);
 }
 
 } // namespace burrow

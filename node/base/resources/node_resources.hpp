@@ -52,8 +52,4 @@ class node_resources {
   std::thread thread_;
 };
 
-/// The number of HTTP threads to start on a data directory of this format. It is http.threads, unless that is `auto`
-/// and too many for a cluster that is still being upgraded.
-[[nodiscard]] unsigned http_threads_of(const loaded_settings& with, std::uint32_t format);
-
 } // namespace burrow

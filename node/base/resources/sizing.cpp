@@ -121,12 +121,6 @@ node_sizing sizing_of(const settings& with, std::uint64_t shards) {
   return out;
 }
 
-std::uint64_t http_threads_before_version_5(std::uint64_t wanted, std::size_t nodes) {
-  const auto per_node = limits::gateways_max / std::max<std::size_t>(1, nodes);
-  // A node's dispatcher for forwarded requests counts as one.
-  return std::min<std::uint64_t>(wanted, std::max<std::size_t>(2, per_node) - 1);
-}
-
 std::string sizing_text(const settings& with, const node_sizing& sizes) {
   return fmt::format("sized for {} cores and {} of memory: http.threads {}, actors.threads {}, {} readers, {} store "
                      "jobs; http.connections {}, store.block_cache {}, store.write_buffer {}, store.wal {}, HTTP "

@@ -32,10 +32,6 @@ struct node_sizing {
 };
 [[nodiscard]] node_sizing sizing_of(const settings& with, std::uint64_t shards);
 
-/// Before the cluster runs queue machine version 5, a shard remembers retries of only limits::gateways_max HTTP threads
-/// in the whole cluster. Returns how many of `wanted` a node can run without evicting those of other nodes.
-[[nodiscard]] std::uint64_t http_threads_before_version_5(std::uint64_t wanted, std::size_t nodes);
-
 /// One line for the log.
 [[nodiscard]] std::string sizing_text(const settings& with, const node_sizing& sizes);
 

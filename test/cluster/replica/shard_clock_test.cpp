@@ -1,12 +1,9 @@
 // The shard's time: begins at the wall clock or at what was applied, is pulled and never jumps, never goes back.
 #include "cluster/replica/time/shard_clock.hpp"
 
-#include "test/support/cluster/replica_world.hpp"
-
 #include <doctest/doctest.h>
 
 using namespace burrow;
-using namespace burrow::test;
 using namespace std::chrono_literals;
 
 namespace {

@@ -144,9 +144,8 @@ TEST_CASE("a directory says from when on older programs cannot read its shards")
   const member_directory member({own, other, third});
   fs::remove_all(member.path + "/rocks");
   fs::remove(member.path + '/' + synced_marker::file_name);
-  CHECK(format(member.with, joins) == keys::format_version); // until every node of the cluster knows version 2
-  CHECK(format(member.with, nullptr) == 4);                  // 0.1.0 reads this until the upgrade is finalized
-  CHECK(format(member.with, joins) == 4);
+  CHECK(format(member.with, joins) == keys::format_version);
+  CHECK(format(member.with, nullptr) == keys::format_version); // opening does not raise it
   fs::remove_all(member.path);
   CHECK(format(member.with, nullptr) == keys::format_latest); // a new node has nothing to go back to
 }

@@ -149,12 +149,6 @@ TEST_CASE("an explicit value overrides auto, and auto overrides an earlier value
   CHECK_FALSE(load_settings({"--shards=auto"}, {}).ok());
 }
 
-TEST_CASE("a cluster before version 5 runs no more gateways than a shard remembers") {
-  CHECK(http_threads_before_version_5(16, 3) == 16);
-  CHECK(http_threads_before_version_5(16, 5) == 11);
-  CHECK(http_threads_before_version_5(16, 64) == 1);
-}
-
 TEST_CASE("memory is short above 65 % of the limit, or earlier if the limit is small") {
   using namespace std::chrono_literals;
   for (const auto& row : std::map<std::uint64_t, std::uint64_t>{{256, 128}, {300, 172}, {1000, 650}}) {

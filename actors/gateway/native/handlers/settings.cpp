@@ -226,7 +226,7 @@ step finish_settings(const request& r, const queue::configure& change, const que
   const queue::queue_rules& rules = change.to.values.rules;
   if (reply.created && rules.is_topic()) return warn_of_unpublished(r, response);
   const bool names_target = rules.dead_letter && !rules.dead_letter->queue.empty();
-  if (!names_target || !queue::dead_letter_behavior_of(reply.value.rules, queue::version_0_5).needs_target)
+  if (!names_target || !queue::dead_letter_behavior_of(reply.value.rules, queue::version_oldest_served).needs_target)
     return response;
   return register_queues(
       {r.queue.tenant, {rules.dead_letter.value().queue}, registration_scope::all, r.with.options.defaults},

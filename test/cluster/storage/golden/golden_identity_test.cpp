@@ -40,7 +40,7 @@ void play_identity(store& s) {
   shard.finish();
 }
 
-/// The fields of version_tenant_origins.
+/// The fields that 0.3.0 added to a tenant.
 identity::page golden_origins_page() {
   auto tenant = golden_tenants().front();
   tenant.project_name = "Läden";
