@@ -5,7 +5,6 @@
 #include "cluster/codec/operations/operations.hpp"
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/codec/wire_limits.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 #include "cluster/routing/forward_limits.hpp"
 #include "cluster/routing/operation_traits.hpp"
 
@@ -58,21 +57,6 @@ proto::forward_frame& begin_ask(Arena& arena, const ask_head& head) {
 template <class T>
 concept is_account_wide = (queue::traits<T>.scope == queue::operation_scope::on_account);
 
-/// A node that ignores any_revision does what it asks for.
-bool is_layout_revision(std::uint64_t revision) { return revision != 0 && revision != queue::any_revision; }
-
-/// A node that is too old for the version does not know the field, and refuses the operation.
-proto::command& command_field(proto::forward_operation& out, std::uint16_t version) {
-  if (version >= 12) return *out.mutable_command_v12();
-  if (version == 11) return *out.mutable_command_v11();
-  if (version == 10) return *out.mutable_command_v10();
-  if (version == 9) return *out.mutable_command_v9();
-  if (version == 8) return *out.mutable_command_v8();
-  if (version == 7) return *out.mutable_command_v7();
-  if (version == 6) return *out.mutable_command_v6();
-  return version == 5 ? *out.mutable_command_v5() : *out.mutable_command();
-}
-
 /// Null if the operation is not a command.
 const proto::command* command_of(const proto::forward_operation& in) {
   if (in.has_command()) return &in.command();
@@ -90,13 +74,11 @@ template <class T>
 void write_request(proto::forward_operation& out, const queue_ref& name, const queue::request_id& retry_id,
                    const T& body, std::uint64_t revision) {
   if constexpr (std::is_constructible_v<queue::action, const T&>) {
-    const queue::command command{name, retry_id, body, revision};
-    codec::write(command_field(out, queue::version_needed(command)), command);
+    codec::write(*out.mutable_command(), queue::command{name, retry_id, body, revision});
   } else if constexpr (is_account_wide<T>) {
     BURROW_ASSERT(false); // the dispatcher asks shards for these, one by one
   } else {
-    const bool needs_v5 = queue::traits<T>.version(body) >= 5 || is_layout_revision(revision);
-    codec::write(needs_v5 ? *out.mutable_query_v5() : *out.mutable_query(), queue::query{name, body, revision});
+    codec::write(*out.mutable_query(), queue::query{name, body, revision});
   }
 }
 

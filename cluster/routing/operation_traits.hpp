@@ -8,9 +8,9 @@
 namespace burrow::queue {
 
 // clang-format off
-BURROW_OPERATION(delete_queues,  writes, on_account, refused_next, runs_again, no_growth, not_logged, any_version);
-BURROW_OPERATION(delete_tenants, writes, on_account, refused_next, runs_again, no_growth, not_logged, any_version);
-BURROW_OPERATION(read_limits,    reads,  on_account, refused_next, runs_again, no_growth, not_logged, any_version);
+BURROW_OPERATION(delete_queues,  writes, on_account, refused_next, runs_again, no_growth, not_logged);
+BURROW_OPERATION(delete_tenants, writes, on_account, refused_next, runs_again, no_growth, not_logged);
+BURROW_OPERATION(read_limits,    reads,  on_account, refused_next, runs_again, no_growth, not_logged);
 // clang-format on
 
 } // namespace burrow::queue

@@ -17,7 +17,6 @@
 #include "actors/gateway/aws/sqs/queue_attributes.hpp"
 #include "actors/text/json_document.hpp"
 #include "actors/gateway/zaqar/dialect_zaqar.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 
 #include <fmt/format.h>
 
@@ -142,11 +141,6 @@ result<queue::change_schedule> parse_schedule(const std::string& name, std::stri
   if (auto* const refusal = std::get_if<problem>(&parsed))
     return error{errc::invalid_parameter, std::move(refusal->detail)};
   return std::get<queue::change_schedule>(std::move(parsed));
-}
-
-std::uint16_t version_for_schedule(queue::change_schedule command) {
-  command.sets_hold = false; // a node sets it only if the cluster supports it
-  return queue::version_of(command);
 }
 
 std::string partition_conflict_of(std::string_view queue_name, const queue::settings& values) {

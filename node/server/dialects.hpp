@@ -52,8 +52,6 @@ using aws_attribute_list = std::vector<std::pair<std::string, std::string>>;
 
 /// What the native API makes of the body of PUT ~schedules/NAME. Error: invalid_parameter.
 [[nodiscard]] result<queue::change_schedule> parse_schedule(const std::string& name, std::string_view json);
-/// The machine version without which a node refuses it.
-[[nodiscard]] std::uint16_t version_for_schedule(queue::change_schedule command);
 
 /// Why the native API refuses several partitions for a queue with these settings; empty if it does not.
 [[nodiscard]] std::string partition_conflict_of(std::string_view queue_name, const queue::settings& values);

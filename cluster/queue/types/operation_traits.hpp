@@ -7,7 +7,6 @@
 #include "cluster/queue/types/machine_limits.hpp"
 #include "cluster/queue/types/query.hpp"
 #include "cluster/queue/types/version.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -36,8 +35,6 @@ struct traits_row {
   store_effect store;
   /// The share of an entry's work limit that it reserves, in messages (shares.hpp).
   std::size_t (*work)(const Operation&);
-  /// The machine version that every node must support before it is logged.
-  std::uint16_t (*version)(const Operation&);
 };
 
 template <class Operation>
@@ -66,8 +63,6 @@ inline constexpr auto per_target = [](const auto& command) -> std::size_t { retu
 [[nodiscard]] std::size_t work_of(const redrive& command);
 [[nodiscard]] std::size_t work_of(const left& command);
 
-inline constexpr auto any_version = [](const auto&) -> std::uint16_t { return version_first; };
-
 } // namespace columns
 
 // A macro, because an explicit specialization would name the operation twice and double the width of the table.
@@ -79,44 +74,44 @@ inline constexpr auto any_version = [](const auto&) -> std::uint16_t { return ve
   }()
 
 // clang-format off
-//               operation      access  scope       rank           retry         store      work         version
-BURROW_OPERATION(insert,        writes, on_queue,   refused_first, deduplicated, grows,     work_of,     version_of);
-BURROW_OPERATION(take,          writes, on_queue,   refused_next,  deduplicated, no_growth, work_of,     version_of);
-BURROW_OPERATION(change,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target,  version_of);
-BURROW_OPERATION(remove,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target,  version_of);
-BURROW_OPERATION(settle,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target,  version_of);
-BURROW_OPERATION(renew,         writes, on_queue,   refused_last,  deduplicated, no_growth, work_of,     version_of);
-BURROW_OPERATION(retry_jobs,    writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
-BURROW_OPERATION(erase_job,     writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
-BURROW_OPERATION(purge,         writes, on_queue,   refused_next,  deduplicated, no_growth, work_of,     version_of);
-BURROW_OPERATION(unclaim,       writes, on_queue,   refused_last,  deduplicated, no_growth, work_of,     any_version);
-BURROW_OPERATION(configure,     writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, version_of);
-BURROW_OPERATION(subscribe,     writes, on_queue,   refused_next,  deduplicated, no_growth, work_of,     version_of);
-BURROW_OPERATION(redrive,       writes, on_queue,   refused_first, deduplicated, grows,     work_of,     version_of);
-BURROW_OPERATION(cancel_task,   writes, on_queue,   refused_next,  deduplicated, no_growth, one_message, any_version);
-BURROW_OPERATION(redrive_step,  writes, on_queue,   refused_next,  runs_again,   no_growth, whole_entry, version_of);
-BURROW_OPERATION(arrive,        writes, on_shard,   refused_next,  runs_again,   no_growth, per_item,    version_of);
-BURROW_OPERATION(left,          writes, on_shard,   refused_next,  runs_again,   no_growth, work_of,     any_version);
-BURROW_OPERATION(clock,         writes, on_shard,   refused_next,  runs_again,   no_growth, whole_entry, any_version);
-BURROW_OPERATION(registry_put,  writes, on_shard,   refused_next,  runs_again,   no_growth, one_message, any_version);
-BURROW_OPERATION(set_version,   writes, on_shard,   refused_next,  runs_again,   no_growth, whole_entry, any_version);
-BURROW_OPERATION(begin_life,    writes, on_shard,   refused_next,  runs_again,   no_growth, one_message, any_version);
-BURROW_OPERATION(hold_arrivals, writes, on_shard,   refused_last,  runs_again,   no_growth, one_message, version_of);
-BURROW_OPERATION(list_messages, reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  version_of);
-BURROW_OPERATION(get_claim,     reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  version_of);
-BURROW_OPERATION(get_message,   reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
-BURROW_OPERATION(get_jobs,      reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  version_of);
-BURROW_OPERATION(list_endings,  reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  version_of);
-BURROW_OPERATION(queue_stats,   reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
-BURROW_OPERATION(look,          reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
-BURROW_OPERATION(get_settings,  reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
-BURROW_OPERATION(list_tasks,    reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
-BURROW_OPERATION(get_task,      reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged,  any_version);
-BURROW_OPERATION(list_queues,   reads,  on_account, refused_next,  runs_again,   no_growth, not_logged,  any_version);
-BURROW_OPERATION(list_tenants,  reads,  on_account, refused_next,  runs_again,   no_growth, not_logged,  any_version);
-BURROW_OPERATION(list_subscriptions, reads, on_queue, refused_next, runs_again,  no_growth, not_logged,  version_of);
-BURROW_OPERATION(change_schedule, writes, on_queue, refused_next,  deduplicated, no_growth, one_message, version_of);
-BURROW_OPERATION(list_schedules, reads, on_queue,   refused_next,  runs_again,   no_growth, not_logged,  version_of);
+//               operation      access  scope       rank           retry         store      work
+BURROW_OPERATION(insert,        writes, on_queue,   refused_first, deduplicated, grows,     work_of);
+BURROW_OPERATION(take,          writes, on_queue,   refused_next,  deduplicated, no_growth, work_of);
+BURROW_OPERATION(change,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target);
+BURROW_OPERATION(remove,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target);
+BURROW_OPERATION(settle,        writes, on_queue,   refused_last,  deduplicated, no_growth, per_target);
+BURROW_OPERATION(renew,         writes, on_queue,   refused_last,  deduplicated, no_growth, work_of);
+BURROW_OPERATION(retry_jobs,    writes, on_queue,   refused_next,  deduplicated, no_growth, one_message);
+BURROW_OPERATION(erase_job,     writes, on_queue,   refused_next,  deduplicated, no_growth, one_message);
+BURROW_OPERATION(purge,         writes, on_queue,   refused_next,  deduplicated, no_growth, work_of);
+BURROW_OPERATION(unclaim,       writes, on_queue,   refused_last,  deduplicated, no_growth, work_of);
+BURROW_OPERATION(configure,     writes, on_queue,   refused_next,  deduplicated, no_growth, one_message);
+BURROW_OPERATION(subscribe,     writes, on_queue,   refused_next,  deduplicated, no_growth, work_of);
+BURROW_OPERATION(redrive,       writes, on_queue,   refused_first, deduplicated, grows,     work_of);
+BURROW_OPERATION(cancel_task,   writes, on_queue,   refused_next,  deduplicated, no_growth, one_message);
+BURROW_OPERATION(redrive_step,  writes, on_queue,   refused_next,  runs_again,   no_growth, whole_entry);
+BURROW_OPERATION(arrive,        writes, on_shard,   refused_next,  runs_again,   no_growth, per_item);
+BURROW_OPERATION(left,          writes, on_shard,   refused_next,  runs_again,   no_growth, work_of);
+BURROW_OPERATION(clock,         writes, on_shard,   refused_next,  runs_again,   no_growth, whole_entry);
+BURROW_OPERATION(registry_put,  writes, on_shard,   refused_next,  runs_again,   no_growth, one_message);
+BURROW_OPERATION(set_version,   writes, on_shard,   refused_next,  runs_again,   no_growth, whole_entry);
+BURROW_OPERATION(begin_life,    writes, on_shard,   refused_next,  runs_again,   no_growth, one_message);
+BURROW_OPERATION(hold_arrivals, writes, on_shard,   refused_last,  runs_again,   no_growth, one_message);
+BURROW_OPERATION(list_messages, reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged);
+BURROW_OPERATION(get_claim,     reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged);
+BURROW_OPERATION(get_message,   reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged);
+BURROW_OPERATION(get_jobs,      reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged);
+BURROW_OPERATION(list_endings,  reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged);
+BURROW_OPERATION(queue_stats,   reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged);
+BURROW_OPERATION(look,          reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged);
+BURROW_OPERATION(get_settings,  reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged);
+BURROW_OPERATION(list_tasks,    reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged);
+BURROW_OPERATION(get_task,      reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged);
+BURROW_OPERATION(list_queues,   reads,  on_account, refused_next,  runs_again,   no_growth, not_logged);
+BURROW_OPERATION(list_tenants,  reads,  on_account, refused_next,  runs_again,   no_growth, not_logged);
+BURROW_OPERATION(list_subscriptions, reads, on_queue, refused_next, runs_again,  no_growth, not_logged);
+BURROW_OPERATION(change_schedule, writes, on_queue, refused_next,  deduplicated, no_growth, one_message);
+BURROW_OPERATION(list_schedules, reads, on_queue,   refused_next,  runs_again,   no_growth, not_logged);
 // clang-format on
 
 /// The columns of a row that do not depend on the operation's type.
@@ -133,7 +128,7 @@ template <class... Operations>
   return std::visit(
       []<class Operation>(const Operation&) {
         constexpr auto row = traits<Operation>;
-        static_assert(row.work != nullptr && row.version != nullptr, "the row lacks a column");
+        static_assert(row.work != nullptr, "the row lacks a column");
         return operation_kind{row.access, row.scope, row.rank, row.retry, row.store};
       },
       operation);

@@ -157,11 +157,8 @@ struct settings_change {
   std::vector<std::string> labels_erased; ///< names of labels or properties
   bool operator==(const settings_change&) const = default;
 };
-/// The bits of `partitions` and later settings, as far as they have a value. A release that does not know such a
-/// setting ignores its bit, but cannot decode its value.
+/// The bits of `partitions` and later settings, as far as they have a value.
 [[nodiscard]] setting_bits later_settings_in(const queue_rules& rules);
-/// The machine version that the change needs (version_needed.hpp).
-[[nodiscard]] std::uint16_t version_needed(const settings_change& change);
 /// The settings after the change. The result may have too many labels: is_valid() says so.
 [[nodiscard]] settings after_change(settings from, const settings_change& by);
 

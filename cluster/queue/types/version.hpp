@@ -23,6 +23,8 @@ inline constexpr std::uint16_t version_groups_ahead = 4;
 inline constexpr std::uint16_t version_retention = 5;
 /// Arrivals can be held while a backup is cut, and a restored message arrives with the rest of its delay.
 inline constexpr std::uint16_t version_backups = 5;
+/// Bodies can have a trailer (message.hpp), and settings can have properties (settings.hpp).
+inline constexpr std::uint16_t version_trailers = 5, version_properties = 5;
 /// A message records when it was first claimed.
 inline constexpr std::uint16_t version_first_claim = 5;
 /// A command can depend on whether a queue exists, which means that it has settings. A queue is deleted in one step.
@@ -53,10 +55,6 @@ inline constexpr std::uint16_t version_task_parts = 6;
 /// Moved messages go to the partition of their key, and tenants share the open moves between two shards. A copy gets
 /// its target's delay and `drop_oldest`. Some deleted queues are not created again (records/deleted_queues.hpp).
 inline constexpr std::uint16_t version_arrivals = 6;
-/// A long poll has a retry id, and its leader no longer undoes its claim when the link to its gateway ends.
-inline constexpr std::uint16_t version_poll_retry_ids = 6;
-/// A claim with a key on a partitioned queue is first noted in another partition (routing/reads/claim_notes.hpp).
-inline constexpr std::uint16_t version_claim_notes = 6;
 /// A claim in a webhook's delivery queue counts only if the sender reports a failure.
 inline constexpr std::uint16_t version_counts_failures = 6;
 /// A message records when it became visible, if that was after its insert.
@@ -89,8 +87,6 @@ inline constexpr std::uint16_t version_0_8 = 11;
 inline constexpr std::uint16_t version_0_9 = 12;
 /// The version of 0.10.0, which is not released yet and may still change.
 inline constexpr std::uint16_t version_0_10 = 13;
-/// The version of 0.1.0.
-inline constexpr std::uint16_t version_automatic = 4;
 /// That of the previous release, to which nodes can go back until the upgrade is finalized. Log entries of all earlier
 /// versions are still applied, but a node raises such a directory when it starts (node/server/old_directory.hpp).
 inline constexpr std::uint16_t version_oldest_served = version_0_9;

@@ -1,5 +1,4 @@
 #include "cluster/codec/log_codec.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 
 #include <doctest/doctest.h>
 
@@ -46,16 +45,14 @@ TEST_CASE("a subscription command survives the log") {
     CHECK(through_log(what).value().what.commands.at(0).what == what);
 }
 
-TEST_CASE("the options of an import survive the log, and need version 6") {
+TEST_CASE("the options of an import survive the log") {
   queue::insert without_copies, with_origin;
   without_copies.skips_copies = true;
   auto& item = with_origin.items.emplace_back();
   item.refused = errc::invalid_name; // so that it needs no body
   item.origin = queue::dead_letter_origin{"jobs", {3}, "id", "expired", 4, {5}, 1};
-  for (const queue::action& what : {queue::action{without_copies}, {with_origin}}) {
+  for (const queue::action& what : {queue::action{without_copies}, {with_origin}})
     CHECK(through_log(what).value().what.commands.at(0).what == what);
-    CHECK(queue::version_needed(what) == 6);
-  }
 }
 
 TEST_CASE("a subscription command over a limit is not decoded") {

@@ -1,5 +1,4 @@
 // What the reference model does not know of endings: limits, the sweep, quotas, and moves that have to wait.
-#include "cluster/queue/types/version_needed.hpp"
 #include "test/cluster/queue/endings_fixture.hpp"
 
 namespace burrow::test {
@@ -230,15 +229,8 @@ TEST_CASE_FIXTURE(endings_fixture, "endings: a hundred jobs load in a few rounds
   CHECK(std::ranges::count(ask<queue::jobs_answer>(request).items, std::optional<queue::job_status>{}) == 0);
 }
 
-TEST_CASE_FIXTURE(endings_fixture, "endings: they need version 9, and a topic has none") {
-  const auto needs = [](queue::action command) { return queue::version_needed(command); };
-  auto report = start("job");
-  CHECK(needs(queue::settle{{report}, {.tenant_bytes_max = 1}}) == queue::version_jobs);
-  CHECK(needs(queue::change{{{"job", {}, "1"}}, {}, {}, now}) == 9);
-  report.result_omitted = queue::result_omission::too_large;
-  CHECK(needs(queue::settle{{report}}) == 9);
+TEST_CASE_FIXTURE(endings_fixture, "endings: a topic has none") {
   auto change = keeping(60);
-  CHECK(needs(change) == 9);
   change.to.named |= bit_of(queue::setting::topic);
   change.to.values.rules.topic = true;
   CHECK(run_one<queue::settings_reply>(change).problem == errc::is_topic);

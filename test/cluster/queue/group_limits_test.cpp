@@ -1,5 +1,4 @@
 // release_holds_group and group_rate. model_test.cpp mixes them with all other commands.
-#include "cluster/queue/types/version_needed.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 
 namespace burrow::test {
@@ -75,14 +74,6 @@ struct group_limits_fixture : machine_fixture {
 };
 
 } // namespace
-
-TEST_CASE("group limits: the settings wait for the upgrade") {
-  std::array<queue::settings_change, 3> changes;
-  changes[0].values.rules.release_holds_group = true;
-  changes[1].values.rules.group_rate = 1;
-  changes[2].values.rules.group_rate_period_s = 2;
-  for (const auto& change : changes) CHECK(queue::version_needed(change) == queue::version_0_6);
-}
 
 TEST_CASE_FIXTURE(group_limits_fixture, "group limits: the longest release holds the group") {
   start(0);

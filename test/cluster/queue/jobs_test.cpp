@@ -1,6 +1,5 @@
 // Outcomes, back-off, rates and replacements that wait. model_test.cpp mixes them with all other commands.
 #include "cluster/queue/types/back_off.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 
 namespace burrow::test {
@@ -61,20 +60,6 @@ TEST_CASE("jobs: the back-off doubles up to its limit, and adds up to a fifth") 
   }
   CHECK(different.size() > 200);
   CHECK(queue::back_off({}, {}) >= 1s);
-}
-
-TEST_CASE("jobs: only a value of a new setting needs the new version") {
-  queue::settings_change change;
-  change.named = queue::bit_of(queue::setting::rate) | queue::bit_of(queue::setting::retry_delay);
-  CHECK(queue::version_needed(change) == queue::version_first);
-  change.values.rules.rate = 5;
-  CHECK(queue::version_needed(change) == queue::version_jobs);
-  queue::insert batch;
-  batch.waits_for_claim = true;
-  CHECK(queue::version_needed(queue::action{batch}) == queue::version_jobs);
-  queue::arrive moved;
-  moved.items.emplace_back().what.last_error = queue::job_error{"failed", {1}};
-  CHECK(queue::version_needed(queue::action{moved}) == queue::version_jobs);
 }
 
 TEST_CASE_FIXTURE(jobs_fixture, "jobs: a retry frees its slot, and its receipt cannot shorten the delay") {

@@ -1,6 +1,5 @@
 // Named claims and list filters. model_test.cpp mixes them with all other commands.
 #include "cluster/queue/records/idempotency_records.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 
 namespace burrow::test {
@@ -150,15 +149,6 @@ TEST_CASE_FIXTURE(named_claims_fixture, "a list filter selects by sender, by kin
   CHECK(filtered({{}, {}, false, true}) == "acd");
   CHECK(filtered({{}, "me", true, true}) == "d");
   CHECK(filtered({{"d", "missing", "a"}, {}}) == "da");
-}
-
-TEST_CASE("a named claim and a list filter need machine version 5") {
-  CHECK(queue::version_needed(queue::action{named_claims_fixture::named_take(1)}) == 5);
-  CHECK(queue::version_needed(queue::action{queue::renew{}}) == 5);
-  queue::list_messages list;
-  CHECK(queue::version_of(list) == 1);
-  list.filter.skips_claimed = true;
-  CHECK(queue::version_of(list) == 5);
 }
 
 } // namespace burrow::test

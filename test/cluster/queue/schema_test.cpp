@@ -1,6 +1,5 @@
 // The table of settings, the version that a command needs, and what version 5 stores for dialects.
 #include "cluster/queue/types/settings_table.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 
 #include <set>
@@ -38,29 +37,6 @@ TEST_CASE("schema: each scalar has a field of its own that holds its whole range
     CHECK(static_cast<std::uint64_t>(static_cast<T>(high)) == high);
   });
   CHECK(is_valid(settings{rules, {}, {}}));
-}
-
-TEST_CASE("schema: a command needs version 5 only for what 0.1.0 cannot read") {
-  settings_change labels;
-  labels.values.labels["team"] = "blue";
-  labels.labels_erased.assign(limits::labels_max, std::string(limits::label_name_bytes_max, 'k'));
-  CHECK(version_needed(labels) == version_first);
-  auto groups = labels, property = labels, more_erased = labels, longer_erased = labels;
-  groups.named = bit_of(setting::max_group_claimed);
-  CHECK(version_needed(groups) == version_groups);
-  property.values.properties["a"] = "b";
-  more_erased.labels_erased.emplace_back("k");
-  longer_erased.labels_erased.back() += 'k';
-  for (const auto& one : {property, more_erased, longer_erased}) CHECK(version_needed(one) == 5);
-
-  auto send = test::machine_fixture::items(2);
-  arrive moved;
-  moved.items.emplace_back();
-  CHECK(version_needed(action{send}) == version_first);
-  CHECK(version_needed(action{moved}) == version_first);
-  send.items[1].attributes.trailer_bytes = moved.items[0].what.attributes.trailer_bytes = 1;
-  CHECK(version_needed(action{send}) == 5);
-  CHECK(version_needed(action{moved}) == 5);
 }
 
 TEST_CASE_FIXTURE(test::machine_fixture, "schema: a trailer counts as stored bytes, but not against max_body") {

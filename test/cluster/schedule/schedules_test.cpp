@@ -3,7 +3,6 @@
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/queue/machine.hpp"
 #include "cluster/queue/rebuild.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 #include "cluster/schedule/scheduler.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 
@@ -262,7 +261,6 @@ TEST_CASE("the commands of schedules survive the log, and need version 6") {
   for (const queue::action& command : {queue::action{full}, {insert}}) {
     const auto decoded = codec::decode_command(codec::encode_command({{1}, {{{{"ann", "one"}, {}, command}}}}), {});
     CHECK(decoded.value().what.commands.at(0).what == command);
-    CHECK(queue::version_needed(command) == 6);
   }
 }
 

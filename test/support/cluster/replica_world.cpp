@@ -80,8 +80,6 @@ void replica_world::carry_out() {
     } else if (const auto* const d = std::get_if<damaged_effect>(&effect)) {
       damaged_ = true;
       damage = d->why.context;
-    } else if (const auto* const ahead = std::get_if<time_ahead_effect>(&effect)) {
-      times_ahead.push_back(ahead->ahead);
     }
   }
   BURROW_ASSERT(persists <= 1);

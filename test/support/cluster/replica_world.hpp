@@ -59,7 +59,6 @@ public:
   void shift_wall(std::int64_t ms) { wall_ms_ += ms; }
   random& chance() { return chance_; }
   std::size_t notified = 0, loads_made = 0, persists_made = 0;
-  std::vector<duration> times_ahead; ///< as told
   std::string damage;                ///< why the last start failed, or the replica did
   void check_at_start(bool on) { options_.check_state = on; }
 

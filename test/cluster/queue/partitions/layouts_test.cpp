@@ -1,6 +1,5 @@
 // The revision check, copies, and what a partitioned queue refuses.
 #include "cluster/queue/types/compat/settings_guard.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 #include "test/cluster/queue/partitions/partitions_fixture.hpp"
 
 namespace burrow::queue {
@@ -248,17 +247,10 @@ TEST_CASE_FIXTURE(partitions_fixture, "partitions: no layout changes while a bac
   CHECK(decode_shard(on(2).state.pairs.at(key::shard())).value().quiet_since == log_index{});
 }
 
-TEST_CASE_FIXTURE(machine_fixture, "partitions: they need version 5, but their default does not") {
+TEST_CASE_FIXTURE(machine_fixture, "partitions: they need version 5") {
   shard = {1};
-  run({{{}, {}, set_version{version_automatic}}});
+  run({{{}, {}, set_version{version_partitions - 1}}});
   CHECK(run_one<settings_reply>(growth_to(2)).problem == errc::busy);
-  CHECK(version_needed(action{growth_to(2)}) == version_partitions);
-  CHECK(version_needed(action{erase_partition()}) == version_partitions);
-  CHECK(version_needed(command{ref, {}, purge{}, 9}) == version_partitions);
-  CHECK(version_needed(command{ref, {}, purge{}, any_revision}) == version_first);
-  settings_change to_default;
-  to_default.named = bit_of(setting::partitions);
-  CHECK(version_needed(to_default) == version_first);
 }
 
 TEST_CASE("partitions: a stored layout is read back as it was, and a damaged one is refused") {

@@ -1,5 +1,4 @@
 #include "cluster/codec/log_codec.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 #include "test/cluster/queue/topics/topics_fixture.hpp"
 
 namespace burrow::test {
@@ -260,7 +259,6 @@ TEST_CASE_FIXTURE(topics_fixture, "topics: their commands pass through the log, 
     const auto decoded = codec::decode_command(codec::encode_command({now, entry}), parts);
     REQUIRE(decoded.ok());
     CHECK(decoded->what == entry);
-    CHECK(queue::version_needed(action) == queue::version_topics);
   }
   insert.audience->subscriptions.push_back({0, 1});
   CHECK_FALSE(codec::check_limits({ref, {}, insert}).ok());

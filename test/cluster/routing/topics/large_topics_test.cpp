@@ -2,7 +2,6 @@
 #include "cluster/base/random.hpp"
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/queue/types/compat/settings_guard.hpp"
-#include "cluster/queue/types/version_needed.hpp"
 #include "cluster/routing/job.hpp"
 #include "cluster/routing/topics/publisher.hpp"
 #include "test/cluster/queue/topics/topics_fixture.hpp"
@@ -89,11 +88,9 @@ TEST_CASE_FIXTURE(large_topic_fixture, "large topics: the limit rises with versi
   run({{{}, {}, queue::set_version{queue::version_0_4}}});
   while (subscribed < 64) add(url_subscription(subscribed++));
   CHECK(submit(url_subscription(64)).problem == errc::too_many_subscriptions);
-  CHECK(queue::version_needed(queue::action{addressed(items(1), 1)}) == queue::version_topics);
   run({{{}, {}, queue::set_version{queue::version_0_5}}});
   grow_to(500);
   CHECK(submit(url_subscription(500)).problem == errc::too_many_subscriptions);
-  CHECK(queue::version_needed(queue::action{addressed(items(1), 1)}) == queue::version_0_5);
   CHECK(run_one<queue::settings_reply>(topic_setting(false)).problem == errc::not_a_topic);
   CHECK(run_one<queue::settings_reply>(queue_deletion()).problem == errc::ok);
   CHECK(subscriptions().empty());
