@@ -13,21 +13,21 @@ namespace burrow {
 namespace {
 
 class asio_peer_transport final : public peer_transport {
-public:
- explicit asio_peer_transport(peer_transport_options options)
-     : self_(options.self.node.value)
-     , core_(std::move(options)) {}
- ~asio_peer_transport() override { asio_peer_transport::stop(); }
+ public:
+  explicit asio_peer_transport(peer_transport_options options)
+      : self_(options.self.node.value)
+      , core_(std::move(options)) {}
+  ~asio_peer_transport() override { asio_peer_transport::stop(); }
 
- result<void> open() {
-   if (auto good = core_.load_certificates(); !good) return good;
-   if (auto listening = core_.listen(); !listening) return listening;
-   core_.begin();
-   thread_ = std::thread([this] {
-     begin_request_thread("peer");
-     core_.io().run();
-   });
-   return {};
+  result<void> open() {
+    if (auto good = core_.load_certificates(); !good) return good;
+    if (auto listening = core_.listen(); !listening) return listening;
+    core_.begin();
+    thread_ = std::thread([this] {
+      begin_request_thread("peer");
+      core_.io().run();
+    });
+    return {};
   }
 
   void know(node_id peer, std::string name, std::string host, std::uint16_t port) override {
@@ -89,7 +89,7 @@ public:
     core_.clear();
   }
 
-private:
+ private:
   template <class F>
   bool post(F what) {
     const std::lock_guard lock{mutex_};

@@ -30,7 +30,7 @@ struct group_order {
 /// To where shard 0 leads: what does the planner know of the groups? Answered by a report of all of them.
 struct groups_request {
   hash128 cluster;
-  std::uint64_t number = 0;   ///< the asker's
+  std::uint64_t number = 0; ///< the asker's
   bool operator==(const groups_request&) const = default;
 };
 /// A view, or a page of it. The pages of a view are sent together and in order, and have the same `groups.now`.

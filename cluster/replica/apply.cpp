@@ -53,8 +53,7 @@ void replica::impl::apply_committed() {
         serves = true;
         rates.start(now.steady);
         // All that was logged before is applied now; it may be later than what was when leadership began.
-        if (applied.time > clock.now(voters_time()))
-          clock.start({now.steady, no_instant}, applied.time);
+        if (applied.time > clock.now(voters_time())) clock.start({now.steady, no_instant}, applied.time);
         effects.push_back(role_effect{true, leads_in});
       }
     }

@@ -1,6 +1,5 @@
 #include "cluster/replica/discard_reports.hpp"
 
-
 namespace burrow {
 
 std::optional<queue::messages_discarded> discard_log::add(duration now, const queue::discard_change& change) {

@@ -189,7 +189,8 @@ result<void> running_node::start(std::unique_ptr<startup_server> startup, const 
   if (auto started = start_providers(*metadata, cluster); !started) return started;
 
   start_admin(*metadata, cluster);
-  services_.webhooks.emplace(*system_, with_.values, identities_, *metadata, cluster_ ? cluster_->listeners() : nullptr);
+  services_.webhooks.emplace(*system_, with_.values, identities_, *metadata,
+                             cluster_ ? cluster_->listeners() : nullptr);
   if (auto serving = start_gateway(std::move(*keys), extras); !serving) return serving;
   serve_health(extras.defers_clients);
   facts_.new_cluster = data_.fresh && !(cluster_ && cluster_->joined());

@@ -76,7 +76,7 @@ result<std::optional<promise>> read_promise(const std::string& directory) {
 
 /// Answers and questions that the transport's thread brings, taken by the one that forms.
 class inbox {
-public:
+ public:
   struct question {
     std::uint64_t number = 0;
     join_request what;
@@ -119,7 +119,7 @@ public:
     questions.swap(questions_);
   }
 
-private:
+ private:
   std::mutex mutex_;
   std::condition_variable wake_;
   std::deque<said> said_;
@@ -175,11 +175,14 @@ result<void> listen_for_peers(const settings& with, const join_watch& watch, con
 }
 
 class former {
-public:
+ public:
   /// `was_in`: the cluster that this node is a member of, though its store is gone.
   former(const settings& with, node_id self, peer_transport& transport, std::optional<map_order> was_in)
-    : with_(with), transport_(transport), self_(own_entry(with, self)), was_in_(std::move(was_in)),
-      in_(std::make_shared<inbox>()) {}
+      : with_(with)
+      , transport_(transport)
+      , self_(own_entry(with, self))
+      , was_in_(std::move(was_in))
+      , in_(std::make_shared<inbox>()) {}
 
   result<formed> run(join_handler& joins, const unready_reporter& report) {
     joins.hand_to(
@@ -213,10 +216,8 @@ public:
     return std::move(*done_);
   }
 
-private:
-  [[nodiscard]] duration since_start() const {
-    return std::chrono::duration_cast<duration>(steady::now() - began_);
-  }
+ private:
+  [[nodiscard]] duration since_start() const { return std::chrono::duration_cast<duration>(steady::now() - began_); }
   [[nodiscard]] std::vector<std::string> addresses() const {
     std::vector<std::string> out;
     const auto parsed = parse_endpoints(with_.join); // load_settings has checked what there is
@@ -258,8 +259,9 @@ private:
     q.machine = queue::version_supported;
     asking_.insert(address);
     transport_.ask(parsed->front().host, static_cast<std::uint16_t>(parsed->front().port + 1),
-               codec::encode_admin(std::move(q)),
-               [in = in_, address](result<std::string> said) { in->tell({address, std::move(said)}); });
+                   codec::encode_admin(std::move(q)), [in = in_, address](result<std::string> said) {
+                     in->tell({address, std::move(said)});
+                   });
   }
 
   void hear() {
@@ -269,14 +271,15 @@ private:
     for (auto& one : said) {
       asking_.erase(one.address);
       if (!one.answer) {
-        last_words_ = fmt::format("{}: {}", one.address, one.answer.error().context.empty()
-                                                             ? to_string(one.answer.code())
-                                                             : one.answer.error().context);
+        last_words_ =
+            fmt::format("{}: {}", one.address,
+                        one.answer.error().context.empty() ? to_string(one.answer.code()) : one.answer.error().context);
         continue;
       }
       auto read = codec::decode_admin(*one.answer);
       const auto* const a = read ? std::get_if<join_answer>(&*read) : nullptr;
-      if (a != nullptr) heard(one.address, *a);
+      if (a != nullptr)
+        heard(one.address, *a);
       else
         last_words_ = fmt::format("{}: cannot decode its response ({})", one.address,
                                   read ? "unexpected message type" : read.error().context);
@@ -341,8 +344,10 @@ private:
         byte_writer to(bytes);
         to.hash(p->cluster);
         to.u64(self_.node.value);
-        if (auto kept = replace_file(with_.data, promise_file, bytes); !kept) failed_ = kept.error();
-        else bootstrap_->promised();
+        if (auto kept = replace_file(with_.data, promise_file, bytes); !kept)
+          failed_ = kept.error();
+        else
+          bootstrap_->promised();
       } else if (const auto* const a = std::get_if<join_answer_effect>(&e)) {
         in_->answer(a->question, a->answer);
       } else if (const auto* const c = std::get_if<create_effect>(&e)) {
@@ -419,7 +424,8 @@ void join_handler::ask(std::string question, std::string from, answer to) {
     const std::lock_guard lock(mutex_);
     whom = whom_;
   }
-  if (whom) whom(std::move(question), std::move(from), std::move(to));
+  if (whom)
+    whom(std::move(question), std::move(from), std::move(to));
   else
     to(codec::encode_admin(no_admission(standing::empty, "this node is starting; retry later")));
 }

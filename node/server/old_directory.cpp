@@ -109,8 +109,11 @@ result<std::uint16_t> await_old_members(const settings& with, const std::functio
 result<void> raise_old_directory(const settings& with, data_directory& data, std::uint16_t version) {
   const auto before = data.identity.format;
   if (before >= keys::format_of_machine(queue::version_oldest_served)) return {};
-  const audit_event event{
-      "upgrade-finalize", audit_user(), "begins", {}, {{"from", std::to_string(before)}, {"to", std::to_string(version)}}};
+  const audit_event event{"upgrade-finalize",
+                          audit_user(),
+                          "begins",
+                          {},
+                          {{"from", std::to_string(before)}, {"to", std::to_string(version)}}};
   if (auto noted = audit(with.data, event); !noted) return noted;
   if (auto raised = data.set_format(keys::format_of_machine(version)); !raised) return raised;
   spdlog::info("raised this directory from version {} to {}; the release that wrote it can no longer open it", before,

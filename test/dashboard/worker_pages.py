@@ -50,7 +50,7 @@ def workers(b, check, client):
 
 
 def limited_views(b, check, client, stand_in):
-    """The node's responses, changed to those of an incomplete scan and of an upgrade that is not finalized."""
+    """The node's responses, changed to those of an incomplete scan."""
     def change(route, **members):
         stand_in.rules[f'/admin/v1/{route}?'] = 200, {**b.json(f'admin/v1/{route}?account=reports&queue=renders'), **members}
 
@@ -61,12 +61,8 @@ def limited_views(b, check, client, stand_in):
     b.open('#queue/reports/renders/messages?state=delayed&open=task-2')
     check("Celery's delayed task can run now", b.shows('Run now', '.detail') and b.shows('Run matching now') and 'Make visible' not in b.text('.detail'))
     change('takers', claimed=16)
-    change('messages', can_run_now=False)
     b.open('#queue/reports/renders')
     check('an incomplete table says so, and links to the list', b.shows('1 of 16 claimed jobs', '.workers') and b.find('.workers a[href$="state=claimed"]').is_displayed())
-    b.open('#queue/reports/renders/messages?state=delayed&open=task-2')
-    b.shows('Delivery status', '.detail')
-    check('no button promises to run it before the upgrade is finalized', not any(text in b.text('main') for text in ('Run now', 'Run matching', 'Make visible')))
     client.call('POST', f'{QUEUE}/~messages', {'messages': [{'body': 'x', 'meta': {'task': 'bill', 'task-id': 'task-3'}}]})
     failed, = client.call('POST', f'{QUEUE}?limit=1&hide=600&detail=full').json()
     client.call('POST', f'{QUEUE}/~settle', {'messages': [{'id': failed['id'], 'receipt': failed['receipt'], 'outcome': 'retry',

@@ -79,9 +79,8 @@ def values(release, rendered):
         security['fsGroup'], 'runAsUser' in security, security['runAsNonRoot'], container['livenessProbe']['periodSeconds'],
         container['livenessProbe']['failureThreshold'], container['securityContext']['readOnlyRootFilesystem'],
         sidecar['name']) == (2000, False, True, 10, 12, False, 'beside'), spec)
-    for value in ('image.tag=0.2.0', 'skipCatchUp=true'):
-        probe = pod_spec(helm(release, 'template', CHART, *IMAGE, '--set', value).stdout)['containers'][0]['startupProbe']
-        checks.check(f'with {value} a pod does not wait to catch up', probe['httpGet']['path'] == '/healthz/live', probe)
+    probe = pod_spec(helm(release, 'template', CHART, *IMAGE, '--set', 'skipCatchUp=true').stdout)['containers'][0]['startupProbe']
+    checks.check('with skipCatchUp a pod does not wait to catch up', probe['httpGet']['path'] == '/healthz/live', probe)
     version = run(BINARY, '--version').stdout.split()[1]
     checks.check("the chart has the program's version", yaml.safe_load(read(CHART + '/Chart.yaml'))['appVersion'] == version)
 

@@ -9,7 +9,6 @@ from support.burrow_node import Checks, Node
 from support.cli_help import commands, help_of, nouns
 from support.cli_run import burrow
 from support.ports import free_ports
-from support.stand_in import StandIn
 
 
 class Done:
@@ -129,13 +128,7 @@ def messages(checks, node):
     checks.check('one queue is no queues', line[0].split('  ')[-1].strip().startswith('2 messages in 1 queue, '), line)
 
 
-def older_node(checks, node):
-    """One that is yet to be upgraded has not all routes."""
-    older = StandIn(node.admin, prefix='')
-    older.rules['/admin/v1/accounts'] = 404
-    done = run('tenant', 'usage', '--endpoint', older.url)
-    older.close()
-    checks.check('an older node tells what accounts hold', done.code == 0 and 'demo' in done.out, repr(done))
+def unknown_account(checks, node):
     done = run('tenant', 'usage', 'nobody', '--endpoint', f'http://127.0.0.1:{node.admin}')
     checks.check('an account that there is not', done.code == 3 and 'no queue' in done.err, repr(done))
 
@@ -148,7 +141,7 @@ def main():
     with Node() as node:
         node.start()
         messages(checks, node)
-        older_node(checks, node)
+        unknown_account(checks, node)
     return checks.finish()
 
 

@@ -70,7 +70,8 @@ queue::part_report read(reader& r, const proto::part_report& in) {
 }
 
 void write(proto::task_view& out, const queue::task_view& in) {
-  const auto& [id, state, moved, skipped, failed, remaining, started, finished, to, limit, max_per_second, older_than] = in;
+  const auto& [id, state, moved, skipped, failed, remaining, started, finished, to, limit, max_per_second, older_than] =
+      in;
   out.set_task(id.value);
   out.set_state(static_cast<std::uint32_t>(state));
   out.set_moved(moved);

@@ -145,11 +145,11 @@ class dispatcher {
     node_id named_leader{}; ///< by the last node that was asked
     instant started{}, held_until{}, deadline{}, sent_at{};
     unsigned queue_losses = 0;
-    bool is_poll = false;            ///< a claim that may be held
-    bool is_withdrawn = false;       ///< it is kept only to undo a claim that arrives
-    bool has_ended_wait = false;     ///< a take whose wait a stop has ended
-    bool is_unsure = false;          ///< an earlier attempt may have taken effect, or may still do so
-    bool needs_all_bodies = false;   ///< a fetch has failed
+    bool is_poll = false;          ///< a claim that may be held
+    bool is_withdrawn = false;     ///< it is kept only to undo a claim that arrives
+    bool has_ended_wait = false;   ///< a take whose wait a stop has ended
+    bool is_unsure = false;        ///< an earlier attempt may have taken effect, or may still do so
+    bool needs_all_bodies = false; ///< a fetch has failed
     bool undo_failed = false;
     /// As in send_part.
     bool is_undone_if_unknown = false;

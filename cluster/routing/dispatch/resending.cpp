@@ -135,9 +135,7 @@ void dispatcher::call_lost(request_number number) {
 
 // ---- resending ------------------------------------------------------------------------------------------------------
 
-bool dispatcher::may_resend(const request& r) {
-  return is_read(*r.op) || is_repeatable_command(*r.op);
-}
+bool dispatcher::may_resend(const request& r) { return is_read(*r.op) || is_repeatable_command(*r.op); }
 
 void dispatcher::mark_unsure(request& r) {
   if (is_read(*r.op)) return;

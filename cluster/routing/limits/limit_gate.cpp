@@ -69,8 +69,8 @@ bool limit_gate::holds_result(queue_context& queue, part_number number, const re
   const queue_usage added = limited_part(added_by(*sent.command, *outcome), limits_.value_or(queue_usage{}));
   ledger_.settle(number, shard, added);
   advance_soon(queue);
-  const bool may_overflow = drops_oldest_ && !is_zero(added) &&
-                            std::holds_alternative<queue::insert_reply>(outcome->what);
+  const bool may_overflow =
+      drops_oldest_ && !is_zero(added) && std::holds_alternative<queue::insert_reply>(outcome->what);
   if (!may_overflow || fits(added, plus(allowance(queue), added))) return false;
   held_.push_back({number, nullptr, sent.sender, queue.now() + hold_max, begun_, outcome});
   return true;

@@ -21,9 +21,7 @@ std::string note_key(const operation& whole, shard_id target) {
 
 } // namespace
 
-bool keeps_claim_notes(const queue_context& queue) {
-  return queue.layout().partitions() > 2;
-}
+bool keeps_claim_notes(const queue_context& queue) { return queue.layout().partitions() > 2; }
 
 bool had_no_notes(const queue::layout& layout, shard_id keeper, shard_id target) {
   // Any growth causes `has_former_keys`. The layout tells whether keys were ever confined to one or two partitions.

@@ -207,8 +207,8 @@ void publisher::attempt(request_number number) {
     // A refusal must not rest on filters that may have been replaced since.
     if (!chosen) return request.is_fresh ? finish(number, partitioning::failure(chosen.error())) : read_topic(number);
     // While a fleet subscribes, no revision lasts from a read to the insert.
-    command.audience.value().read_during_request = request.attempts > 0 &&
-                                                   request.topic->read_step > request.began_after;
+    command.audience.value().read_during_request =
+        request.attempts > 0 && request.topic->read_step > request.began_after;
   }
   if (!request.batch && !needs_split(std::get<queue::insert>(next->what))) {
     leave_line(request.op->queue, number);

@@ -21,10 +21,10 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
   others = std::make_unique<other_nodes>(system, facts.identity.node, facts.cluster);
   backup = std::make_unique<backup_task>(
       jobs, backup_options{s.data, facts.store, s.node, s.backup_rate, s.disk_low, facts.audit, facts.metrics});
-  backups = std::make_unique<cluster_backups>(
-      jobs, system, *others, *backup,
-      cluster_backup_options{s, facts.identity, facts.store, shards, facts.metadata, supervisor,
-                             facts.audit, facts.metrics, facts.registry, identity_table});
+  backups = std::make_unique<cluster_backups>(jobs, system, *others, *backup,
+                                              cluster_backup_options{s, facts.identity, facts.store, shards,
+                                                                     facts.metadata, supervisor, facts.audit,
+                                                                     facts.metrics, facts.registry, identity_table});
   removal = std::make_unique<tenant_removal>(
       jobs, tenant_removal_options{shards, facts.identities, identity_table, facts.audit, s.node});
   layouts = std::make_unique<layout_repair>(jobs, layout_repair_options{shards, facts.identities, facts.metrics});

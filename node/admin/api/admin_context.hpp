@@ -31,7 +31,6 @@
 
 namespace burrow {
 
-
 struct admin_facts {
   loaded_settings with;
   codec::node_record identity;

@@ -82,8 +82,7 @@ std::vector<finding> tenants_missing(const admin_context& admin) {
 /// The survey waits at most five seconds, and keeps its last figures for a shard that does not respond.
 void add_partition_findings(const admin_context& admin, std::vector<finding>& findings) {
   const auto seen = admin.queues->latest_survey();
-  std::ranges::move(diagnose_survey(admin.shards, seen.get()),
-                    std::back_inserter(findings));
+  std::ranges::move(diagnose_survey(admin.shards, seen.get()), std::back_inserter(findings));
 }
 
 } // namespace

@@ -322,8 +322,7 @@ result<std::vector<std::string>> carry_out(identity_changes table, const key_cha
     }
     return edit_key(page, what.id, [&](identity::credential& key) {
       const auto end = now + what.overlap;
-      if (what.action == "rotate" && !key.original_expiry)
-        key.original_expiry = key.expires;
+      if (what.action == "rotate" && !key.original_expiry) key.original_expiry = key.expires;
       if (what.action != "rotate")
         key.disabled = what.action == "disable", key.restored = key.restored && key.disabled;
       else if (key.expires == no_instant || key.expires > end)

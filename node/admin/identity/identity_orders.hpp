@@ -52,8 +52,8 @@ struct tenant_order {
   std::optional<std::uint64_t> stored_bytes, queues, requests, bytes, weight;
   std::optional<std::string> label;
   std::optional<std::vector<std::uint64_t>> aliases;
-  std::uint64_t number = 0;    ///< of a new one
-  bool begins_anew = false;    ///< likewise
+  std::uint64_t number = 0; ///< of a new one
+  bool begins_anew = false; ///< likewise
   /// A token creates it, and `label` is the project's name. It is no error if another node has done that first, and the
   /// request does not wait for other nodes to confirm: they read the tenant from shard 0 if they lack it.
   bool is_project = false;

@@ -54,11 +54,6 @@ bool is_unknown_path(const http_reply& reply) {
   return type == "/problems/not-found" || (type == "-" && reply.field("x-request-id").empty());
 }
 
-bool is_unknown_request(const http_reply& reply) {
-  const auto type = problem_type_of(reply);
-  return type == "/problems/not-found" || type == "/problems/method-not-allowed";
-}
-
 bool reports_spare_requests(const http_reply& reply) {
   constexpr std::uint64_t reserved_requests = 100;
   constexpr std::string_view prefix = R"("requests";r=)";
@@ -198,10 +193,6 @@ void cli_client::check_response(const http_reply& reply, const std::string& targ
   // An operator.key is valid only on its own node, so for its user the outage continues.
   if (reply.status == 401 && had_credential_ && !client_->has_credential())
     throw cli_failure(exit_unreachable, "the key's node is unavailable, and there is no key for {}", client_->url());
-  if (!options.first_release.empty() && is_unknown_request(reply))
-    throw cli_failure(exit_failed, "the node does not know this request, which needs release {}; upgrade it{}",
-                      options.first_release, client_->has_prefix() ? ", or check the endpoint's path" : "")
-        .caused_by(reply.status);
   if (reply.status == 404 && target.starts_with("/v1.0") && is_unknown_path(reply)) {
     if (client_->has_prefix())
       throw cli_failure(exit_usage, "{} does not serve this request; check the endpoint's path", client_->url())

@@ -14,9 +14,8 @@ struct request_options {
   std::string_view body{};
   cli_json json{}; ///< sent instead of `body` unless it is null, by default as application/json
   http_client::fields headers{};
-  std::vector<int> expected{};      ///< the statuses of 400 or more that the caller handles
-  double wait_s = 0;                ///< of a long poll; added to the timeout
-  std::string_view first_release{}; ///< that has this request; for the error if the node does not know it
+  std::vector<int> expected{}; ///< the statuses of 400 or more that the caller handles
+  double wait_s = 0;           ///< of a long poll; added to the timeout
   /// Reads an accepted response. If it throws a cli_failure, the attempt has failed, and may be retried.
   std::function<void(const http_reply&)> read{};
 };

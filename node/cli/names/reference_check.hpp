@@ -1,5 +1,5 @@
 // Runs the resolver of references against a cluster. It uses only lists and counters of the native API, so it works
-// with a tenant's key and with nodes of earlier releases.
+// with a tenant's key.
 #pragma once
 
 #include "actors/gateway/api/references.hpp"

@@ -28,7 +28,6 @@ void print_subscription_line(const char* name, const std::string& value) {
   fmt::print("{:16}{}\n", name, one_line(value, 2048));
 }
 
-/// A node of an earlier release does not have these fields.
 void print_subscription_controls(const cli_json& subscription) {
   const auto line = print_subscription_line;
   line("copies",

@@ -22,11 +22,10 @@ export const share = (part: number, all: number) =>
 
 interface Disk {
   disk_free: number;
-  disk_total: number;
-  disk_used?: number;
+  disk_used: number;
 }
-/** The column Use% of df, which leaves out reserved blocks. A 0.1.0 node reports no `disk_used`. */
-export function diskPerCent({ disk_free, disk_total, disk_used = disk_total - disk_free }: Disk) {
+/** The column Use% of df, which leaves out reserved blocks. */
+export function diskPerCent({ disk_free, disk_used }: Disk) {
   return disk_used && Math.ceil((100 * disk_used) / (disk_used + disk_free));
 }
 

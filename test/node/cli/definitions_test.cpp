@@ -224,6 +224,4 @@ TEST_CASE("apply finds the step that the cluster would refuse") {
   CHECK(refusal_between("", copies, facts).empty());
   facts.queues = {"t/other", "u/other"};
   CHECK(refusal_between("", copies, facts).find("limits.queues") != std::string::npos);
-  facts.version = 4;
-  CHECK(refusal_between("", partitioned, facts).find("upgrade finalize") != std::string::npos);
 }

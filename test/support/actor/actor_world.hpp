@@ -89,9 +89,7 @@ public:
   [[nodiscard]] actor_metrics& metrics() { return *metrics_; }
   /// For a dispatcher of this node.
   [[nodiscard]] partition_options partitions() const {
-    return {.budgets = budgets_,
-            .metrics = metrics_,
-            .remote_watches_max = options_.remote_watches_max};
+    return {.budgets = budgets_, .metrics = metrics_, .remote_watches_max = options_.remote_watches_max};
   }
 
   /// An actor that keeps what it is told; ended with the world.

@@ -60,8 +60,6 @@ step list_finished_jobs(request& r) {
       r.queue, query, [&r](const queue::endings_answer& page) { return finished_jobs_response(r, page); });
 }
 
-step erase_finished_job(request& r) {
-  return erase_job_by_id(r, r.id);
-}
+step erase_finished_job(request& r) { return erase_job_by_id(r, r.id); }
 
 } // namespace burrow::native

@@ -289,8 +289,7 @@ step store_settings(const request& r, queue::configure_action action) {
   if (auto& rule = change.to.values.rules.dead_letter) rule->fallback_ttl_s = default_ttl_s(change.fallback);
   if (!body.dialect_data.empty())
     if (auto invalid = read_dialect_data(body.dialect_data, change.to)) return *invalid;
-  if (r.prefers("hold-pause") && !queue::looks_like_delivery_queue(r.queue.queue))
-    hold_pauses(change.to.values);
+  if (r.prefers("hold-pause") && !queue::looks_like_delivery_queue(r.queue.queue)) hold_pauses(change.to.values);
   step next = submit_settings(r, change);
   next.options.rule_kept = body.rule_kept;
   if (action == queue::configure_action::merge && change.to.values.rules.dead_letter)

@@ -42,12 +42,11 @@ zone is down, because that zone then has no pods to count.
 
 {{/*
 A pod is not ready until its startup probe has passed once, so updates and evictions wait until it has caught up.
-That may take any time, and a restart would not help. Images before 0.3.0 lack the route.
+That may take any time, and a restart would not help.
 */}}
 {{- define "burrow.probes" -}}
-{{- $skip := or .Values.skipCatchUp (regexMatch `^v?0\.[12]\.` (.Values.image.tag | default "" | toString)) }}
 startup:
-  httpGet: {path: /healthz/{{ if $skip }}live{{ else }}caught-up{{ end }}, port: https, scheme: HTTPS}
+  httpGet: {path: /healthz/{{ if .Values.skipCatchUp }}live{{ else }}caught-up{{ end }}, port: https, scheme: HTTPS}
   periodSeconds: 2
   timeoutSeconds: 10
   failureThreshold: 1000000
@@ -142,7 +141,6 @@ containers:
       # A subdirectory, because the volume's root belongs to root and contains lost+found.
       - name: BURROW_DATA
         value: /var/lib/burrow/data
-      # Not in the file, where 0.3.0 would refuse it.
       - name: BURROW_BOOTSTRAP_CHECK
         valueFrom: {configMapKeyRef: {name: {{ quote $name }}, key: bootstrap-check, optional: true}}
       {{- range .Values.extraEnv }}

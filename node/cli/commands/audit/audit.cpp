@@ -7,12 +7,8 @@ namespace {
 
 /// Warns if the response lacks the entries of some nodes, and returns the exit code.
 int report_missing_nodes(const cli_json& page) {
-  if (!page.contains("missing")) {
-    fmt::print(stderr, "warning: showing only this node's entries; its version does not support --all-nodes\n");
-    return exit_warnings;
-  }
   for (const auto& name : page.at("missing"))
-    fmt::print(stderr, "warning: the entries of {} are missing; it is down or runs an older version\n",
+    fmt::print(stderr, "warning: the entries of {} are missing; it does not respond\n",
                one_line(name.get<std::string>(), 64));
   return page.at("missing").empty() ? exit_done : exit_warnings;
 }

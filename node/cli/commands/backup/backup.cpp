@@ -228,8 +228,7 @@ int restore_into_cluster(const cli_context& context) {
   if (is_one_queue && context.has("tenant"))
     throw cli_failure(exit_usage, "--queue takes ACCOUNT/QUEUE, and cannot be used with --tenant");
   if (is_one_queue) add_queue_names(context, request);
-  // A node of 0.2.0 may ignore `queue` and restore the whole tenant, but it refuses every boolean.
-  if (is_one_queue) request["dry_run"] = context.has("dry-run");
+  if (context.has("dry-run")) request["dry_run"] = true;
   if (context.has("start-over")) request["start_over"] = true;
   if (context.has("accept-loss")) request["accept_loss"] = true;
   if (context.has("from")) request["from"] = absolute_target(context.option("from"));

@@ -8,19 +8,14 @@ namespace burrow::bench {
 
 void worker::ask(std::string& out, const workload& what, const std::string& queue, std::string_view claim,
                  bool wants_more) {
-  takes_ = !held().empty() && wants_more && may_take_;
   if (held().empty()) return append_request(out, what, "POST", fmt::format("{}?{}", queue, claim), "", 0);
-  const auto target = takes_ ? fmt::format("{}/~ack?take=true&{}", queue, claim) : queue + "/~ack";
+  const auto target = wants_more ? fmt::format("{}/~ack?take=true&{}", queue, claim) : queue + "/~ack";
   append_request(out, what, "POST", target, "application/json", held_.ack.size());
   out += held_.ack;
 }
 
 worker::round worker::answered(const answer& response, ledger& book) {
   round out;
-  if (takes_ && response.status == 400) { // nothing was done, so the acknowledgement is sent again by itself
-    may_take_ = false;
-    return out;
-  }
   const auto finished = std::exchange(held_, {}).numbers;
   const bool good = response.status == 200 && (finished.empty() || none_failed(response.body));
   for (const auto number : finished) good ? book.seen(number) : book.unknown(number);

@@ -25,8 +25,6 @@ class worker {
 
  private:
   claimed held_;
-  bool takes_ = false;   ///< the request in flight is ~ack?take=true
-  bool may_take_ = true; ///< false for a node of 0.1.0, which does not know that parameter
 };
 
 } // namespace burrow::bench

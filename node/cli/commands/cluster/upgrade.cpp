@@ -17,15 +17,12 @@ constexpr const char* upgrade_route = "/admin/v1/upgrade";
 cli_json read_upgrade(cli_client& client) {
   const auto reply = client.send("GET", upgrade_route, {.expected = {404}});
   if (reply.status != 404) return json_of(reply, "finalized");
-  if (client.send("GET", "/admin/v1/status", {.expected = {401, 403, 404}}).status == 200)
-    throw cli_failure(exit_not_found, "this node runs 0.1.0; upgrade it, or select an upgraded node with --endpoint");
   throw cli_failure(exit_not_found, "this endpoint is not an admin port; select one with --endpoint http://HOST:PORT");
 }
 
 std::string next_upgrade_step(const cli_json& state) {
   if (state.at("complete") == true) return "nothing: the upgrade is complete";
-  if (state.at("finalized") == true)
-    return "start any node that is down, and run burrow upgrade finalize again to switch the remaining shards";
+  if (state.at("finalized") == true) return "start any node that is down, so that the remaining shards can switch";
   if (state.at("obstacle").is_string()) return text_of(state, "obstacle");
   if (state.at("automatic_in_s").is_null()) return "run burrow upgrade finalize";
   return fmt::format("run burrow upgrade finalize, or wait {} until it is finalized automatically",
@@ -63,10 +60,8 @@ int show_upgrade(const cli_context& context) {
   return exit_done;
 }
 
-/// A cluster cannot be backed up before it has version 5, so the warning would leave its operator nothing to do.
 void warn_without_backup(const cli_json& state) {
-  constexpr std::uint64_t backup_age_max_s = 86'400, version_with_cluster_backups = 5;
-  if (state.at("nodes").size() > 1 && count_in(state, "version") < version_with_cluster_backups) return;
+  constexpr std::uint64_t backup_age_max_s = 86'400;
   if (count_in(state.at("last_backup"), "unix") + backup_age_max_s >= static_cast<std::uint64_t>(std::time(nullptr)))
     return;
   fmt::print(stderr, "warning: there is no backup of the last 24 hours, and after this step the only way back is to "

@@ -69,10 +69,7 @@ class definitions_reader {
     out.tenants.emplace();
     out.keys.emplace();
     own_account_ = account_of_key(client_);
-    if (own_account_.empty()) {
-      check_nodes_upgraded();
-      read_identities(out);
-    }
+    if (own_account_.empty()) read_identities(out);
     read_accounts(out);
     read_settings(out);
     return out;
@@ -80,14 +77,6 @@ class definitions_reader {
 
   /// After read(). Empty for an operator.
   [[nodiscard]] const std::string& own_account() const { return own_account_; }
-
-  /// After read(): the version of the queue machine.
-  [[nodiscard]] std::uint64_t version() const { return facts_.version; }
-
-  /// For a tenant, version() presumes the newest. This is 0 instead if the node is too old to tell a tenant.
-  std::uint64_t read_exact_version() {
-    return own_account_.empty() ? facts_.version : count_in(client_.get("/admin/v1/endpoints", "urls"), "version");
-  }
 
   /// After read(): ACCOUNT/QUEUE of the queues that were left out, because the caller may only read them.
   [[nodiscard]] const std::set<std::string>& unmanaged() const { return unmanaged_; }
@@ -127,15 +116,6 @@ class definitions_reader {
   }
 
  private:
-  /// A shard that 0.1.0 leads would leave out the accounts that have no messages.
-  void check_nodes_upgraded() {
-    const auto state = client_.get("/admin/v1/upgrade", "nodes");
-    facts_.version = count_in(state, "version");
-    for (const auto& node : state.at("nodes"))
-      if (node.at("alive") != false && text_of(node, "program") == "0.1.0")
-        throw cli_failure(exit_refused, "{} runs 0.1.0; upgrade it first", text_of(node, "name"));
-  }
-
   void read_identities(definitions& out) {
     auto& tenants = out.tenants.value();
     auto& keys = out.keys.value();
@@ -206,27 +186,13 @@ void note_subscriptions_of_other_apis(const definitions& all) {
 }
 
 void note_exported_pauses(const definitions& all) {
-  for (const auto& pause : operator_pauses(all)) {
-    const auto& name = pause.first;
-    fmt::print(stderr, "note: an operator has paused {} {}; {}\n",
-               all.queues.value().contains(name) ? "queue" : "schedule", one_line(name, 200),
-               all.creation_pauses.contains(name)
-                   ? "where it does not exist, the file creates it paused"
-                   : "the export omits that pause until the upgrade to 0.6.0 is finalized");
-  }
+  for (const auto& [name, pause] : all.creation_pauses)
+    fmt::print(stderr, "note: an operator has paused {} {}; where it does not exist, the file creates it paused\n",
+               all.queues.value().contains(name) ? "queue" : "schedule", one_line(name, 200));
   for (const auto& [name, subscription] : all.subscriptions.value())
     if (subscription.at("paused") == true)
       fmt::print(stderr, "note: subscription {} is exported as paused, so applying the file pauses it\n",
                  one_line(name, 200));
-}
-
-/// Without authentication every account number is valid. Until the upgrade is finalized, 0.3.0 can still read the file.
-void omit_unusable_numbers(definitions& all, bool has_authentication, std::uint64_t version, bool is_quiet) {
-  if (has_authentication && version >= identity::version_aliases) return;
-  for (auto& entry : all.tenants.value()) entry.second.at("numbers").clear();
-  if (has_authentication && !is_quiet && !all.tenants.value().empty())
-    fmt::print(stderr, "note: account numbers are exported only after an upgrade to 0.4.0 is finalized; without them, "
-                       "stored ARNs and queue URLs fail in another cluster\n");
 }
 
 int export_definitions(const cli_context& context) {
@@ -234,12 +200,11 @@ int export_definitions(const cli_context& context) {
   definitions_reader reader(client, !context.quiet);
   auto all = reader.read();
   warn_of_unmanaged(reader.unmanaged());
-  if (reader.read_exact_version() >= queue::version_0_6) all.creation_pauses = operator_pauses(all);
+  all.creation_pauses = operator_pauses(all);
   if (!context.quiet) note_exported_pauses(all);
-  // Until the upgrade is finalized, 0.2.0 can still read the file.
-  if (reader.version() < queue::version_schedules && all.schedules.value().empty()) all.schedules.reset();
   if (reader.own_account().empty()) {
-    omit_unusable_numbers(all, reader.read_authentication(), reader.version(), context.quiet);
+    if (!reader.read_authentication()) // then every account number is valid
+      for (auto& entry : all.tenants.value()) entry.second.at("numbers").clear();
   } else {
     all.tenants.reset();
     all.keys.reset();
@@ -250,7 +215,7 @@ int export_definitions(const cli_context& context) {
     fmt::print(stderr,
                "note: subscriptions have {}, which a move by export leaves behind; see burrow subscription list\n",
                human_count(reader.undelivered(), "undelivered message"));
-  const auto text = definitions_text(all, reader.version() >= queue::version_0_5);
+  const auto text = definitions_text(all);
   if (!context.has("out")) {
     keep_piped_output_exact();
     fmt::print("{}", text);
@@ -402,8 +367,7 @@ std::vector<std::string> review_declared_keys(cli_client& client, const definiti
           warnings.push_back(one_line(fmt::format("key {}: {}", batch.names[index], warning.get<std::string>()), 1500));
     }
   } catch (const cli_failure& failure) {
-    warnings.push_back(fmt::format("cannot review the conditions of the keys: {}",
-                                   failure.http_status == 404 ? "the node is older than 0.5.0" : failure.what()));
+    warnings.push_back(fmt::format("cannot review the conditions of the keys: {}", failure.what()));
   }
   return warnings;
 }
@@ -440,8 +404,7 @@ int apply_definitions(const cli_context& context) {
   const auto omitted = is_tenant ? omit_hidden_routes(current, wanted) : std::vector<std::string>{};
   const std::int64_t planned_unix = std::time(nullptr);
   auto plan = plan_apply(current, wanted,
-                         {context.has("prune"), context.has("keys-to"), planned_unix,
-                          facts.version >= identity::version_aliases, facts.serves_zaqar, facts.queues,
+                         {context.has("prune"), context.has("keys-to"), planned_unix, facts.serves_zaqar, facts.queues,
                           context.has("accept-pauses")});
   change_own_key_last(context, plan);
   if (is_tenant && context.has("dry-run") && !plan.steps.empty())
@@ -459,7 +422,7 @@ int apply_definitions(const cli_context& context) {
   if (context.has("dry-run") || plan.steps.empty()) return plan.warnings.empty() ? exit_done : exit_warnings;
   const auto changes = human_count(plan.steps.size(), "change");
   confirm(context, fmt::format("This applies {}.", changes));
-  if (facts.version >= queue::version_0_5) restore_written_arns(client, wanted, plan);
+  restore_written_arns(wanted, plan);
   const int code = run_apply_plan(context, client, plan, planned_unix);
   if (!context.quiet) fmt::print(stderr, "applied {}\n", changes);
   return code;
@@ -496,9 +459,7 @@ result<void> apply_unattended(cli_client& client, definitions wanted, const std:
   const auto facts = reader.read_facts();
   const auto references = resolve_file_references(client, current, facts.queues, wanted);
   const std::int64_t planned_unix = std::time(nullptr);
-  auto plan = plan_apply(current, wanted,
-                         {false, !keys_to.empty(), planned_unix, facts.version >= identity::version_aliases,
-                          facts.serves_zaqar, facts.queues});
+  auto plan = plan_apply(current, wanted, {false, !keys_to.empty(), planned_unix, facts.serves_zaqar, facts.queues});
   for (const auto& warning : reference_warnings(references, plan))
     spdlog::warn("definitions: {}", one_line(warning, 1500));
   for (const auto& note : reference_notes(references, plan)) spdlog::info("definitions: {}", one_line(note, 1500));
@@ -512,7 +473,7 @@ result<void> apply_unattended(cli_client& client, definitions wanted, const std:
     if (step.action != "create")
       spdlog::info("definitions: {} {} {}: {}", step.action, step.kind, one_line(step.name, 80),
                    one_line(step.detail, 400));
-  if (facts.version >= queue::version_0_5) restore_written_arns(client, wanted, plan);
+  restore_written_arns(wanted, plan);
   cli_context context;
   context.quiet = true;
   context.options.emplace_back("keys-to", keys_to);

@@ -117,11 +117,6 @@ class cluster_model {
                                                  facts_.queues_max));
   }
 
-  [[nodiscard]] step_verdict check_version(std::uint16_t needed) const {
-    if (needed <= std::max<std::uint64_t>(facts_.version, queue::version_automatic)) return std::nullopt;
-    return refuse_step(exit_refused, queue::upgrade_required(needed).context);
-  }
-
   step_verdict create_key(const step_json& body) {
     if (auto refusal = verdict_of(check_new_key(body, tenants_.contains(step_text(body, "tenant"))))) return refusal;
     if (body.contains("certificate") && !certificates_.insert(step_text(body, "certificate")).second)
@@ -142,7 +137,6 @@ class cluster_model {
       return refuse_step(exit_usage, "it is the delivery queue of a subscription; remove it from the file");
     const auto change = parse_queue_settings(step.body.dump());
     if (!change) return refuse_step(exit_usage, change.error().context);
-    if (auto refusal = check_version(queue::version_needed(*change))) return refusal;
     if (auto refusal = check_topic(step.name, change->values.rules)) return refusal;
     if (auto refusal = check_partitions(step.name, change->values)) return refusal;
     rules_[step.name] = change->values.rules;
@@ -226,11 +220,6 @@ class cluster_model {
     if (auto refusal = check_topic_subscription(step, options)) return refusal;
     if (step.body.value("ttl", std::int64_t{0}) > limits::ttl_s_max)
       return refuse_step(exit_usage, "expires must be within ten years");
-    const auto controls = subscription_control_defaults();
-    for (const auto& field : controls.items()) {
-      if (step.body.value(field.key(), field.value()) == field.value()) continue;
-      if (auto refusal = check_version(queue::version_webhook_controls)) return refusal;
-    }
     return is_new ? add_subscription(step.source) : std::nullopt;
   }
 
@@ -242,7 +231,6 @@ class cluster_model {
       skipping_schedules_.erase(step.name);
       return std::nullopt;
     }
-    if (auto refusal = check_version(queue::version_schedules)) return refusal;
     if (auto refusal = check_scheduled_message(step)) return refusal;
     if (step.action == "create" && ++count > facts_.schedules_max && facts_.schedules_max > 0)
       return refuse_step(exit_limited, fmt::format("the account would have more than {} schedules (limits.schedules)",
@@ -257,7 +245,6 @@ class cluster_model {
       return refuse_step(exit_usage, "a delivery queue cannot have schedules");
     const auto parsed = parse_schedule(step.name.substr(step.source.size() + 1), step.body.dump());
     if (!parsed) return refuse_step(exit_usage, parsed.error().context);
-    if (auto refusal = check_version(version_for_schedule(*parsed))) return refusal;
     const queue::schedule_message& message = parsed->message;
     queue::settings values;
     const queue::queue_rules& rules = values.rules = rules_[step.source];
@@ -281,12 +268,10 @@ class cluster_model {
     const auto refuse_as = [&](errc cause, exit_code code) {
       return refuse_step(code, subscription_rules_.refusal({cause}).detail);
     };
-    if (auto refusal = check_version(queue::version_subscriptions)) return refusal;
     if (rules_[source].partitions.value_or(1) > 1) return refuse_as(errc::partitioned, exit_usage);
     if (queue_part(source).size() > queue::subscribed_name_bytes_max) return refuse_as(errc::invalid_name, exit_usage);
     if (delivery_queues_.contains(source)) return refuse_as(errc::invalid_parameter, exit_usage);
-    if (++subscriptions_[source] >
-        queue::subscriptions_limit(rules_[source].is_topic(), static_cast<std::uint16_t>(facts_.version)))
+    if (++subscriptions_[source] > queue::subscriptions_limit(rules_[source].is_topic()))
       return refuse_as(errc::too_many_subscriptions, exit_limited);
     auto& use = accounts_[account_part(source)];
     if (++use.subscriptions > facts_.subscriptions_max && facts_.subscriptions_max > 0)

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "cluster/queue/types/queue_limits.hpp"
-#include "cluster/queue/types/version.hpp"
 #include "node/base/exit_code.hpp"
 #include "node/cli/commands/definitions/definitions.hpp"
 
@@ -16,7 +15,6 @@ namespace burrow {
 
 /// What decides about a step, besides the cluster's definitions.
 struct apply_facts {
-  std::uint64_t version = queue::version_supported; ///< of the queue machine
   std::uint64_t partitions_max = limits::partitions_max;
   std::uint64_t queues_max = 0, subscriptions_max = 0, schedules_max = 0; ///< of an account; 0 = no limit
   std::string webhooks_allow = "public";

@@ -63,23 +63,19 @@ std::string differences(const apply_json& before, const apply_json& after) {
 }
 
 /// Replaces `numbers` in both by the aliases to set, if any are new. None is removed, because clients may still use it.
-void plan_aliases(apply_json& before, apply_json& after, const apply_options& options, apply_plan& plan) {
+void plan_aliases(apply_json& before, apply_json& after) {
   auto all = before.at("numbers");
   for (const auto& number : after.at("numbers"))
     if (std::find(all.begin(), all.end(), number) == all.end()) all.push_back(number);
-  if (all != before.at("numbers") && options.has_aliases) {
+  if (all != before.at("numbers")) {
     before["aliases"] = apply_json(before.at("numbers"));
     after["aliases"] = all;
-  } else if (all != before.at("numbers")) {
-    plan.warnings.push_back(fmt::format("ARNs with the other numbers of tenant {} fail until you run burrow upgrade "
-                                        "finalize and apply the file again",
-                                        after.at("tenant").get<std::string>()));
   }
   before.erase("numbers");
   after.erase("numbers");
 }
 
-void plan_tenant(const apply_json* current, const apply_json& wanted, const apply_options& options, apply_plan& plan) {
+void plan_tenant(const apply_json* current, const apply_json& wanted, apply_plan& plan) {
   const std::string name = wanted.at("tenant");
   const auto add = [&](const char* action, std::string detail, apply_json body) {
     plan.steps.push_back({action, "tenant", name, std::move(detail), "POST", "/admin/v1/tenants", std::move(body)});
@@ -89,7 +85,7 @@ void plan_tenant(const apply_json* current, const apply_json& wanted, const appl
   const bool was_suspended = before.at("suspended"), is_suspended = after.at("suspended");
   before.erase("suspended");
   after.erase("suspended");
-  plan_aliases(before, after, options, plan);
+  plan_aliases(before, after);
   auto detail = differences(before, after);
   after["action"] = current != nullptr ? "set" : "create";
   if (current == nullptr || !detail.empty())
@@ -104,7 +100,7 @@ void plan_tenants(const definitions& current, const definitions& wanted, const a
   if (!wanted.tenants || !current.tenants) return;
   for (const auto& [name, tenant] : *wanted.tenants) {
     const auto found = current.tenants->find(name);
-    plan_tenant(found == current.tenants->end() ? nullptr : &found->second, tenant, options, plan);
+    plan_tenant(found == current.tenants->end() ? nullptr : &found->second, tenant, plan);
   }
   for (const auto& entry : *current.tenants)
     if (options.prune && !wanted.tenants->contains(entry.first))
@@ -165,7 +161,6 @@ void plan_new_key(const apply_json& key, const apply_options& options, apply_pla
   const auto rights = key_rights(key);
   for (const auto& field : rights.items())
     if (!field.value().is_null()) body[field.key()] = field.value();
-  if (key.at("claims").empty()) body.erase("claims"); // nodes before 0.4.0 do not know the field
   if (expiry_of(key) != never_expires)
     body["expires_s"] = static_cast<std::uint64_t>(expiry_of(key) - options.now_unix);
   // This includes keys without a secret: one that was deleted to revoke it would work again at once.

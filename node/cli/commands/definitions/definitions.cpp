@@ -273,12 +273,12 @@ std::string add_schedule(definitions& to, definition item) {
 }
 
 /// Headers often carry credentials, so the file has only their names.
-definition exported_subscription(definition item, bool with_arns) {
+definition exported_subscription(definition item) {
   for (auto& value : item.at("headers")) value = nullptr;
   item.erase("id");
   item.erase("confirmed");
   item.erase("named");
-  if (with_arns) item.update(item.value("arns", definition::object()));
+  item.update(item.value("arns", definition::object()));
   item.erase("arns");
   const auto controls = subscription_control_defaults();
   for (const auto& field : controls.items())
@@ -435,9 +435,9 @@ std::string subscription_name(const definition& subscription) {
                      url.is_string() ? url.get<std::string>() : "queue " + subscription.at("queue").get<std::string>());
 }
 
-std::string definitions_text(const definitions& all, bool has_revision) {
+std::string definitions_text(const definitions& all) {
   definition out{{"burrow_definitions", definitions_format}};
-  if (has_revision) out["revision"] = definitions_revision;
+  out["revision"] = definitions_revision;
   if (all.tenants) {
     auto& list = out["tenants"] = definition::array();
     for (const auto& entry : *all.tenants) {
@@ -447,7 +447,7 @@ std::string definitions_text(const definitions& all, bool has_revision) {
   }
   if (all.keys) {
     out["keys"] = *all.keys;
-    for (auto& key : out["keys"]) // so that releases before 0.4.0 can apply a file without such keys
+    for (auto& key : out["keys"])
       if (key.at("issuer").is_null())
         for (const auto* const field : {"issuer", "claims"}) key.erase(field);
   }
@@ -464,7 +464,7 @@ std::string definitions_text(const definitions& all, bool has_revision) {
   }
   if (all.subscriptions) {
     auto& list = out["subscriptions"] = definition::array();
-    for (const auto& entry : *all.subscriptions) list.push_back(exported_subscription(entry.second, has_revision));
+    for (const auto& entry : *all.subscriptions) list.push_back(exported_subscription(entry.second));
   }
   if (all.schedules) {
     auto& list = out["schedules"] = definition::array();

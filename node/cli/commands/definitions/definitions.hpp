@@ -49,14 +49,13 @@ struct definitions {
 [[nodiscard]] definitions::json filter_definition(const std::string& policy);
 /// Why `apply` cannot create this subscription, and what to do instead. Empty if it can.
 [[nodiscard]] std::string_view reason_not_to_create(const definitions::json& subscription);
-/// The fields that a subscription has from queue::version_webhook_controls on, with their defaults. The file has only
-/// those that differ, so that earlier releases can read it.
+/// The fields that a subscription has to control its delivery, with their defaults. The file has only those
+/// that differ.
 [[nodiscard]] definitions::json subscription_control_defaults();
 /// `ACCOUNT/QUEUE -> TARGET`. This identifies a subscription in any cluster, because a queue has each target once.
 [[nodiscard]] std::string subscription_name(const definitions::json& subscription);
 
-/// Releases before 0.5.0 cannot read a file that has a revision. Only such a file has ARNs as targets.
-[[nodiscard]] std::string definitions_text(const definitions& all, bool has_revision = true);
+[[nodiscard]] std::string definitions_text(const definitions& all);
 /// Reads JSON or YAML. Error: invalid_parameter, which names the first wrong item and its line.
 [[nodiscard]] result<definitions> parse_definitions(std::string_view text, bool is_for_dev = false);
 
@@ -91,7 +90,6 @@ struct apply_options {
   bool prune = false;
   bool creates_secrets = false; ///< whether there is a place for the secrets of new keys and webhooks
   std::int64_t now_unix = 0;
-  bool has_aliases = true; ///< identity::version_aliases is in force
   bool serves_zaqar = false;
   std::set<std::string> existing_queues{}; ///< ACCOUNT/QUEUE, also of those without settings
   bool accepts_pauses = false;

@@ -133,13 +133,6 @@ void move_items_to_topics(definitions& wanted, const source_section& section, co
   items = std::move(moved);
 }
 
-/// A node before 0.5.0 would take an ARN for the name of a queue. A tenant cannot read the node's version.
-bool node_resolves_arns(cli_client& client, const named_queue& source) {
-  const auto target =
-      with_query("/v1.0/" + url_segment(source.account) + "/~resolve", {{"name", source.name}, {"role", "source"}});
-  return optional_reads(client).get("whether the node accepts ARNs", target, "name").value.is_object();
-}
-
 } // namespace
 
 std::optional<invalid_reference> read_item_references(document& file, const std::string& section, std::size_t index,
@@ -205,16 +198,11 @@ std::vector<std::string> reference_warnings(const reference_report& report, cons
   return texts;
 }
 
-void restore_written_arns(cli_client& client, const definitions& wanted, apply_plan& plan) {
-  bool is_supported = false;
+void restore_written_arns(const definitions& wanted, apply_plan& plan) {
   for (auto& step : plan.steps) {
     if (step.kind != "subscription" || step.action == "delete") continue;
-    for (const auto& arn : wanted.subscriptions.value().at(step.name).at("arns").items()) {
-      if (!step.body.contains(arn.key())) continue;
-      is_supported = is_supported || node_resolves_arns(client, named_queue::split(step.source));
-      if (!is_supported) return;
-      step.body[arn.key()] = arn.value();
-    }
+    for (const auto& arn : wanted.subscriptions.value().at(step.name).at("arns").items())
+      if (step.body.contains(arn.key())) step.body[arn.key()] = arn.value();
   }
 }
 

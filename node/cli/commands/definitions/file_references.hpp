@@ -41,6 +41,6 @@ struct reference_report {
                                                        definitions& wanted);
 
 /// Puts the ARNs back into the checked steps, so that they read back as they were written.
-void restore_written_arns(cli_client& client, const definitions& wanted, apply_plan& plan);
+void restore_written_arns(const definitions& wanted, apply_plan& plan);
 
 } // namespace burrow

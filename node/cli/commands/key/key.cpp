@@ -208,10 +208,7 @@ int reseal_keys(const cli_context& context) {
     fmt::print("{} secrets were re-encrypted\n", number_of(done, "changed"));
   const auto locked = done.value("locked", std::uint64_t{0});
   if (locked == 0) return code;
-  fmt::print(stderr,
-             "warning: {} secrets are unchanged because the node lacks the key that encrypted them, or because a "
-             "webhook is within a rotation and the upgrade is not finalized\n",
-             locked);
+  fmt::print(stderr, "warning: {} secrets are unchanged because the node lacks the key that encrypted them\n", locked);
   return exit_warnings;
 }
 

@@ -74,7 +74,7 @@ ending_list read_endings(const cli_context& context) {
     const auto target =
         with_query(context.target.path() + "/~finished",
                    {{"state", context.option("state")}, {"limit", std::to_string(page_limit)}, {"cursor", cursor}});
-    const auto reply = client.send("GET", target, {.first_release = "0.7.0"});
+    const auto reply = client.send("GET", target);
     if (!scan_ending_page(reply.body, list)) throw foreign_response(reply);
     cursor = text_of(list.last_page, "next");
   } while (list.has_more() && list.jobs.size() < limit);
@@ -129,8 +129,7 @@ int erase_job_ending(const cli_context& context) {
   cli_client client(context);
   confirm(context, fmt::format("This permanently erases the state, progress, last error and result of job {} in {}.",
                                one_line(id, 255), context.target.shown()));
-  const auto reply = client.send("DELETE", context.target.path() + "/~jobs/" + url_segment(id),
-                                 {.expected = {409}, .first_release = "0.7.0"});
+  const auto reply = client.send("DELETE", context.target.path() + "/~jobs/" + url_segment(id), {.expected = {409}});
   if (reply.status == 409) throw failure_of(reply).followed_by(job_cancellation_advice(context.target, id));
   if (!print_json_list(context, cli_json{{"id", id}, {"erased", true}}) && !context.quiet)
     fmt::print("erased the ending of job {}\n", one_line(id, 255));

@@ -117,7 +117,7 @@ void note_republished_jobs(const cli_context& context, const cli_json& groups) {
 
 int show_retry_errors(const cli_context& context) {
   cli_client client(context);
-  const auto page = json_of(send_to_new_route(client, "GET", failure_view_target("errors", context.target)), "groups");
+  const auto page = client.get(failure_view_target("errors", context.target), "groups");
   const bool is_complete = page.value("complete", false);
   if (!is_complete) warn_of_partial_scans(page);
   if (!print_json_list(context, page.at("groups"))) {

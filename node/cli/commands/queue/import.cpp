@@ -210,16 +210,6 @@ void warn_of_import_losses(const import_totals& totals) {
   if (totals.lost_topics > 0)
     fmt::print(stderr, "warning: the topic of {} was not kept, because {}; SQS clients get no SNS envelope\n",
                human_count(totals.lost_topics, "message"), totals.origin_obstacle);
-  if (totals.lost_default_ttls > 0)
-    fmt::print(stderr,
-               "warning: raising default_ttl will not extend {}, because that needs an import after a finalized "
-               "upgrade to release 0.5.0\n",
-               human_count(totals.lost_default_ttls, "imported message"));
-  if (totals.lost_deduplication_ids > 0)
-    fmt::print(stderr,
-               "warning: SQS shows the same deduplication id for {}, because separate ids need a finalized upgrade to "
-               "release 0.5.0; workers must not pass it on\n",
-               human_count(totals.lost_deduplication_ids, "imported message"));
   if (totals.dropped > 0)
     fmt::print(stderr,
                "warning: the queue is full and dropped {} of its oldest messages, which may include imported ones "

@@ -131,7 +131,6 @@ void print_notes(const cli_json& page) {
   for (const auto& note : page.value("notes", cli_json::array())) fmt::print("{}\n", note.get<std::string>());
 }
 
-/// A node before 0.5.0 does not send these fields.
 void print_location(const cli_context& context, const cli_json& page) {
   if (!page.contains("queue")) return;
   const auto location_of = [&](const cli_json& copy) {
@@ -258,8 +257,7 @@ int history(const cli_context& context) {
                     : name == "visible" || name == "claimed" ? human_count(static_cast<std::uint64_t>(value))
                                                              : fmt::format("{:.1f}/s", value));
     }
-    // An older node has no such series.
-    const auto discarded = series.contains("discarded") ? series.at("discarded").at(i) : cli_json();
+    const auto& discarded = series.at("discarded").at(i);
     row.push_back(discarded.is_null() ? "-" : human_count(static_cast<std::uint64_t>(discarded.get<double>())));
     rows.push_back(std::move(row));
   }

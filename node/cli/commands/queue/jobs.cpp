@@ -38,8 +38,7 @@ http_reply request_job(cli_client& client, const named_queue& target, const std:
   const auto path = with_query(target.path() + "/~jobs/" + url_segment(id),
                                {{"wait", wait.count() > 0 ? std::to_string(wait.count()) : ""}});
   auto reply = client.send("GET", path, {.expected = {404}, .wait_s = static_cast<double>(wait.count())});
-  if (problem_type_of(reply) == "/problems/not-found")
-    throw cli_failure(exit_failed, "the node cannot look up jobs, because it runs 0.5.0 or earlier; upgrade it");
+  if (problem_type_of(reply) == "/problems/not-found") throw failure_of(reply);
   return reply;
 }
 

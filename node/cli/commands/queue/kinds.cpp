@@ -22,7 +22,7 @@ cli_json read_kinds_page(const cli_context& context, cli_client& client, const s
                                                      {"queue", context.target.name},
                                                      {"all", context.has("all") ? "true" : ""},
                                                      {"after", after}});
-  return json_of(client.send("GET", target, {.first_release = "0.8.0"}), "kinds");
+  return client.get(target, "kinds");
 }
 
 /// Of the queue and its dead-letter queue together.

@@ -17,18 +17,8 @@ constexpr std::size_t import_batch_bytes = std::size_t{1} << 20;
 /// Leaves room for the envelope in a JSON request of 8 MiB.
 constexpr std::size_t import_entry_bytes_max = (std::size_t{8} << 20) - 512;
 
-bool refuses_parameter(const http_reply& reply, std::string_view name) {
-  return reply.status == 400 && text_of(parse_json(reply.body), "parameter") == name;
-}
-
-/// Why the node may have refused keep_origin; empty if the response has another cause.
-std::string origin_obstacle_in(const http_reply& reply) {
-  if (reply.status == 403)
-    return "that needs the role owner (or worker, if no message has a topic), and access to the queues that they came "
-           "from";
-  if (reply.status == 503 && is_upgrade_refusal(reply)) return "that needs a finalized upgrade to release 0.3.0";
-  return refuses_parameter(reply, "keep_origin") ? "that needs a node of release 0.3.0" : "";
-}
+constexpr const char* origin_obstacle =
+    "that needs the role owner (or worker, if no message has a topic), and access to the queues that they came from";
 
 } // namespace
 
@@ -49,7 +39,6 @@ void message_importer::add(import_entry entry, std::int64_t line) {
                                     ? 0
                                     : queue::keyed_partition(layout_, entry.text("group"), entry.text("id"))
                                           .value_or(queue::partition_of(producer_, layout_.keyed));
-  has_due_times_ = has_due_times_ || entry.has("at");
   // Otherwise SQS would show the import's producer as the deduplication id of every message.
   if (path_.ends_with(".fifo"))
     entry.fields.try_emplace("original_deduplication_id", fmt::format("\"{}-{}\"", producer_, sequence_));
@@ -140,35 +129,18 @@ void message_importer::send_raw(const import_entry& entry, std::int64_t line, st
 }
 
 http_reply message_importer::send(const raw_insert& request, bool has_history, bool may_shrink) {
-  // if_claimed=replace is the default. A node that would ignore the field `at` refuses it.
   const auto target = with_query(path_ + request.target, {{"copies", skips_copies_ ? "false" : ""},
-                                                          {"if_claimed", has_due_times_ ? "replace" : ""}});
+                                                          {"from_export", needs_from_export_ ? "true" : ""}});
   request_options options{.body = request.body, .headers = request.fields};
-  // An older node must not ignore these parameters, even with compat.unknown_parameters.
-  options.headers.emplace_back("Prefer", "handling=strict");
   if (may_shrink) options.expected.push_back(413);
   if (has_history && totals_.origin_obstacle.empty()) {
     auto with_origin = options;
-    with_origin.expected.insert(with_origin.expected.end(), {400, 403, 503});
-    auto reply = send_as_export(request.method, with_query(target, {{"keep_origin", "true"}}), with_origin);
-    if (reply.status < 400 || reply.status == 413) return reply;
-    totals_.origin_obstacle = origin_obstacle_in(reply);
-    if (totals_.origin_obstacle.empty()) throw failure_of(reply);
+    with_origin.expected.push_back(403);
+    auto reply = client_.send(request.method, with_query(target, {{"keep_origin", "true"}}), with_origin);
+    if (reply.status != 403) return reply;
+    totals_.origin_obstacle = origin_obstacle;
   }
-  return send_as_export(request.method, target, options);
-}
-
-http_reply message_importer::send_as_export(std::string_view method, const std::string& target,
-                                            const request_options& options) {
-  if (!needs_from_export_ || is_from_export_refused_) return client_.send(method, target, options);
-  auto tolerant = options;
-  tolerant.expected.insert(tolerant.expected.end(), {400, 503});
-  auto reply = client_.send(method, with_query(target, {{"from_export", "true"}}), tolerant);
-  is_from_export_refused_ =
-      refuses_parameter(reply, "from_export") || (reply.status == 503 && is_upgrade_refusal(reply));
-  if (is_from_export_refused_) return client_.send(method, target, options);
-  if (reply.status >= 400 && std::ranges::count(options.expected, reply.status) == 0) throw failure_of(reply);
-  return reply;
+  return client_.send(request.method, target, options);
 }
 
 void message_importer::count_skipped(std::size_t partition) {
@@ -188,8 +160,6 @@ void message_importer::count_unconfirmed(std::size_t partition, history past) {
 void message_importer::count_imported(bool has_replaced, history past) {
   ++totals_.imported;
   if (has_replaced) ++totals_.replaced;
-  if (is_from_export_refused_ && past.has_default_ttl) ++totals_.lost_default_ttls;
-  if (is_from_export_refused_ && past.has_deduplication_id) ++totals_.lost_deduplication_ids;
   if (totals_.origin_obstacle.empty()) return;
   if (past.has_origin) ++totals_.lost_origins;
   if (past.has_error) ++totals_.lost_errors;

@@ -31,8 +31,6 @@ struct import_totals {
   std::uint64_t lost_errors = 0;  ///< messages that were imported without their last error
   std::uint64_t lost_topics = 0;  ///< copies that were imported without the record of their publish
   std::string origin_obstacle;    ///< why; empty while origins and errors are kept
-  // Messages that were imported without from_export, because the cluster does not support it.
-  std::uint64_t lost_default_ttls = 0, lost_deduplication_ids = 0;
   /// By `drop_oldest`. An import with the same id would skip these messages.
   std::uint64_t dropped = 0;
 };
@@ -75,9 +73,6 @@ class message_importer {
   void send_raw(const import_entry& entry, std::int64_t line, std::size_t partition);
   /// With `may_shrink`, a response of 413 is returned instead of being an error.
   [[nodiscard]] http_reply send(const raw_insert& request, bool has_history, bool may_shrink);
-  /// Adds from_export if it is needed, until the cluster refuses it.
-  [[nodiscard]] http_reply send_as_export(std::string_view method, const std::string& target,
-                                          const request_options& options);
   void count_skipped(std::size_t partition);
   void count_unconfirmed(std::size_t partition, history past);
   void count_imported(bool has_replaced, history past);
@@ -91,8 +86,7 @@ class message_importer {
   std::vector<std::uint64_t> unconfirmed_; ///< by partition
   std::size_t batch_entries_max_ = limits::batch_entries_max;
   std::uint64_t sequence_ = 0;
-  bool has_due_times_ = false;
-  bool needs_from_export_ = false, is_from_export_refused_ = false;
+  bool needs_from_export_ = false;
   import_totals totals_;
 };
 

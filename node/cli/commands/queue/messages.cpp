@@ -111,8 +111,6 @@ http_reply send_put(const cli_context& context, cli_client& client, const std::s
                                      {"persistent", context.option("persistent")},
                                      {"if_claimed", context.option("if-claimed")}});
   fields.emplace_back("Content-Type", type);
-  // An older node must not ignore these parameters, even with compat.unknown_parameters.
-  if (context.has("at") || context.has("if-claimed")) fields.emplace_back("Prefer", "handling=strict");
   if (context.has("if-absent")) fields.emplace_back("If-None-Match", "*");
   const auto media_type = std::string_view{type}.substr(std::min(type.find_first_not_of(" \t"), type.size()));
   if (!id.empty() || !begins_ignoring_case(media_type, "application/json")) {
@@ -120,7 +118,7 @@ http_reply send_put(const cli_context& context, cli_client& client, const std::s
     const auto target = id.empty() ? path + "/~messages" : path + "/" + url_segment(id);
     return client.send(id.empty() ? "POST" : "PUT", target + query, {.body = body, .headers = fields});
   }
-  // ~messages would read a JSON body as a batch, and nodes of version 0.1.0 have no ~raw. Send a batch of one.
+  // ~messages would read a JSON body as a batch, so send a batch of one.
   cli_json entry{{"content_type", type}};
   entry.update(attributes);
   if (is_utf8(body)) {

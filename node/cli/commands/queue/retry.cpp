@@ -73,23 +73,11 @@ cli_json send_retry(const cli_context& context, cli_client& client, const cli_js
                     bool dry_run) {
   auto body = chosen_messages_body(context, page, dry_run);
   body.update(mode.members);
-  const request_options request{.json = std::move(body), .first_release = "0.8.0"};
-  try {
-    return json_of(client.send("POST", "/admin/v1/messages/retry", request), "retried");
-  } catch (const cli_failure& failure) {
-    if (failure.http_status != 400 || mode.members.empty()) throw;
-    throw failure.followed_by("if the node runs 0.8.0 or earlier, upgrade it");
-  }
+  return json_of(client.send("POST", "/admin/v1/messages/retry", {.json = std::move(body)}), "retried");
 }
 
 selected_messages select_retried_jobs(const cli_context& context, cli_client& client, const retry_mode& mode) {
-  selected_messages selected;
-  try {
-    selected = select_messages(context, client, 0, mode.state);
-  } catch (const cli_failure& failure) {
-    if (failure.http_status != 400) throw;
-    throw failure.followed_by("if the node runs 0.7.0 or earlier, upgrade it");
-  }
+  auto selected = select_messages(context, client, 0, mode.state);
   if (selected.count == 0 && !context.quiet) fmt::print(stderr, "note: {}\n", mode.if_none);
   if (!context.quiet) describe_retried_jobs(selected);
   return selected;
@@ -148,7 +136,7 @@ int retry_one_group(const cli_context& context) {
   const auto target = with_query(context.target.path() + "/~retry-group", {{"group", group}});
   cli_client client(context);
   client.retry(retry_policy::refusals); // the queue refuses while too many groups wait for their retry
-  const auto reply = client.send("POST", target, {.first_release = "0.7.0"});
+  const auto reply = client.send("POST", target);
   const bool was_held = json_of(reply, "was_held").at("was_held");
   optional_reads reads(client);
   if (!was_held) note_unknown_queue(context, reads);

@@ -23,7 +23,7 @@ constexpr const cli_flag* search_flags[] = {&search_text_flag,  &error_group_fla
                                             &retry_worker_flag};
 constexpr std::string_view search_flag_names = "--text, --error-group, --kind, --group, --meta or --where";
 
-/// The criteria that earlier releases ignore, as parameters.
+/// The criteria that a page repeats, as parameters.
 http_client::fields exact_criteria_of(const cli_context& context) {
   http_client::fields criteria;
   for (const auto& [name, value] : context.options) {
@@ -77,7 +77,7 @@ class selection_digest {
 
 cli_json send_deletion(const cli_context& context, cli_client& client, const cli_json& page, bool dry_run) {
   const auto body = chosen_messages_body(context, page, dry_run);
-  return json_of(send_to_new_route(client, "POST", "/admin/v1/messages/delete", {.json = body}), "removed");
+  return json_of(client.send("POST", "/admin/v1/messages/delete", {.json = body}), "removed");
 }
 
 /// With their stamps, the ids of one request may no longer fit into one.
@@ -151,15 +151,6 @@ void note_task_ids(const cli_context& context, std::string_view verb) {
   }
 }
 
-http_reply send_to_new_route(cli_client& client, std::string_view method, const std::string& target,
-                             request_options options) {
-  options.expected = {404};
-  auto reply = client.send(method, target, std::move(options));
-  if (reply.status != 404) return reply;
-  if (problem_type_of(reply) != "/problems/not-found") throw failure_of(reply);
-  throw failure_of(reply).followed_by("if the node runs 0.4.0 or earlier, upgrade it");
-}
-
 message_search::message_search(const cli_context& context, cli_client& client, const std::string& view,
                                const http_client::fields& filters)
     : client_(client)
@@ -177,12 +168,11 @@ message_search::message_search(const cli_context& context, cli_client& client, c
 
 // Every page is checked, because a proxy can send each one to another node.
 void message_search::check_criteria(const cli_json& page) const {
-  auto applied = page.value("criteria", cli_json::object());
-  if (page.contains("group")) applied["group"] = cli_json::array({page.at("group")}); // from 0.6.0, in a selection
+  const auto applied = page.value("criteria", cli_json::object());
   for (const auto& [name, value] : exact_criteria_) {
     const auto values = applied.value(name, cli_json::array());
     if (std::find(values.begin(), values.end(), value) == values.end())
-      throw cli_failure(exit_failed, "the node has not applied --{}; if it runs an earlier release, upgrade it", name);
+      throw cli_failure(exit_failed, "the node has not applied --{}", name);
   }
 }
 
@@ -210,10 +200,7 @@ void message_search::explain_no_match(const cli_context& context) const {
 
 cli_json message_search::next_page(const http_client::fields& parameters) {
   const auto target = with_query(with_query(target_, parameters), {{"after", position_}});
-  auto page = json_of(send_to_new_route(client_, "GET", target), "looked_at");
-  // Those releases ignore the parameters, and return every message.
-  if (is_search_ && !page.contains("total"))
-    throw cli_failure(exit_failed, "the node cannot search messages, because it runs 0.4.0 or earlier; upgrade it");
+  auto page = client_.get(target, is_search_ ? "total" : "looked_at");
   check_criteria(page);
   unreadable_ += count_in(page, "unreadable");
   for (const auto& hint : page.value("hints", cli_json::array())) {

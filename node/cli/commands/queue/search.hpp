@@ -37,10 +37,6 @@ inline constexpr cli_flag retry_worker_flag{
 /// A flag that selects messages. An empty value, as from an unset variable, is an error, because it would select all.
 [[nodiscard]] std::string search_option(const cli_context& context, std::string_view name);
 
-/// Sends a request that 0.4.0 may not serve to this caller, and says so if its route is unknown.
-[[nodiscard]] http_reply send_to_new_route(cli_client& client, std::string_view method, const std::string& target,
-                                           request_options options = {});
-
 /// Reads the pages of /admin/v1/messages or /admin/v1/selection, and shows the progress on a terminal.
 class message_search {
  public:

@@ -47,7 +47,7 @@ void add_waiting_groups(const cli_json& stats, const std::string& reason, summar
   const auto count = count_in(*groups, "count");
   lines.push_back(
       fmt::format("{} {}, the first until {}", human_count(count, "group"), reason, text_of(*groups, "first_until")));
-  const auto named = groups->value("first", cli_json::array()); // only of held groups, and not from 0.6.0
+  const auto named = groups->value("first", cli_json::array()); // only of held groups
   if (named.empty()) return;
   for (const auto& one : named)
     lines.push_back(fmt::format("  {} until {}", text_of(one, "group"), text_of(one, "until")));
@@ -170,7 +170,7 @@ void add_if_unknown(const optional_read& read, summary_lines& lines) {
 /// `detail` is the response of /admin/v1/queue.
 summary_lines problem_summary(const optional_read& detail) {
   if (!detail.reason.empty()) return {"unknown: " + detail.reason};
-  if (detail.value.is_null()) return {"unknown: the node is older than 0.5.0, or does not report health on this port"};
+  if (detail.value.is_null()) return {"unknown: the node does not report health on this port"};
   summary_lines lines;
   for (const auto& one : detail.value.at("problems")) {
     lines.push_back(fmt::format("{}: {}", text_of(one, "severity"), text_of(one, "cause")));

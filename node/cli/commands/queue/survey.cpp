@@ -25,15 +25,10 @@ std::string age_in(const cli_json& from, const char* key) {
   return from.at(key).is_null() ? "-" : human_time(static_cast<double>(count_in(from, key)));
 }
 
-/// The node's verdict; empty if it is ok. A node of 0.4.0 has none, and reports only these flags.
+/// The node's verdict; empty if it is ok.
 std::string verdict_label(const cli_json& queue) {
-  if (const auto health = queue.find("health"); health != queue.end())
-    return text_of(*health, "severity") == "ok" ? "" : text_of(*health, "label");
-  const auto& paused = queue.at("paused");
-  if (paused.value("take", false)) return paused.value("insert", false) ? "paused" : "takes paused";
-  if (paused.value("insert", false)) return "inserts paused";
-  if (queue.value("subscription", cli_json::object()).value("failing", false)) return "failing";
-  return queue.value("idle", false) ? "no workers" : "";
+  const auto& health = queue.at("health");
+  return text_of(health, "severity") == "ok" ? "" : text_of(health, "label");
 }
 
 /// The column STATE: the kind of queue, its verdict and its discards.

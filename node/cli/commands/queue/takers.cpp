@@ -85,12 +85,7 @@ void warn_of_missed_claims(const cli_context& context, const cli_json& page) {
 cli_json read_takers(const cli_context& context, cli_client& client) {
   const auto target =
       with_query("/admin/v1/takers", {{"account", context.target.account}, {"queue", context.target.name}});
-  try {
-    return client.get(target, "takers");
-  } catch (const cli_failure& failure) {
-    if (failure.http_status != 400 || !context.target.name.empty()) throw;
-    throw failure.followed_by("if the node runs 0.8.0 or earlier, name a queue");
-  }
+  return client.get(target, "takers");
 }
 
 int show_takers(const cli_context& context) {

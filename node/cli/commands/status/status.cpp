@@ -37,14 +37,12 @@ void print_catching_up(const cli_json& cluster) {
 }
 
 void print_status(const cli_json& s) {
-  const auto free = number(s, "disk", "free"), total = number(s, "disk", "total");
+  const auto free = number(s, "disk", "free");
   fmt::print("node      {}   zone {}   {}   up {}   version {}\n", s.value("node", "?"), s.value("zone", "?"),
              s.value("state", "?"), human_time(static_cast<double>(s.value("uptime_s", 0))), s.value("version", "?"));
-  const auto per_account = number(s, "shards", "per_account"); // 0.1.0 does not report it
-  fmt::print("shards    {}   leads {}   damaged {}   accounts active {}   queues active {}{}\n",
+  fmt::print("shards    {}   leads {}   damaged {}   accounts active {}   queues active {}   shards per account {}\n",
              number(s, "shards", "count"), number(s, "shards", "leads"), number(s, "shards", "damaged"),
-             number(s, "actors", "tenants"), number(s, "actors", "queues"),
-             per_account == 0 ? std::string{} : fmt::format("   shards per account {}", per_account));
+             number(s, "actors", "tenants"), number(s, "actors", "queues"), number(s, "shards", "per_account"));
   print_shards(s.at("shards"));
   if (const auto c = s.find("cluster"); c != s.end() && c->is_object()) {
     const auto known = [&](const char* key) {
@@ -61,7 +59,7 @@ void print_status(const cli_json& s) {
   fmt::print("backlog   {}{} in {}, {}\n", s.at("backlog").value("exact", false) ? "" : "at least ",
              human_count(number(s, "backlog", "messages"), "message"),
              human_count(number(s, "backlog", "queues"), "queue"), human_size(number(s, "backlog", "bytes")));
-  const auto used = s.at("disk").value("used", total - free); // 0.1.0 does not report it
+  const auto used = number(s, "disk", "used");
   const auto* const low = number(s, "cluster", "nodes") > 1
                               ? "   LOW: inserts are refused where a majority of a shard's disks is low"
                               : "   LOW: inserts are refused";

@@ -21,6 +21,7 @@
 #include <deque>
 #include <filesystem>
 #include <iterator>
+#include <tuple>
 
 namespace burrow {
 namespace {
@@ -140,34 +141,20 @@ std::vector<cli_json> subscriptions_in_scope(const cli_context& context, cli_cli
 }
 
 struct receiver_flag {
-  const char *flag, *field;
+  const char* flag;
   reference_role role;
 };
-constexpr receiver_flag receiver_flags[] = {{"queue", "queue", reference_role::target},
-                                            {"dead-letter", "dead_letter", reference_role::dead_letter}};
+constexpr receiver_flag receiver_flags[] = {{"queue", reference_role::target},
+                                            {"dead-letter", reference_role::dead_letter}};
 
-/// Warns of receiving queues that lead nowhere. Returns their stored names, by field.
-cli_json check_receivers(const cli_context& context, reference_check& check) {
-  auto names = cli_json::object();
-  for (const auto& [flag, field, role] : receiver_flags) {
+/// Warns of receiving queues that lead nowhere.
+void check_receivers(const cli_context& context, reference_check& check) {
+  for (const auto& [flag, role] : receiver_flags) {
     const auto written = context.option(flag);
     if (written.empty()) continue;
-    names[field] = queue_in_flag(flag, written);
+    std::ignore = queue_in_flag(flag, written); // refuses an invalid name
     print_resolution(context, check.resolve({role, written}));
   }
-  return names;
-}
-
-/// A node before 0.5.0 takes an ARN for the name of a queue, so it gets the names in a second request.
-int print_with_receivers(const cli_context& context, cli_client& client, const http_reply& reply,
-                         const cli_json& names) {
-  const auto stored = json_of(reply, "id");
-  auto wanted = stored;
-  wanted.update(names);
-  print_subscription_reply(context, wanted); // first, because a secret is returned only once
-  if (wanted != stored)
-    client.send("PATCH", context.target.path() + "/~subscriptions/" + text_of(stored, "id"), {.json = names});
-  return exit_done;
 }
 
 // ---- commands
@@ -194,10 +181,11 @@ int create_subscription(const cli_context& context) {
   check_secret_file(context);
   cli_client client(context);
   reference_check check(client, context.target.account);
-  const auto names = check_receivers(context, check);
+  check_receivers(context, check);
   const auto resolved = with_new_source(context, check);
   const auto reply = client.send("POST", resolved.target.path() + "/~subscriptions", {.json = body});
-  return print_with_receivers(resolved, client, reply, names);
+  print_subscription_reply(resolved, json_of(reply, "id"));
+  return exit_done;
 }
 
 int set_subscription(const cli_context& context) {
@@ -206,9 +194,10 @@ int set_subscription(const cli_context& context) {
   const auto resolved = with_existing_source(context, "/~subscriptions");
   cli_client client(context);
   reference_check check(client, context.target.account);
-  const auto names = check_receivers(context, check);
+  check_receivers(context, check);
   const auto reply = client.send("PATCH", subscription_path(resolved), {.json = body});
-  return print_with_receivers(resolved, client, reply, names);
+  print_subscription_reply(resolved, json_of(reply, "id"));
+  return exit_done;
 }
 
 int show_subscription(const cli_context& context) {

@@ -36,12 +36,7 @@ int usage(const cli_context& context) {
     exact = exact && page.value("exact", false);
     return true;
   };
-  try {
-    client.each_page("/admin/v1/accounts" + query, "accounts", add_page);
-  } catch (const cli_failure& failure) {
-    if (failure.http_status != 404 || !all.empty()) throw;
-    client.each_page("/admin/v1/usage" + query, "accounts", add_page); // an older node tells only what they hold
-  }
+  client.each_page("/admin/v1/accounts" + query, "accounts", add_page);
   if (!exact) fmt::print(stderr, "warning: some shards did not respond; these figures are lower bounds\n");
   const int done = exact ? exit_done : exit_warnings;
   if (print_json_list(context, all)) return done;

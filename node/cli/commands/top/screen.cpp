@@ -133,10 +133,8 @@ std::string node_table(const json& rows, bool heads) {
   for (const auto& r : rows) {
     const bool known = r.contains("resident") && r["resident"].is_number();
     const double total = number(r, "disk_total"), free = number(r, "disk_free");
-    const bool reports_used = r.contains("disk_used") && r["disk_used"].is_number(); // 0.1.0 does not
     const auto per_cent =
-        used_per_cent(static_cast<std::uint64_t>(reports_used ? number(r, "disk_used") : total - free),
-                      static_cast<std::uint64_t>(free));
+        used_per_cent(static_cast<std::uint64_t>(number(r, "disk_used")), static_cast<std::uint64_t>(free));
     const auto cpu = r.find("cpu");
     out.push_back({text(r, "node"), text(r, "zone"), text(r, "state"), count_text(r, "replicas"),
                    count_text(r, "leads"), rate_text(r, "requests_per_s"), rate_text(r, "failed_per_s"),
@@ -247,7 +245,7 @@ json top_chosen(json figures, const top_look& look) {
 
 std::string top_text(const json& chosen, const top_look& look) {
   const auto hint = text(chosen, "hint"), said = text(chosen, "can_lose_text");
-  const bool loses_nothing = text(chosen, "can_lose") == "nothing" && !said.empty(); // 0.1.0 has no sentence
+  const bool loses_nothing = text(chosen, "can_lose") == "nothing";
   const auto loss = loses_nothing ? said : "can lose " + text(chosen, "can_lose");
   const auto& total = chosen.at("total");
   std::string out =

@@ -140,8 +140,7 @@ int publish_command(const cli_context& context) {
   const auto& written = context.target;
   if (own_topic_name(written.name).ends_with(".fifo") && !context.has("group"))
     throw cli_failure(exit_usage, "a FIFO topic requires --group");
-  auto outgoing = message_in_arguments(context);
-  outgoing.headers.emplace_back("Prefer", "handling=strict"); // an older node must not ignore `publish`
+  const auto outgoing = message_in_arguments(context);
   cli_client client(context);
   const request_options options{.body = outgoing.body, .headers = outgoing.headers, .expected = {400, 403}};
   std::vector<http_reply> replies;

@@ -82,7 +82,7 @@ request_status entry_status(const cli_json& entry) {
 
 request_status refusal_status(const http_reply& reply, const cli_json& problem, const std::string& url) {
   auto status = problem_status(reply.status, problem);
-  if (reply.status == 404) status.text = "status 404; it is not a Burrow node of version 0.3.0 or later";
+  if (reply.status == 404) status.text = "status 404; it is not a Burrow node";
   if (reply.status == 401) status.text += " Set BURROW_KEY_FILE to a file with a valid key.";
   if (reply.status == 403 && status.text.find(" role ") == std::string::npos)
     status.text += " A worker needs the role consumer or worker for this queue.";

@@ -25,7 +25,7 @@ struct claimed_message {
   std::string content_encoding{}, tracestate{};
   std::uint64_t expired_claims = 0;
   std::string last_progress{}; ///< JSON, or empty
-  bool keeps_reports = false;  ///< its queue keeps results and progress, which older nodes refuse
+  bool keeps_reports = false;  ///< its queue keeps results and progress
   bool is_named = false;       ///< the node has stored the worker's name, and so accepts running times
 };
 

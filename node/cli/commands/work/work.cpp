@@ -37,7 +37,7 @@ work::loop_options read_work_options(const cli_context& context) {
 
 int work_command(const cli_context& context) {
   const auto path = context.target.path();
-  // A node would respond with 404, which a worker takes for a node that is not upgraded yet.
+  // A node would respond with 404, which a worker retries.
   if (context.words[0].find("/~") != std::string::npos)
     throw cli_failure(exit_usage, "queue names that begin with ~ are reserved");
   const std::vector<std::string> command(context.words.begin() + 1, context.words.end());

@@ -47,7 +47,7 @@ bool is_from_node(const request_status& status) {
   return status.ok() || (!status.type.empty() && status.code != 404 && status.code != 405);
 }
 
-/// The exit code if no retry can help. 404 is not among these: it comes from a node that is not upgraded yet.
+/// The exit code if no retry can help. 404 is not among these: a proxy can send it during a deployment.
 std::optional<int> fatal_code(const request_status& status) {
   if (status.code == 401 || status.code == 403) return exit_not_allowed;
   if (status.code == 400 || status.code == 414 || status.code == 421) return exit_usage;

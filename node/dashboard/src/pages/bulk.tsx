@@ -109,8 +109,6 @@ class BulkAction {
     await this.eachBatch(verb, async ({ account, queue, ids, stamps, newest }) => {
       const request = { method: "POST", body: { account, queue, ids, stamps, newest, ...mode } } as const;
       const result = await askWithinRate<api.MessagesRetried>(admin("messages/retry"), request);
-      if (result.worker !== mode.worker || !result.run_now !== !mode.run_now)
-        throw new Refusal(0, "The node is too old for this action", "");
       this.done += result.retried;
       this.skipped += result.skipped + result.refused;
       refused += result.refused;
@@ -190,7 +188,6 @@ class BulkAction {
       const query = { account, queue, ...filter, samples: samplesMax - this.samples.length, after };
       const page = await askWithinRate<api.Selection>(admin("selection", query));
       checkCriteria(filter, page);
-      // A node of an earlier release sends none of these.
       for (const one of page.kinds ?? []) this.kinds.set(one.kind, (this.kinds.get(one.kind) ?? 0) + one.count);
       for (const { name, heard_s } of page.workers ?? [])
         this.workers.set(name, Math.min(heard_s, this.workers.get(name) ?? heard_s));

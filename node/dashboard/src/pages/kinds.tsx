@@ -11,7 +11,6 @@ type Times = NonNullable<api.Kinds["finished"]>["kinds"][0];
 type Row = api.KindCounts & { times?: Times };
 type Phase = "waiting" | "delayed" | "running" | "retrying" | "dead";
 
-/** A node before 0.8.0 sends no kinds. */
 export const kindsText = (kinds: api.CommonKinds = []): string =>
   kinds.map(one => `${one.kind} (${count(one.count)})`).join(", ");
 
@@ -117,8 +116,7 @@ export function kindTable(at: Place, account: string, queue: string): HTMLElemen
     try {
       view = await ask<api.Kinds>(admin("kinds", { account, queue }));
     } catch (error) {
-      root.hidden = (error as Refusal).status === 404; // a node before 0.8.0
-      if (root.hidden) return;
+      root.hidden = false;
       say(title, `The kinds of jobs could not be read. ${(error as Refusal).message}`);
       table.root.hidden = noKind.hidden = advice.hidden = period.hidden = keepFinished.hidden = true;
       throw error;

@@ -172,8 +172,6 @@ export async function detail(
   };
   // If Celery's task is only made visible, its worker postpones it again, unless it was in back-off.
   const isDelayedTask = !!why.task_id && why.state === "delayed" && !why.reasons.some(r => r.reason === "backoff");
-  const canRunNow =
-    isDelayedTask && (await ask<api.Messages>(admin("messages", { account, queue, limit: 1 }))).can_run_now;
   const heldGroup = why.reasons.find(r => r.reason === "group_held")?.group;
   const retry = () => retryGroup(account, queue, heldGroup!).then(isDone => isDone && close());
   return (
@@ -197,7 +195,7 @@ export async function detail(
             Download
           </a>
         )}
-        {may("manage") && canRunNow && button("Run now…", act(runNowDialog))}
+        {may("manage") && isDelayedTask && button("Run now…", act(runNowDialog))}
         {may("take") && m.hide > 0 && !isDelayedTask && (
           <button type="button" onClick={release}>
             Make visible

@@ -15,7 +15,7 @@ export function checkCriteria(filter: Filter, { criteria }: { criteria?: api.Cri
   for (const name of ["kind", "group", "meta", "where", "worker"])
     for (const value of [filter[name] ?? []].flat())
       if (!criteria?.[name]?.includes(value))
-        throw new Refusal(0, `The node has not applied the criterion ${name}`, "It may be empty, or the node too old.");
+        throw new Refusal(0, `The node has not applied the criterion ${name}`, "It may be empty.");
 }
 
 /** Why a search has found nothing, from the hints of all its pages. */
@@ -51,7 +51,7 @@ export class MessageSearch {
   private next: string | null = ""; // null at the end of the queue
   private running?: symbol; // identifies the current run, so that a late response of another is dropped
 
-  constructor(private show: (matches: api.MessageSeen[], canRunNow?: boolean) => void) {}
+  constructor(private show: (matches: api.MessageSeen[]) => void) {}
 
   start(query: Filter): void {
     this.query = query;
@@ -85,7 +85,7 @@ export class MessageSearch {
         this.total = Math.max(page.total, this.examined);
         this.next = page.next;
         this.matches.push(...page.messages);
-        this.show(this.matches, page.can_run_now);
+        this.show(this.matches);
         if (!page.next || this.matches.length >= matchesEnd || this.examined >= examinedEnd) this.stop();
         else this.update();
       }

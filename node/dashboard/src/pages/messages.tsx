@@ -78,7 +78,6 @@ class MessagesTab {
   private list: Seen[] = [];
   private ticked: Seen[] = []; // also on other pages
   private total = 0;
-  private canRunNow = false;
   private shortId = idShortener([]);
 
   private table: Table<Seen> = new Table<Seen>(
@@ -87,7 +86,7 @@ class MessagesTab {
     { key: messageKey, open: m => this.open(m.id), pick: may("take") ? () => this.updateActions() : undefined },
     this.at.end,
   );
-  private search = new MessageSearch((matches, canRunNow) => this.show(matches, canRunNow));
+  private search = new MessageSearch(matches => this.show(matches));
   private side = (<aside class="detail" hidden={true} aria-label="Message" />);
   private summary = (<span class="soft" />);
   private nothing = empty("No messages.", burrow("queue", "put", `${this.account}/${this.queue}`, "a message"));
@@ -201,7 +200,7 @@ class MessagesTab {
     if (this.isSearch()) return;
     this.pager.set(page.next);
     this.total = page.total;
-    this.show(page.messages, page.can_run_now);
+    this.show(page.messages);
     const earlier = this.pager.earlierPages.length;
     say(
       this.summary,
@@ -211,8 +210,7 @@ class MessagesTab {
     );
   }
 
-  private show(list: Seen[], canRunNow = false): void {
-    this.canRunNow = canRunNow;
+  private show(list: Seen[]): void {
     this.list = list;
     this.shortId = idShortener(list.map(usersId));
     this.table.root.hidden = !list.length;
@@ -238,7 +236,7 @@ class MessagesTab {
     const isByWorker = this.at.query.has("worker"),
       onlyReleases = isByWorker && scope === "matching";
     this.release.hidden = !may("manage") || !isByWorker || !this.list.length;
-    this.runNow.hidden = !may("manage") || scope === "all" || !this.canRunNow || !this.list.some(isDueLater);
+    this.runNow.hidden = !may("manage") || scope === "all" || !this.list.some(isDueLater);
     this.retry.hidden = !may("manage") || scope === "all" || !this.list.some(isInBackOff);
     this.redrive.hidden = !may("manage") || !this.list.length || onlyReleases;
     this.remove.hidden = !may("take") || !this.list.length || onlyReleases || scope === "all"; // that is a purge

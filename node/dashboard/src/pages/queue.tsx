@@ -64,7 +64,7 @@ export function queue(at: Place) {
     const list = await ask<api.Messages>(admin("messages", { account, queue: name, ...filter, limit: 20 }));
     const delayed = list.messages.filter(m => m.state === "delayed");
     // They are at the end of the queue, which one page may not reach.
-    if (list.can_run_now && (delayed.length ? delayed.some(m => m.republished) : list.next))
+    if (delayed.length ? delayed.some(m => m.republished) : list.next)
       return runNowDialog(`the retries of ${full}`, [{ account, queue: name, filter }]);
     return order(`${path}/~retry`, { method: "POST", body: {} }, "Retrying the jobs in back-off");
   }

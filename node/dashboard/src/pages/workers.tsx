@@ -144,15 +144,9 @@ class WorkerTable {
     try {
       view = await ask<api.Takers>(admin("takers", { account: this.account, queue: this.queue }));
     } catch (error) {
-      // A node before 0.9.0 requires a queue.
-      this.root.hidden = [400, 404].includes((error as Refusal).status);
-      if (this.root.hidden) return;
+      this.root.hidden = false;
       this.show([], "The workers could not be read", (error as Refusal).message);
       throw error;
-    }
-    if (!view.workers) {
-      this.root.hidden = !view.total;
-      return this.show([], many(view.total, "claim"), "This node is too old to list workers. ");
     }
     const { found, claimed } = view,
       idle = idleTakers(view),

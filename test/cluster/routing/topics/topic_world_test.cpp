@@ -43,7 +43,8 @@ class topic_world : topics_fixture {
   explicit topic_world(std::uint64_t seed)
       : chance_(seed) {
     state.vary_pages.emplace(seed);
-    for (const shard_id id : {topic_shard, other_shard}) on(id).run({{{}, {}, queue::set_version{queue::version_supported}}});
+    for (const shard_id id : {topic_shard, other_shard})
+      on(id).run({{{}, {}, queue::set_version{queue::version_supported}}});
     for (std::uint64_t n = 1; n <= 3; ++n) gateways_.emplace_back(n);
     create_queue("dead", topic_shard);
     create_queue("dead", other_shard);
