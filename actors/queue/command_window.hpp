@@ -16,7 +16,7 @@ class command_window {
   static constexpr std::size_t wide_commands = 1024, wide_bytes = 2 * limits::mib;
 
   [[nodiscard]] bool has_room() const {
-    return commands_ < narrow_commands || (is_wide_ && commands_ < wide_commands && bytes_ < wide_bytes);
+    return commands_ < narrow_commands || (commands_ < wide_commands && bytes_ < wide_bytes);
   }
   void add(std::size_t bytes) {
     ++commands_;
@@ -28,12 +28,8 @@ class command_window {
   }
   void clear() { commands_ = bytes_ = 0; }
 
-  void widen() { is_wide_ = true; }
-  [[nodiscard]] bool is_wide() const { return is_wide_; }
-
  private:
   std::size_t commands_ = 0, bytes_ = 0;
-  bool is_wide_ = false;
 };
 
 } // namespace burrow

@@ -16,7 +16,6 @@
 
 namespace burrow {
 
-class cluster_version;
 class usage_gate;
 
 /// The same for all queues of a tenant; shared, so that an idle queue is small.
@@ -31,7 +30,6 @@ struct queue_settings {
   /// Of the node. Where it says that the shard leads elsewhere, requests are handed back as not_leader, and so are
   /// those that are held when leadership ends; their dispatcher finds the leader. Null: there is no other node.
   std::shared_ptr<const leaders> led_by;
-  std::shared_ptr<const cluster_version> version;                                ///< null: the latest
   std::shared_ptr<shared_monitor> monitors = std::make_shared<shared_monitor>(); ///< of the replica and the supervisor
   duration passivate_after{30'000};
   duration retry_for{5'000};         ///< how long an operation waits for a replica that cannot take it yet

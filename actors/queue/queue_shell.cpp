@@ -1,7 +1,5 @@
 #include "actors/queue/queue_shell.hpp"
 
-#include "actors/common/cluster_version.hpp"
-#include "cluster/queue/types/version.hpp"
 #include "cluster/replica/admission/admission.hpp"
 #include "cluster/routing/operation_traits.hpp"
 
@@ -31,12 +29,6 @@ budget_share share_for(const operation& what, const std::shared_ptr<tenant_budge
 /// Other causes of errc::busy pass by themselves. This one may need a setting.
 error too_many_requests() {
   return {errc::busy, "Too many requests are in progress for this account or queue (limits.inflight). Retry later."};
-}
-
-/// A node of 0.8.0 numbers all commands of an HTTP thread in one sequence. With more commands on their way, a shard
-/// would have to keep more replies for it than it can, and would refuse those of other queues too (retry_ids.hpp).
-bool allows_wide_window(const queue_settings& common) {
-  return !common.version || common.version->in_force() >= queue::version_0_9;
 }
 
 bool acknowledges(const queue::action& command) {
@@ -110,7 +102,7 @@ errc queue_shell::refused(const operation& what) const {
   if (stopping_) return errc::draining;
   const auto rank = rank_of(what);
   const auto inflight = requests_.size() - held_ - lookups_.size();
-  const auto inflight_max = std::max(queue_inflight_least, window_.is_wide() ? o_.common->budget->inflight_max : 0);
+  const auto inflight_max = std::max(queue_inflight_least, o_.common->budget->inflight_max);
   return inflight < places_for(rank, inflight_max) ? errc::ok : errc::busy;
 }
 
@@ -192,9 +184,7 @@ void queue_shell::propose(key k) {
   window_.add(r.window_bytes);
 }
 
-/// The window widens only here, so that no new command overtakes those that are lined up.
 void queue_shell::fill_window() {
-  if (allows_wide_window(*o_.common)) window_.widen();
   while (!lined_up_.empty() && window_.has_room()) {
     const auto k = lined_up_.front();
     lined_up_.pop_front();

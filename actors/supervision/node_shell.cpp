@@ -129,7 +129,6 @@ node_shell::tenant_child& node_shell::tenant_of(const tenant_id& name) {
   common->metrics = o_.metrics;
   common->weight = o_.weight;
   common->led_by = o_.led_by;
-  common->version = o_.version;
   common->monitors = monitors_;
   common->passivate_after = o_.passivate_after;
   child.common = std::move(common);

@@ -16,9 +16,7 @@ std::size_t commands_that_fit(command_window& window, std::size_t bytes_each) {
 
 TEST_CASE("command window: only small commands use its wide part") {
   command_window window;
-  CHECK(commands_that_fit(window, 300) == 256);
-  window.widen();
-  CHECK(commands_that_fit(window, 300) == 768);
+  CHECK(commands_that_fit(window, 300) == 1024);
   window.clear();
   CHECK(commands_that_fit(window, 4 * limits::kib) == 512);
   window.remove(4 * limits::kib);
