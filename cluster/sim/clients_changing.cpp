@@ -157,9 +157,7 @@ void clients::draw_changing(operation& op, shard_memory& s, random& chance) {
     op.command = queue::command{queue, {}, forget_settings(tenant == lossy_tenant)};
     s.planned.push_back({queue, {}, queue::purge{true}});
   } else if (what < 90) { // deletes a queue while another one is being regrouped
-    // Version 4 must keep its wrong result for this (records/rehash.hpp), whose repair regroup_test.cpp covers.
-    const bool has_regroup_bug = plan_.finalize_at > 0 && plan_.upgrade_from < queue::version_repairs_regroups;
-    draw_changing_insert(op, queue, !has_regroup_bug, chance);
+    draw_changing_insert(op, queue, true, chance);
     s.planned = {{queue, {}, set_groups(chance)}, {other, {}, forget_settings()}, {other, {}, remove_everything()}};
   } else {
     // Lists fill the caches of the replica that serves them, and of no other.

@@ -85,11 +85,7 @@ void replica_world::start(replica_node& n, replica_slot& s) {
   }
   o.core = plan_.base.core;
   o.bounds = plan_.bounds;
-  // Other worlds stay with the first machine, whose states nodes may have for long.
-  if (plan_.ordered > 0) o.version_known = queue::version_groups_ahead; // kept seeds were found with this one
-  if (plan_.changing > 0 || plan_.backups || plan_.jobs > 0 || plan_.schedules > 0)
-    o.version_known = queue::version_supported;
-  if (plan_.finalize_at > 0) o.version_known = n.version_known;
+  o.version_known = plan_.finalize_at > 0 ? n.version_known : queue::version_supported;
   o.catch_up = n.catch_up;
   o.flights = n.flights;
   put_decay_before(n, s, 64);

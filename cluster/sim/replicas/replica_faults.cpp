@@ -9,7 +9,6 @@ void replica_world::start_node(replica_node& n) {
   n.up = true;
   ++n.life;
   n.writer = writer_queue();
-  if (plan_.finalize_at > 0) forget_version(n);
   if (!n.store->check_synced()) { // SYNCED tells: nothing of what is here can be trusted
     for (auto& s : n.slots) lose(s);
     n.store->accept_loss();

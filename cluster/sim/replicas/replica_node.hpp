@@ -2,6 +2,7 @@
 // front of it, clocks, and for each shard the replica with the little that its shell does. It decides nothing.
 #pragma once
 
+#include "cluster/queue/types/version.hpp"
 #include "cluster/replica/admission/flight_limit.hpp"
 #include "cluster/replica/snapshot_transfer/catch_up_budget.hpp"
 #include "cluster/replica/log/writer_queue.hpp"
@@ -73,7 +74,7 @@ struct replica_node {
   std::uint64_t drift = 1000; ///< of its steady clock, per mille
   std::int64_t wall_offset_ms = 0;
   bool low = false;
-  std::uint16_t version_known = 0; ///< in a world with an upgrade: as its replicas are told
+  std::uint16_t version_known = queue::version_oldest_served; ///< in a world with an upgrade: as its replicas are told
   std::unique_ptr<memory_store> store;
   std::shared_ptr<catch_up_line> catch_up;
   std::shared_ptr<flight_rule> flights; ///< may be null

@@ -1,6 +1,5 @@
 #include "cluster/sim/replicas/replica_plan.hpp"
 
-#include "cluster/queue/types/version.hpp"
 #include "cluster/sim/checkers/job_lookups.hpp"
 
 #include <algorithm>
@@ -27,16 +26,6 @@ constexpr std::uint64_t first_endings_seed = first_jobs_seed + jobs_only_seeds /
 /// As for jobs.
 constexpr std::uint64_t first_schedule_seed = 9'000'000'000, schedule_only_seeds = 1'000'000;
 
-/// Consecutive odd seeds go through the versions that a released program can leave a cluster in.
-void add_upgrade(replica_plan& p, std::uint64_t seed) {
-  std::vector<std::uint16_t> versions;
-  for (const auto& released : queue::released_versions)
-    if (released.version >= queue::version_automatic && released.version < queue::version_supported)
-      versions.push_back(released.version);
-  p.upgrade_from = versions[seed / 2 % versions.size()];
-  p.finalize_at = random(seed ^ 0xF1A4).between(1, p.base.steps);
-}
-
 /// A cut is tested only by messages that move between shards while it is made.
 void add_backups(replica_plan& p) {
   p.backups = true;
@@ -58,7 +47,6 @@ void space_out_faults(replica_plan& p, micros at_least) {
 /// A job needs a leader for an insert, a take and an outcome, and its back-off lasts seconds.
 void add_jobs(replica_plan& p, std::uint64_t share) {
   p.jobs = share;
-  if (p.upgrade_from < queue::version_jobs) p.finalize_at = 0;
   p.shards = std::min<std::size_t>(p.shards, 2);
   p.clients = std::max<std::size_t>(p.clients, 4);
   p.think = 50 * ms;
@@ -69,7 +57,6 @@ void add_jobs(replica_plan& p, std::uint64_t share) {
 /// The shortest interval is 10 s, so the world must last for minutes: more steps, and fewer of them in each second.
 void add_schedules(replica_plan& p, std::uint64_t share) {
   p.schedules = share;
-  if (p.upgrade_from < queue::version_schedules) p.finalize_at = 0;
   p.shards = std::min<std::size_t>(p.shards, 2);
   p.clients = std::max<std::size_t>(p.clients, 3);
   p.think = 300 * ms;
@@ -121,7 +108,7 @@ replica_plan draw_replica_plan(std::uint64_t seed) {
   p.named_claims = p.changing > 0 && seed % 4 == 3;
   if (seed >= first_by_ref_seed && seed % 4 != 0)
     p.by_ref_above = static_cast<std::uint32_t>(random(seed ^ 0xB0D1E5).between(1, 40));
-  if (seed >= first_upgrade_seed && seed % 2 != 0) add_upgrade(p, seed);
+  if (seed >= first_upgrade_seed && seed % 2 != 0) p.finalize_at = random(seed ^ 0xF1A4).between(1, p.base.steps);
   if (seed >= first_backup_seed && (seed < first_backup_seed + backup_only_seeds || seed % 4 == 2)) add_backups(p);
   if (seed >= first_fanout_seed && (seed < first_fanout_seed + fanout_only_seeds || seed % 4 == 1)) {
     p.fanout = random(seed ^ 0xFA2007).between(300, 900);
@@ -151,7 +138,7 @@ std::string replica_plan::text() const {
          (fanout > 0 ? ", " + n(fanout) + " with subscriptions" : "") + (jobs > 0 ? ", " + n(jobs) + " jobs" : "") +
          (endings ? " with endings" : "") +
          (by_ref_above > 0 ? ", bodies above " + n(by_ref_above) + " bytes by reference" : "") +
-         (finalize_at > 0 ? ", version " + n(upgrade_from) + " until step " + n(finalize_at) : "") +
+         (finalize_at > 0 ? ", finalized at step " + n(finalize_at) : "") +
          (flight > 0 ? ", " + n(flight) + " unwritten beside others" : "") +
          (through_codec > 0 ? ", through the codec" : "") + ", " + base.text();
 }

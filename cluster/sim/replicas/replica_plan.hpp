@@ -34,9 +34,8 @@ struct replica_plan {
   std::uint64_t rot = 0;      ///< per mille: a crash, and a bit of the disk that flips
   std::uint64_t forget = 0;   ///< per mille: a crash, and a disk that has lost what was synced
   std::uint32_t by_ref_above = 0; ///< claims and lists fetch larger bodies from a random replica; 0 = none
-  /// The cluster starts with the version `upgrade_from`, and is finalized after this many steps; 0 = no upgrade.
+  /// The cluster starts at queue::version_oldest_served, and is finalized after this many steps; 0 = no upgrade.
   std::uint64_t finalize_at = 0;
-  std::uint16_t upgrade_from = 0;
   [[nodiscard]] std::string text() const;
 };
 

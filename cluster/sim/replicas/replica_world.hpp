@@ -159,7 +159,6 @@ class replica_world {
   void check_store(const replica_node& n, const replica_slot& s, bool at_rest);
 
   // replica_upgrade.cpp: an upgrade that the nodes learn of at different times
-  void forget_version(replica_node& n);
   void advance_upgrade();
   void check_version(const queue::entry_command& entry, const queue::outcome& out);
 
