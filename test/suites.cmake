@@ -388,7 +388,7 @@ burrow_test(archive PART package COST 400 ALONE COMMAND test/python test/deploy/
 burrow_test(pip_npm PART package COST 120 ALONE COMMAND test/deploy/pip_npm_test.py)
 burrow_test(workflows PART package COST 300 ALONE COMMAND test/deploy/workflows_test.py)
 burrow_test(docker PART containers COST 400 ALONE COMMAND test/deploy/container_test.py)
-burrow_test(chart PART kubernetes COST 900 ALONE COMMAND test/python test/deploy/kubernetes_test.py)
+burrow_test(chart PART kubernetes COST 1100 ALONE COMMAND test/python test/deploy/kubernetes_test.py)
 
 # The previous release's own tests.
 set(previous test/compatibility/previous_release_test.py)

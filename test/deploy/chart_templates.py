@@ -8,7 +8,7 @@ from support.burrow_node import BINARY, ROOT
 from support.manual_pages import read, run
 from chart_values import IMAGE, helm, single_values, write_parent
 from control_plane import ZONE
-from release import CHART, checks, previous_chart
+from release import FIRST_CHART, CHART, checks, released_chart
 
 TAGS = {'labels': {'a': 'b'}, 'annotations': {'c': 'd'}}
 EVERY_OPTION = {
@@ -133,7 +133,7 @@ def scheduling(release):
 
 def shared_zone(release):
     """The chart of 0.2.0 allowed any of six pods to share a zone. Here the first three do."""
-    previous, base = previous_chart(release.scratch), '/api/v1/namespaces/old/pods'
+    previous, base = released_chart(release.scratch, FIRST_CHART), '/api/v1/namespaces/old/pods'
     zone = release.api.call('GET', '/api/v1/nodes')['items'][-1]['metadata']['labels'][ZONE]
     old_values = ('-n', 'old', '--values', previous + '/values.yaml', *IMAGE)
     helm(release, 'install', 'burrow', previous, '--create-namespace', *old_values, '--set', 'zone.source=none',

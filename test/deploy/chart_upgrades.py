@@ -1,21 +1,21 @@
-"""Updates that could cost the majority, starting from the chart and the program of 0.2.0."""
+"""Updates that could cost the majority, and upgrades from the charts and the programs of earlier releases."""
 import json
 import shutil
 
 from support import releases
 from support.burrow_node import ROOT
 from support.manual_pages import read, run
-from release import NO_PAUSES, OPERATE, ROLLOUT, UPGRADE, checks, previous_chart
+from release import FIRST_CHART, NO_PAUSES, OPERATE, ROLLOUT, UPGRADE, checks, released_chart
 
 RESTART = UPGRADE + '--set-string podAnnotations.restart='
 SAFE_TO_STOP = {'path': '/healthz/safe-to-stop', 'port': 'https', 'scheme': 'HTTPS'}
 
 
-def install_previous(release):
+def install_released(release, version):
     kubelet, directory = release.kubelet, release.scratch + '/previous'
-    run(ROOT + '/deploy/container/image', releases.program('0.2.0', []), directory).check_returncode()
-    kubelet.images['0.2.0'] = directory + '/root'
-    return release.install(NO_PAUSES, previous_chart(directory))
+    run(ROOT + '/deploy/container/image', releases.program(version, []), directory).check_returncode()
+    kubelet.images[version] = directory + '/root'
+    return release.install(NO_PAUSES, released_chart(directory, version))
 
 
 def break_pod(release, name):
@@ -39,10 +39,10 @@ def from_previous(release, sent):
     break_pod(release, 'burrow-0')
     check_refused(release, UPGRADE, 'burrow-0 is not ready')
     repair_pods(release)
-    release.shell(UPGRADE + ROLLOUT, 'a release of 0.2.0 upgrades with its own values')
+    release.shell(UPGRADE + ROLLOUT, 'the previous release upgrades with its own values')
     release.await_healthy()
     images = {pod.container['image'] for pod in release.kubelet.pods.values()}
-    checks.check('to the new image', len(images) == 1 and not images.pop().endswith(':0.2.0'))
+    checks.check('to the new image', len(images) == 1 and not images.pop().endswith(':' + releases.PREVIOUS))
     release.check_messages('after the upgrade', sent)
 
 
@@ -112,10 +112,30 @@ def one_pod_down(release, sent):
 
 
 def upgrades(release):
-    sent = install_previous(release)
+    sent = install_released(release, releases.PREVIOUS)
     from_previous(release, sent)
     catch_up(release, sent)
     mistyped_setting(release)
     pod_not_created(release)
     unreported_failure(release)
     one_pod_down(release, sent | {'while-mistyped'})
+
+
+def old_release(release):
+    """Too old for a rolling upgrade."""
+    kubelet, sent = release.kubelet, install_released(release, FIRST_CHART)
+    others = [kubelet.pods['burrow-0'], kubelet.pods['burrow-1']]
+    release.shell(UPGRADE, 'an ordinary upgrade begins')
+    kubelet.wait(lambda: (pod := kubelet.pods.get('burrow-2')) and 'run an earlier release' in read(pod.directory + '/log'),
+                 'the last pod to wait')
+    sent.add(release.send('while-waiting'))
+    checks.check('it stops at a pod that is not ready', not kubelet.pods['burrow-2'].ready)
+    release.manual(OPERATE, 'helm rollback', 'and is rolled back')
+    release.await_healthy()
+    checks.check('the other pods kept running', all(pod is kubelet.pods[pod.name] for pod in others))
+    release.check_messages('after the rollback', sent)
+    release.manual(OPERATE, 'maintenance.stop=all', 'all pods are stopped, and started with the new release')
+    release.await_healthy()
+    state = json.loads(release.cli('upgrade', 'status', '--output', 'json').stdout)
+    checks.check('that upgrade is finalized', state['finalized'], state)
+    release.check_messages('after the upgrade', sent)

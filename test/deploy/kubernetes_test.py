@@ -4,7 +4,7 @@
 The control plane is real. No container runs: kubelet.py starts each pod's command line as a process. Everything runs in
 namespaces that the test creates. Needs root and micromamba. The network policy is validated but not enforced.
 
-usage: kubernetes_test.py [templates|routine|upgrades|procedures...]     prints `N passed, N failed`
+usage: kubernetes_test.py [templates|routine|upgrades|old_release|procedures...]     prints `N passed, N failed`
 """
 import sys
 import tempfile
@@ -17,13 +17,14 @@ from chaos import net
 from chart_procedures import procedures
 from chart_routine import routine
 from chart_templates import templates
-from chart_upgrades import upgrades
-from release import checks, empty_cluster
+from chart_upgrades import old_release, upgrades
+from release import FIRST_CHART, checks, empty_cluster
 
 LOWER_CASE, UPPER_CASE = ('east-1a', 'east-1b', 'east-1c'), ('US-ASHBURN-AD-1', 'US-ASHBURN-AD-2', 'US-ASHBURN-AD-3')
 # Each with its version of Kubernetes and its zones. 1.33 ignores minReadySeconds.
 SCENARIOS = {'templates': (templates, '1.34', LOWER_CASE), 'routine': (routine, '1.34', UPPER_CASE),
-             'upgrades': (upgrades, '1.33', LOWER_CASE), 'procedures': (procedures, '1.34', LOWER_CASE)}
+             'upgrades': (upgrades, '1.33', LOWER_CASE), 'old_release': (old_release, '1.34', LOWER_CASE),
+             'procedures': (procedures, '1.34', LOWER_CASE)}
 PODS_PER_SCENARIO = 45
 
 
@@ -35,7 +36,9 @@ def main():
     tools = {name: conda_tools('kubernetes-helm=4.2', 'kubernetes-client=1.34', f'kubernetes-server={SCENARIOS[name][1]}',
                                'etcd=3.4') for name in names}
     if 'upgrades' in names:
-        releases.program('0.2.0', [])
+        releases.program(releases.PREVIOUS, [])
+    if 'old_release' in names:
+        releases.program(FIRST_CHART, [])
     if reason := net.enter():
         checks.check('the test has namespaces of its own', False, reason)
         return checks.finish()

@@ -30,12 +30,13 @@ KUBECTL = '''kubectl() {
   esac
 }
 '''
+FIRST_CHART = '0.2.0'
 checks = Checks()
 
 
-def previous_chart(directory):
-    """Unpacks the chart of 0.2.0 and returns its path."""
-    chart = subprocess.check_output(['git', '-C', ROOT, 'archive', releases.COMMITS['0.2.0'] + ':deploy/kubernetes', 'burrow'])
+def released_chart(directory, version):
+    """Unpacks the chart of that release and returns its path."""
+    chart = subprocess.check_output(['git', '-C', ROOT, 'archive', releases.COMMITS[version] + ':deploy/kubernetes', 'burrow'])
     subprocess.run(['tar', '-x', '-C', directory], input=chart, check=True)
     return directory + '/burrow'
 
