@@ -19,7 +19,7 @@ WAITERS = 500
 
 def load_command(server) -> list[str]:
     address = f'127.0.0.1:{server.ports[0]}'
-    url = f'burrow.http://{address}/v1.0/bench' if isinstance(server, Burrow) else f'redis://{address}'
+    url = f'burrow://{address}/v1.0/bench' if isinstance(server, Burrow) else f'redis://{address}'
     return ['env', f'CELERY_URL={url}', f'PYTHONPATH={ROOT}/deploy/clients/python:{ROOT}/test', '/usr/bin/python3',
             f'{ROOT}/test/bench/celery_load.py', str(server.processes[0].pid)]
 

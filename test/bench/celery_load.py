@@ -1,5 +1,6 @@
 """One measurement of celery_jobs.py. It starts a worker, sends tasks, and prints the seconds and the CPU seconds per task.
 usage: CELERY_URL=URL celery_load.py SERVER_PID WORKLOAD COUNT"""
+import importlib
 import os
 import signal
 import subprocess
@@ -14,6 +15,8 @@ from rivals import cpu_of_tree
 PAYLOAD = 'x' * 200
 TIMEOUT = 120
 
+if os.environ['CELERY_URL'].startswith('burrow'):  # Redis must run without the client's changes to Celery
+    importlib.import_module('burrow.celery')
 app = Celery('bench', broker=os.environ['CELERY_URL'], backend=os.environ['CELERY_URL'])
 
 

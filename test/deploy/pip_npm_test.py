@@ -46,7 +46,7 @@ def add(a, b):
 
 @pytest.mark.parametrize('when', ['first', 'after a reset'])
 def test_task(burrow_node, when):
-    app.conf.broker_url = app.conf.result_backend = f'burrow.{burrow_node.url}'
+    app.conf.broker_url = app.conf.result_backend = f'burrow{burrow_node.url.removeprefix("http")}'
     with start_worker(app, perform_ping_check=False, shutdown_timeout=60):
         assert add.delay(2, 40).get(timeout=60) == 42
 '''

@@ -76,7 +76,7 @@ def cancelled_at_connection_loss(checks):
             site.configure(options={'hide': 3, 'deadline': 1}, task_acks_late=True, task_ignore_result=True,
                            worker_cancel_long_running_tasks_on_connection_loss=True)
             finish.delay('plain', 'stop')
-            worker = site.worker(pool, broker_url=f'burrow.{proxy.url}/v1.0/shop')
+            worker = site.worker(pool, broker_url=f'burrow{proxy.url.removeprefix("http")}/v1.0/shop')
             site.wait_for_run('plain')
             proxy.rules['/'] = 'cut'
             worker.wait_for_output('Cannot connect')

@@ -22,7 +22,7 @@ class FaultyProxy(StandIn):
     on_fault = None
 
     def settings(self):
-        return dict.fromkeys(['broker_url', 'result_backend'], f'burrow.{self.url}/v1.0/shop')
+        return dict.fromkeys(['broker_url', 'result_backend'], f'burrow{self.url.removeprefix("http")}/v1.0/shop')
 
     def pass_on(self, request, status, fields, body):
         if '~settings' not in request.path and any(queue in request.path for queue in ('.chords', '.results', '/callbacks')):

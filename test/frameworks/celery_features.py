@@ -149,7 +149,7 @@ def shared_account(checks):
 
 def settings_return(checks):
     with dev_node() as node:
-        app = create({'broker_url': f'burrow.{node.url}'})
+        app = create({'broker_url': f'burrow{node.url.removeprefix("http")}'})
         check_settings_return(checks, node, 'celery', lambda text: app.send_task('run', [text], priority=9))
 
 
@@ -213,12 +213,11 @@ def production(checks):
 def readme(checks):
     example, = blocks('README.md#With Celery or Django', 'py')
     first_line = '' if IS_INSTALLED else 'import burrow.celery\n'
-    for scheme in ('burrow', 'burrow.http'):
-        with CeleryDeployment() as site:
-            (site.directory / 'tasks.py').write_text(first_line + example.replace('burrow://127.0.0.1:8080', f'{scheme}://127.0.0.1:{site.node.http}'))
-            site.python('-m', 'celery', '-A', 'tasks', 'worker', C_FORCE_ROOT='1')
-            sender = site.python('-c', re.search(r"python3? -c '(.*)'", section('README.md#With Celery or Django'))[1])
-            checks.equal(f'the example runs with {scheme}://', (sender.exit_code(), sender.output()), (0, '42\n'))
+    with CeleryDeployment() as site:
+        (site.directory / 'tasks.py').write_text(first_line + example.replace('127.0.0.1:8080', f'127.0.0.1:{site.node.http}'))
+        site.python('-m', 'celery', '-A', 'tasks', 'worker', C_FORCE_ROOT='1')
+        sender = site.python('-c', re.search(r"python3? -c '(.*)'", section('README.md#With Celery or Django'))[1])
+        checks.equal('the example runs', (sender.exit_code(), sender.output()), (0, '42\n'))
 
 
 def large_chord(checks):

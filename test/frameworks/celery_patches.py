@@ -48,7 +48,7 @@ class RefusingProxy(StandIn):
 def sender_in_outage(checks):
     """The proxy's Retry-After exceeds the deadline, so that each use of the deadline is one request."""
     with CeleryDeployment() as site, contextlib.closing(RefusingProxy(site.node.http)) as proxy:
-        url, options = f'burrow.{proxy.url}/v1.0/shop', {'deadline': 20}
+        url, options = f'burrow{proxy.url.removeprefix("http")}/v1.0/shop', {'deadline': 20}
         site.configure(url, options)
 
         def check_send(name, **route):

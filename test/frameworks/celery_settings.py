@@ -21,7 +21,7 @@ from support import matrix
 from support.ports import free_ports
 
 KEY = 'brw_0123456789abcdef_a_secret'
-SCHEMES = {'burrow': 'http', 'burrows': 'https', 'burrow.http': 'http', 'burrow.https': 'https'}
+SCHEMES = {'burrow': 'http', 'burrows': 'https'}
 
 
 def create_worker(app):
@@ -41,7 +41,7 @@ def warnings_at_start(url, options=None, **settings):
 
 def schemes(checks):
     """No node is at the port, so that the error shows which protocol each scheme stands for."""
-    port, other = free_ports(2)
+    port, = free_ports(1)
     for scheme, protocol in SCHEMES.items():
         url = f'{scheme}://:{KEY}@127.0.0.1:{port}/v1.0/shop'
         app = create({'broker_url': url, 'result_backend': url, 'broker_transport_options': {'deadline': 0.01, 'prefix': 'own.'}})
@@ -56,8 +56,6 @@ def schemes(checks):
         checks.check('a worker refuses a key in broker_read_url', 'would publish' in error, error)
         error = error_of(create({'broker_url': url, 'result_backend': 'rpc://', 'broker_transport_options': {'prefix': scheme}}).connection().connect)
         checks.check("the transport finds its application's settings", 'rpc://' in error, error)
-    app = create({'broker_url': f'burrow.http://127.0.0.1:{other}/v1.0/shop', 'broker_transport': 'burrow.http'})
-    checks.equal('broker_transport can name a dotted scheme', app.connection().transport.driver_name, 'burrow')
 
 
 def entry_point(checks):
@@ -67,28 +65,11 @@ def entry_point(checks):
             f'{first_line}; import sys, kombu.transport as t; assert "burrows" in t.TRANSPORT_ALIASES and not {{"celery", "burrow"}} & set(sys.modules)',
         'it does not fail with an unknown kombu': 'import kombu.transport as t; del t.TRANSPORT_ALIASES; import burrow_kombu',
         'plain kombu needs one import': 'import burrow.celery, kombu; assert kombu.Connection("burrow://localhost/v1.0/a").transport.driver_name == "burrow"',
-        'kombu still refuses other dotted schemes': f"""{first_line}; import kombu, unittest
-if kombu.VERSION >= (5, 7):
-    unittest.TestCase().assertRaisesRegex(ValueError, 'Invalid transport scheme', kombu.Connection, 'burrow.celery://localhost')""",
     }
     with CeleryDeployment() as site:
         for name, script in scripts.items():
             process = site.python('-c', script)
             checks.equal(name, (process.exit_code(), process.output()), (0, ''))
-
-
-def copied_package(checks):
-    """Without `burrow_kombu`, which is beside the package."""
-    script = """
-import sys
-sys.path = [each for each in sys.path if not each.endswith('clients/python')]
-from celery import Celery
-print(Celery(broker=sys.argv[1], backend=sys.argv[1]).send_task('add').state)
-"""
-    with CeleryDeployment() as site:
-        shutil.copytree(os.path.dirname(burrow.__file__), site.directory / 'burrow')
-        sender = site.python('-c', script, f'burrow.http://127.0.0.1:{site.node.http}/v1.0/shop')
-        checks.equal('a copy of the package works with a dotted scheme', (sender.exit_code(), sender.output()), (0, 'PENDING\n'))
 
 
 def wrong_expiry(checks):
@@ -153,7 +134,7 @@ def wrong_settings(checks):
             check_error("the broker's error", lambda: site.configure(**settings).connection().transport, advice)
         for settings, advice in (({'result_backend': f'{url};{url}'}, '`nodes`'), ({'result_backend': f'{url},{url}'}, '`nodes`'),
                                  ({'result_backend': f'burrow://:{KEY}/v1.0/shop'}, 'wrong place'),
-                                 ({'result_backend': url.replace('burrow', 'burrow.http') + '/queue'}, '/v1.0/ACCOUNT'),
+                                 ({'result_backend': url + '/queue'}, '/v1.0/ACCOUNT'),
                                  ({'result_serializer': 'jsno'}, '`result_serializer`'),
                                  ({'result_backend_transport_options': '{}'}, '`result_backend_transport_options`')):
             check_error("the backend's error", lambda: site.configure(**settings).backend, advice)
@@ -210,7 +191,7 @@ def warnings(checks):
     checks.check('a key without TLS gets one warning', len(logged) == 1 and 'burrows://' in logged[0] and KEY not in logged[0], logged)
     for silent in ('burrows' + remote, 'burrow://queue.example.com/v1.0/shop', f'burrow://:{KEY}@localhost/v1.0/a.b', f'burrow://:{KEY}@[::1]/v1.0/shop'):
         checks.equal(f'{silent} gets none', warnings_at_start(silent), [])
-    for options, settings, advice in (({'visibility_timeout': 5}, {}, 'its options are'), ({'proxy': 'socks5://localhost'}, {}, 'pass `proxy_url`'),
+    for options, settings, advice in (({'visibility_timeout': 5}, {}, 'its options are'), ({'proxy': 'socks5://localhost'}, {}, 'ca_file, proxy_url'),
                                       ({}, {'result_chord_expires': 5}, '30 days'), ({}, {'result_cache_max': 'many'}, '`result_cache_max`')):
         logged = warnings_at_start(url, options, **settings)
         checks.check(f'a warning mentions {advice}', advice in str(logged), logged)
@@ -287,8 +268,8 @@ def proxy(checks):
         with mock.patch.dict(os.environ, https_proxy=forwarder.url):
             error = error_of(lambda: add.delay(1, 1))
         checks.check('the error advises the option', 'pass the option `proxy_url`' in error, error)
-        site.configure(options={'proxy': f'http://{origin}', 'ca_file': True})
-        checks.check('options that had no effect in 0.7.0 still have none', add.apply_async([1, 1], queue='direct').id)
+        site.configure(options={'ca_file': True})
+        checks.check('a URL without TLS ignores `ca_file`', add.apply_async([1, 1], queue='direct').id)
         site.configure(f'burrow://{origin}/v1.0/shop', {'proxy_url': forwarder.url.replace('//', '//ann:a_secret@')})
         site.worker('solo')
         checks.equal('which the broker and the backend use', run.delay('proxied').get(TIMEOUT), 'proxied')

@@ -32,7 +32,7 @@ FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_
         features.settings_return, features.production, features.readme, settings.wrong_access, settings.entry_point,
         settings.keys_in_frames, settings.proxy, contracts.busy_worker, contracts.rate_beside_backlog, contracts.revoke_cost,
         contracts.released_task_is_next, contracts.simultaneous_tasks, contracts.idle_pool,
-        settings.copied_package, settings.wrong_expiry, contracts.expected_refusals,
+        settings.wrong_expiry, contracts.expected_refusals,
         contracts.fifo_queue, contracts.shared_sets, patches.many_removed_tasks, patches.forbidden_consumer, patches.missing_methods,
         incidents.kept_failures_elsewhere, incidents.rerun_with_worker_key,
         kept.failing_hooks, kept.failing_hooks_elsewhere, kept.eventlet_pool, kept.memory_errors, kept.result_backend_down, kept.uncounted_parts,

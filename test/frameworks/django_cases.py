@@ -247,7 +247,6 @@ def wrong_access(checks):
         valid = {'URL': f'https://{address}', 'KEY': key + '\n', 'CA_FILE': matrix.certificates() + '/http-ca.pem'}
         for options, *advice in (({'KEY': None, 'KEY_FILE': key}, '`KEY_FILE` contains a key'),
                                  ({'KEY_FILE': 'file'}, '`KEY`', 'not both'),
-                                 ({'URL': f'burrow.https://:{key}@{address}'}, 'start it with https://', 'option `KEY`'),
                                  ({'URL': f'burrows://:{key}@{address}'}, 'start it with https://', 'option `KEY`'),
                                  ({'URL': f'burrow://{address}'}, 'start it with http://'),
                                  ({'URL': f'https://{address},https://{address}'}, '`NODES`'),

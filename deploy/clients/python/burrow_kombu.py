@@ -10,20 +10,6 @@ import importlib
 
 SERIALIZER = (None, None, 'application/x-burrow-schemes', 'binary')  # without an encoder or decoder
 TRANSPORTS = {'burrow': 'burrow.celery:HttpScheme', 'burrows': 'burrow.celery:HttpsScheme'}
-DOTTED_SCHEMES = ('burrow.http', 'burrow.https')  # kombu imports these by their names
 
-
-def _add_transports() -> None:
+with contextlib.suppress(Exception):  # kombu then reports that it does not know the scheme
     importlib.import_module('kombu.transport').TRANSPORT_ALIASES.update(TRANSPORTS)
-
-
-def _allow_dotted_schemes() -> None:
-    """Since 5.7, kombu refuses a dot in a scheme, so that a URL cannot import a module. Other schemes stay refused."""
-    namespace = vars(importlib.import_module('kombu.connection'))
-    if check := namespace.get('_check_url_transport'):
-        namespace['_check_url_transport'] = lambda name: name if name in DOTTED_SCHEMES else check(name)
-
-
-for _register in (_add_transports, _allow_dotted_schemes):
-    with contextlib.suppress(Exception):  # kombu then reports that it does not know the scheme
-        _register()

@@ -10,40 +10,29 @@
     Backend           results, which one `Poller` in each process waits for, and a `Roster` for each chord
 
 The installed package registers the schemes through entry points. A checkout and plain kombu need to import this
-module. The older schemes `burrow.http://` and `burrow.https://` are attributes of the package `burrow`.
+module.
 """
 from __future__ import annotations
-
-import contextlib
-from typing import Any
 
 from celery import signals
 from celery.app.backends import BACKEND_ALIASES
 
+import burrow_kombu
+
 from . import patches
-from .backend import Backend
-from .options import hiding_variables
 from .transport import Transport
 from .worker_step import add_worker_step, count_skipped_part, watch_running_time
 
 
 class HttpScheme(Transport):
-    """Celery imports a dotted scheme by its name, for the broker as for the backend. Only the backend gets `app`."""
-
     scheme = 'http'
 
-    @hiding_variables
-    def __new__(cls, *args: Any, **kwargs: Any) -> Any:
-        return Backend(*args, **kwargs) if 'app' in kwargs else super().__new__(cls)
 
-
-class HttpsScheme(HttpScheme):
+class HttpsScheme(Transport):
     scheme = 'https'
 
 
-with contextlib.suppress(ModuleNotFoundError):  # a copy of only the directory `burrow` has only the older schemes
-    import burrow_kombu
-    BACKEND_ALIASES.update(dict.fromkeys(burrow_kombu.TRANSPORTS, 'burrow.celery.backend:Backend'))
+BACKEND_ALIASES.update(dict.fromkeys(burrow_kombu.TRANSPORTS, 'burrow.celery.backend:Backend'))
 patches.patch_libraries()
 signals.worker_init.connect(add_worker_step)
 signals.task_received.connect(patches.watch_failures)

@@ -29,7 +29,6 @@ DEFAULTS = {'nodes': (), 'key_file': None, 'ca_file': None, 'proxy_url': None, '
 DEAD_QUEUE = 'celery.dead'
 KOMBU_DURATIONS = ('interval_start', 'interval_step', 'interval_max', 'connect_retries_timeout')
 KOMBU_OPTIONS = (*KOMBU_DURATIONS, 'max_retries', 'retry_errors')
-ADVICE = {'proxy': 'to use a proxy, pass `proxy_url`'}  # applications may still have it, because 0.7.0 ignored it
 # Ignoring these options of other brokers would run tasks in another order, or from another queue.
 REMEDIES = {
     'priority_steps': 'remove it, and note that priority 9 runs first and 0 last, which is the reverse of Redis',
@@ -218,8 +217,7 @@ def _checked(url: str, user: str | None, key: str | None, transport_options: Map
             raise ValueError(f'Burrow does not use the transport option `{name}`; rename it to `prefix`')
     for name in transport_options.keys() - {*DEFAULTS, *KOMBU_OPTIONS}:
         if not _is_in_effect(name, transport_options[name]):
-            advice = ADVICE.get(name, f'its options are {", ".join(DEFAULTS)}')
-            warn_of_ignored(f'the transport option `{name}`', advice)
+            warn_of_ignored(f'the transport option `{name}`', f'its options are {", ".join(DEFAULTS)}')
     settings.refuse_misplaced_keys(transport_options, TERMS)
     chosen: dict[str, Any] = settings.with_defaults(transport_options, DEFAULTS)
     hide, deadline = settings.duration(chosen['hide'], 'hide'), settings.duration(chosen['deadline'], 'deadline')

@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from ..credentials import KEY_START
 from .advice import Terms, warn_once
 
-CELERY_SCHEMES = {'burrow': 'http', 'burrows': 'https', 'burrow.http': 'http', 'burrow.https': 'https'}
+CELERY_SCHEMES = {'burrow': 'http', 'burrows': 'https'}
 ACCOUNT_URL = re.compile(r'https?://[^/?#@]+(/[^?#]*)?/v1\.0/[^/?#]+')
 NODE = re.compile(r'(https?://)?[^/?#@\s]+')
 USUAL_ACCOUNT = re.compile(r'[\w-]([^,;]*[\w-])?')
