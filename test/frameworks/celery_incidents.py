@@ -5,7 +5,6 @@ import types
 from frameworks import celery_app as tasks
 from frameworks.celery_deployment import TIMEOUT, CeleryDeployment
 from frameworks.deployment import NODE_ARGUMENTS
-from support import releases
 from support.burrow_cluster import Cluster
 from support.burrow_node import ROOT
 from support.cli_run import cli
@@ -80,17 +79,6 @@ def rerun_with_worker_key(checks):
         cli(site.node, 'queue', 'redrive', 'shop/celery.dead', '--wait').check_returncode()
         checks.check('after a redrive the result is a success, and the chain continues',
                      eventually(lambda: (result.parent.backend.get_task_meta(result.parent.id, cache=False)['status'], 'callback' in site.runs()) == ('SUCCESS', True), TIMEOUT))
-
-
-def failures_on_previous_release(checks):
-    cluster = Cluster(1, NODE_ARGUMENTS)
-    cluster[0].program = releases.program('0.7.0', [])
-    with CeleryDeployment(cluster) as site:
-        site.configure(options=KEEP, task_acks_late=True)
-        apply_definitions(site)
-        site.worker('threads')
-        tasks.ends.apply_async(['raise'], task_id='raise')
-        checks.equal('an outcome is sent again without its stack', eventually(lambda: dead_errors(site), TIMEOUT), [('raise', 'ValueError')])
 
 
 def incidents(checks):

@@ -1,7 +1,6 @@
 """Celery's URL and settings, and what a user can get wrong in them."""
 import contextlib
 import os
-import shutil
 import signal
 import socket
 import warnings as python_warnings
@@ -12,7 +11,6 @@ from celery.result import allow_join_result
 from kombu import Exchange, Queue
 from kombu.common import Broadcast
 
-import burrow
 from burrow.frameworks.advice import warn_once
 from frameworks.celery_app import add, create, run
 from frameworks.celery_deployment import TIMEOUT, CeleryDeployment

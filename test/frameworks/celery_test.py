@@ -38,8 +38,8 @@ FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_
         kept.failing_hooks, kept.failing_hooks_elsewhere, kept.eventlet_pool, kept.memory_errors, kept.result_backend_down, kept.uncounted_parts,
         defaults.refused_copies, defaults.unhandled_failures, defaults.early_acknowledgement_in_outage,
         kept.automatic_rule, kept.rule_beyond_limits, kept.fifo_with_worker_key,
-        workers.running_times_elsewhere, workers.early_acknowledgement, workers.unnamed_worker, workers.names_on_previous_release,
-        incidents.failures_on_previous_release, incidents.incidents)
+        workers.running_times_elsewhere, workers.early_acknowledgement, workers.unnamed_worker,
+        incidents.incidents)
 
 if __name__ == '__main__':
     if '--newest' in sys.argv:

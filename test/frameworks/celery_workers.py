@@ -5,9 +5,7 @@ import re
 from frameworks import celery_app as tasks
 from frameworks.celery_deployment import POOLS, TIMEOUT, CeleryDeployment
 from frameworks.celery_incidents import KEEP, apply_definitions
-from frameworks.deployment import NODE_ARGUMENTS, error_of
-from support import releases
-from support.burrow_cluster import Cluster
+from frameworks.deployment import error_of
 from support.waiting import eventually, wait
 from workers.name_cases import NameProxy
 
@@ -21,8 +19,8 @@ class Firewall(NameProxy):
 
 
 @contextlib.contextmanager
-def behind_proxy(cluster=None, options=None, **settings):
-    with CeleryDeployment(cluster) as site, contextlib.closing(Firewall(site.node.http)) as proxy:
+def behind_proxy(options=None, **settings):
+    with CeleryDeployment() as site, contextlib.closing(Firewall(site.node.http)) as proxy:
         site.configure(proxy.url.replace('http', 'burrow') + '/v1.0/shop', {'hide': 3, **(options or {})}, **settings)
         site.call('PUT', 'celery/~settings', {'keep_finished': 600, 'priorities': 10})
         yield site, proxy
@@ -124,12 +122,3 @@ def retries_and_run_now(checks):
         checks.equal('a copy of a failed task is no retry', sorted(letter['meta']), ['task', 'task-id'])
         site.call('POST', 'celery.dead/~redrive', {})
         checks.check('after a redrive it does not wait for its old countdown', eventually(lambda: site.runs().count('given') == 3, TIMEOUT))
-
-
-def names_on_previous_release(checks):
-    cluster = Cluster(1, NODE_ARGUMENTS)
-    cluster[0].program = releases.program('0.8.0', [])
-    with behind_proxy(cluster, task_acks_late=True) as (site, proxy):
-        hold_tasks(site, proxy, 'threads')
-        checks.equal('0.8.0 gets no times, and each task runs once', (proxy.has_times(), site.runs()), (False, ['running', 'prefetched']))
-        check_retry_labels(checks, site)

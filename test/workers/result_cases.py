@@ -169,7 +169,7 @@ def job_lookups(case):
 
 
 def own_members(case):
-    case.check('an application can have its own status, result and progress', passes(case, 'own_members'))
+    case.check('an application can have its own status and result', passes(case, 'own_members'))
 
 
 def long_integer(case):
@@ -281,10 +281,6 @@ def last_look(case):
 
 
 def failed_lookups(case):
-    proxy = StandIn(case.service.nodes[0].http)
-    proxy.rules['~jobs'] = 404
-    case.check('a node without lookups is a clear error', passes(case, 'old_node', urls=[proxy.url]))
-    proxy.close()
     case.check('an outage ends a wait at its timeout or deadline', passes(case, 'outage', urls=[closed_url()]))
 
 

@@ -92,15 +92,9 @@ const scenarios = {
     await queue.work((job) => {
       const { progress } = job;
       progress(1);
-      job.progress = 50;
-      return { ...job }.progress;
+      return 50;
     }, { exitWhenEmpty: true });
     assert.equal(await connect().result(id, { timeout: 30 }), 50);
-  },
-
-  async old_node() {
-    const queue = connect({ deadline: 0 });
-    await Promise.all([queue.status('job'), queue.statuses(['job']), queue.result('job')].map((call) => fails(burrow.BurrowError, /0\.6\.0/, call)));
   },
 
   async outage() {

@@ -119,25 +119,15 @@ def own_members():
             super().__init__(*arguments, **options)
             self.status = self.statuses = self.result = self._results = self._batcher = 'own'
 
-    def handle(job):
-        job.progress = 50
-        return job.progress
-
     queue = connect(Mail)
     queue.configure(keep_finished=600)
     name = queue.send('')
-    queue.work(handle, exit_when_empty=True)
+    queue.work(lambda job: 50, exit_when_empty=True)
     assert burrow.Queue.result(queue, name, 30) == 50
 
 
 def long_integer():
     assert connect().result('job') == 10 ** 5000
-
-
-def old_node():
-    queue = connect(deadline=0)
-    for method, argument in ((queue.status, 'job'), (queue.statuses, ['job']), (queue.result, 'job')):
-        fails(burrow.BurrowError, '0.6.0', method, argument)
 
 
 def outage():

@@ -174,7 +174,7 @@ export class Job extends ReceivedMessage {
   queue: string;
   /** 1 for the first attempt. */
   attempt: number;
-  /** Whether a failure makes the job a dead letter. Null if the node is older than 0.4.0. */
+  /** Whether a failure makes the job a dead letter. */
   isLastAttempt: boolean | null;
   /** `signal.aborted` becomes true when the handler should stop. Its result is then ignored. */
   signal: AbortSignal;

@@ -57,14 +57,14 @@ class Job extends ReceivedMessage {
   /**
    * @param {Record<string, any>} message
    * @param {AbortSignal} signal
-   * @param {number | null} maxClaims 0 if the queue has no dead-letter rule, and null if that is unknown.
+   * @param {number} maxClaims 0 if the queue has no dead-letter rule.
    * @param {((value: unknown) => void) | null} onProgress
    */
-  constructor(message, signal, maxClaims = null, queue = '', onProgress = null) {
+  constructor(message, signal, maxClaims = 0, queue = '', onProgress = null) {
     super(message);
     this.queue = queue;
     this.attempt = Number(message.claims);
-    this.isLastAttempt = maxClaims === null ? null : maxClaims > 0 && this.attempt >= maxClaims;
+    this.isLastAttempt = maxClaims > 0 && this.attempt >= maxClaims;
     this.signal = signal;
     this.lastProgress = message.progress ?? null;
     this.#onProgress = onProgress;
@@ -76,11 +76,6 @@ class Job extends ReceivedMessage {
    */
   get progress() {
     return this.#onProgress ?? (() => {});
-  }
-
-  /** Handlers that were written before 0.6.0 may keep their own data under this name. */
-  set progress(value) {
-    Object.defineProperty(this, 'progress', { value, writable: true, enumerable: true, configurable: true });
   }
 }
 

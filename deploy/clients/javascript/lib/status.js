@@ -32,16 +32,9 @@ function parseStatus(job) {
 /**
  * @param {Send} send
  * @param {string} suffix
- * @param {string} [expectedWarning]
  */
-async function requestJobs(send, suffix, expectedWarning) {
-  try {
-    return await send({ method: 'GET', path: `/~jobs${suffix}`, expectedWarning });
-  } catch (error) {
-    if (!(error instanceof BurrowError) || error.type !== '/problems/not-found') throw error;
-    const detail = 'the node does not know the states and results of jobs; they need Burrow 0.6.0 or later';
-    throw new BurrowError(error.status, { ...error, detail });
-  }
+function requestJobs(send, suffix) {
+  return send({ method: 'GET', path: `/~jobs${suffix}` });
 }
 
 /**
@@ -76,7 +69,7 @@ async function* readStatuses(send, encodedIds) {
  */
 async function* readResults(send, encodedIds) {
   for (const query of queries(encodedIds)) {
-    const { document } = await requestJobs(send, `?${query}&detail=full`, 'ignored-parameter'); // by 0.6.0
+    const { document } = await requestJobs(send, `?${query}&detail=full`);
     yield document.jobs.map((/** @type {Record<string, any>} */ job) => {
       const isKnown = job.state !== 'unknown' && document.keep_finished;
       return isKnown && (!job.ended || job.result_included) ? parseStatus(job) : null;

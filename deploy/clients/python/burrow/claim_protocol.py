@@ -5,11 +5,11 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Mapping, Sequence
-from typing import Any, NamedTuple, Protocol
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
 
 from .connections import Request, Response
-from .errors import BurrowError, Outcome, Release
+from .errors import BurrowError, Release
 from .reports import Done, compact_json
 
 MAX_POLL_TIME = 20
@@ -26,12 +26,8 @@ DONE = Done()
 RELEASE = Release()
 
 
-class HasOutcome(Protocol):
-    outcome: Outcome | None
-
-
 class Timing(NamedTuple):
-    """Which entries of a claim may have `running_ms`. A node that has not stored the worker's name may refuse it."""
+    """Which entries of a claim may have `running_ms`. A node keeps it only with the worker's name."""
 
     in_extensions: bool
     in_outcome: bool
@@ -45,15 +41,6 @@ class Timing(NamedTuple):
 def milliseconds(seconds: float) -> int:
     """For `running_ms`. A clock can go back, at least in an application's tests."""
     return max(round(seconds * 1000), 0)
-
-
-def drop_diagnostics(claims: Iterable[HasOutcome]) -> bool:
-    """After a 400, removes the fields that a node before 0.8.0 refuses. Returns whether there were any."""
-    has_changed = False
-    for claim in claims:
-        if plain := claim.outcome and claim.outcome._without_diagnostics():
-            claim.outcome, has_changed = plain, True
-    return has_changed
 
 
 def settle_request(entries: Sequence[object]) -> Request:

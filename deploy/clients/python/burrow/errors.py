@@ -1,7 +1,6 @@
 """The errors that requests raise, and the outcomes that handlers raise. All can be pickled, for process pools."""
 from __future__ import annotations
 
-import copy
 import math
 from collections.abc import Mapping
 from types import TracebackType
@@ -14,7 +13,6 @@ from .values import MAX_HIDE, Duration, seconds
 MAX_ERROR_LENGTH = 1024
 MAX_STACK_LENGTH = 1024
 MAX_REASON_LENGTH = 256
-DIAGNOSTIC_FIELDS = ('stack', 'reason')  # a node before 0.8.0 refuses the whole request if it has these
 
 AnyOutcome = TypeVar('AnyOutcome', bound='Outcome')
 
@@ -93,14 +91,6 @@ class Outcome(Exception):
         if 'error' in self.fields and (stack := _cut(stack_text(frames, MAX_STACK_LENGTH), MAX_STACK_LENGTH)):
             self.fields['stack'] = stack
         return self
-
-    def _without_diagnostics(self) -> Outcome | None:
-        """Returns a copy for a node before 0.8.0, or None if that would be the same."""
-        if self.fields.keys().isdisjoint(DIAGNOSTIC_FIELDS):
-            return None
-        plain = copy.copy(self)
-        plain.fields = {name: value for name, value in self.fields.items() if name not in DIAGNOSTIC_FIELDS}
-        return plain
 
     def __reduce__(self) -> tuple[Any, ...]:
         # By default, pickle would pass `args` to the constructor, but each subclass has its own parameters.

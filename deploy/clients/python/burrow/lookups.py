@@ -14,14 +14,8 @@ JOB_NOT_FOUND = '/problems/job-not-found'
 Send = Callable[[Request], Response]
 
 
-def request_jobs(send: Send, suffix: str, expected_warning: str | None = None) -> Response:
-    try:
-        return send(Request('GET', '/~jobs' + suffix, expected_warning=expected_warning))
-    except BurrowError as error:
-        if error.type != '/problems/not-found':
-            raise
-        detail = 'the node does not know the states and results of jobs; they need Burrow 0.6.0 or later'
-        raise BurrowError(error.status, {**error.args[1], 'detail': detail}) from None
+def request_jobs(send: Send, suffix: str) -> Response:
+    return send(Request('GET', '/~jobs' + suffix))
 
 
 def read_status(send: Send, encoded_id: str) -> JobStatus | None:
@@ -42,8 +36,7 @@ def read_statuses(send: Send, encoded_ids: Sequence[str]) -> Iterator[JobStatus 
 def read_results(send: Send, encoded_ids: Sequence[str]) -> Iterator[JobStatus | None]:
     """Yields None where only a lookup of that job has the result, or the reason why there will be none."""
     for query in _queries(encoded_ids):
-        # A node of 0.6.0 ignores `detail`.
-        document = request_jobs(send, f'?{query}&detail=full', expected_warning='ignored-parameter').document
+        document = request_jobs(send, f'?{query}&detail=full').document
         for job in document['jobs']:
             is_known = job['state'] != 'unknown' and document['keep_finished']
             yield JobStatus(job) if is_known and (not job['ended'] or job.get('result_included')) else None

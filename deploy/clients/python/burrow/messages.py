@@ -90,19 +90,19 @@ class Job(ReceivedMessage):
     Attributes:
         queue: The queue that it came from, as `ACCOUNT/QUEUE`.
         attempt: 1 for the first attempt.
-        is_last_attempt: Whether a failure makes the job a dead letter. None if the node is older than 0.4.0.
-        max_attempts: The queue's `max_claims`, or 0 without a dead-letter rule. Likewise None.
+        is_last_attempt: Whether a failure makes the job a dead letter.
+        max_attempts: The queue's `max_claims`, or 0 without a dead-letter rule.
         keeps_result: Whether the queue has `keep_finished`.
         last_progress: What an earlier attempt has last reported, or None.
         cancelled: An event that is set, and true, when the handler should stop. Its result is then ignored.
     """
 
     def __init__(self, message: Mapping[str, Any], is_fifo: bool = False, confirmed: float = 0, *,
-                 max_claims: int | None = None, queue: str = '', reports: Reports | None = None) -> None:
+                 max_claims: int = 0, queue: str = '', reports: Reports | None = None) -> None:
         super().__init__(message)
         self.queue = queue
         self.attempt: int = message['claims']
-        self.is_last_attempt = None if max_claims is None else 0 < max_claims <= self.attempt
+        self.is_last_attempt = 0 < max_claims <= self.attempt
         self.max_attempts = max_claims
         self.keeps_result = reports is not None
         self.cancelled: threading.Event = Cancellation()

@@ -38,12 +38,12 @@ class Claim {
 
   /**
    * @param {Record<string, any>} message
-   * @param {{queue: string, isFifo: boolean, isNamed: boolean, maxClaims: number | null, sentAt: number,
+   * @param {{queue: string, isFifo: boolean, isNamed: boolean, maxClaims: number, sentAt: number,
    *   receivedAt: number}} delivery
    * @param {import('./reports.js').Reports | null} reports Null unless the queue keeps them.
    */
   constructor(message, { queue, isFifo, isNamed, maxClaims, sentAt, receivedAt }, reports) {
-    this.isNamed = isNamed; // a node that has not stored the worker's name may refuse `running_ms`
+    this.isNamed = isNamed; // a node keeps `running_ms` only with the worker's name
     this.reports = reports;
     this.job = new Job(message, this.#controller.signal, maxClaims, queue, reports && ((value) => {
       if (!this.outcome) reports.setProgress(value);
@@ -52,7 +52,7 @@ class Claim {
     this.fifoGroup = isFifo ? this.job.group : null;
     this.confirmedAt = sentAt; // of the last request that claimed or extended it
     this.receivedAt = receivedAt;
-    this.isLast = Boolean(this.job.isLastAttempt) && this.job.attempt > 1; // nothing can protect a job's only attempt
+    this.isLast = this.job.isLastAttempt && this.job.attempt > 1; // nothing can protect a job's only attempt
     // One lost worker is usually a crash of its machine, so it counts only on the last attempt.
     this.isSuspect = message.expired_claims >= (this.isLast ? 1 : 2);
     this.hasLostWorker = message.expired_claims > 0;
@@ -160,16 +160,6 @@ class Claims {
       this.#options.log(`the result of ${claim} is left out, because its request was refused as too large`);
       claim.outcome = { ...DONE, result_omitted: 'too_large' };
     }
-    return affected.length > 0;
-  }
-
-  /**
-   * Removes the fields that a node before 0.8.0 refuses. Returns whether there were any.
-   * @param {Claim[]} claims
-   */
-  dropDiagnostics(claims) {
-    const affected = claims.filter(({ outcome }) => outcome?.stack || outcome?.reason);
-    for (const claim of affected) claim.outcome &&= { ...claim.outcome, stack: undefined, reason: undefined };
     return affected.length > 0;
   }
 

@@ -230,19 +230,11 @@ class Consumer {
     } catch (error) {
       if (!(error instanceof BurrowError)) throw error;
       if (error.status === 401) this.#unauthorizedSince = Math.min(this.#unauthorizedSince, now);
-      if (exchange === this.#reporting && this.#simplifyReport(exchange, error)) this.#end(exchange);
+      const isTooLarge = exchange === this.#reporting && error.status === 413;
+      if (isTooLarge && this.claims.shrinkReport(exchange.claims)) this.#end(exchange);
       else if (exchange === this.#claiming) this.#onClaimFailed(exchange, error, now);
       else this.#retryOrGiveUp(exchange, error, now);
     }
-  }
-
-  /**
-   * Returns whether the outcomes have changed, so that a new request may succeed.
-   * @param {Exchange} exchange
-   * @param {BurrowError} error
-   */
-  #simplifyReport({ claims }, { status }) {
-    return status === 413 ? this.claims.shrinkReport(claims) : status === 400 && this.claims.dropDiagnostics(claims);
   }
 
   /**
@@ -282,11 +274,11 @@ class Consumer {
       queue: this.#transport.queueName,
       isFifo: headers['burrow-groups'] === 'fifo',
       isNamed: 'burrow-worker' in headers,
-      maxClaims: 'burrow-max-claims' in headers ? Number(headers['burrow-max-claims']) : null,
+      maxClaims: Number(headers['burrow-max-claims'] ?? 0),
       sentAt: exchange.createdAt,
       receivedAt: now,
     };
-    const keepsReports = 'burrow-keep-finished' in headers; // older nodes refuse results and progress
+    const keepsReports = 'burrow-keep-finished' in headers;
     for (const message of document.messages) {
       const reports = keepsReports ? new Reports(message.id, this.#options.log) : null;
       this.claims.held.add(new Claim(message, delivery, reports));

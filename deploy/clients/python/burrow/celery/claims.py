@@ -13,8 +13,7 @@ import weakref
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ..claim_protocol import (DONE, GONE_STATUSES, MAX_SILENCE, REJECT_RETRY_TIME, RELEASE, Timing, drop_diagnostics,
-                              milliseconds)
+from ..claim_protocol import DONE, GONE_STATUSES, MAX_SILENCE, REJECT_RETRY_TIME, RELEASE, Timing, milliseconds
 from ..errors import BurrowError, Outcome, Reject, Retry
 from ..forks import PerProcess
 from ..frameworks.account import AccountQueue, settings_command
@@ -238,12 +237,7 @@ class Claims:
 
     def _report(self, claims: list[Claim]) -> list[BurrowError]:
         entries = [each.entry(each.ran_ms) | each.outcome.fields for each in claims if each.outcome]
-        try:
-            errors = self._queue.settle(entries, self._timeout)
-        except BurrowError as refusal:
-            if refusal.status != 400 or not drop_diagnostics(claims):
-                raise
-            return self._report(claims)
+        errors = self._queue.settle(entries, self._timeout)
         unresolved = []
         with self._changed:
             for claim, entry, error in zip(claims, entries, errors):

@@ -27,7 +27,7 @@ class Claim:
     def __init__(self, job: Job, receipt: str, now: float, expired_claims: int, timing: Timing) -> None:
         self.job = job
         self.timing = timing
-        self.is_last = bool(job.is_last_attempt) and job.attempt > 1  # nothing can protect a job's only attempt
+        self.is_last = job.is_last_attempt and job.attempt > 1  # nothing can protect a job's only attempt
         # One lost worker is usually a crash of its machine, so it counts only on the last attempt.
         self.is_suspect = expired_claims >= (1 if self.is_last else 2)
         self.has_lost_worker = expired_claims > 0

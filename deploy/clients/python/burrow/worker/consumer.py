@@ -11,7 +11,7 @@ import math
 from collections.abc import Sequence
 
 from ..claim_protocol import (GONE_STATUSES, POLL_CLOSE_TIME, POLL_INTERVAL, POLL_OPEN_TIME, RELEASE, ErrorPolicy,
-                              Timing, claim_request, claimed_messages, drop_diagnostics, extend_request, settle_request)
+                              Timing, claim_request, claimed_messages, extend_request, settle_request)
 from ..clock import RunningClock
 from ..connections import Interrupter, Request, Response
 from ..errors import BurrowError
@@ -192,18 +192,12 @@ class Consumer:
             self._end(exchange)
         except BurrowError as error:
             self._error_policy.on_error(error, now)
-            if exchange is self._reporting and self._simplify_report(exchange.claims, error):
+            if exchange is self._reporting and error.status == 413 and self.claims.shrink_report(exchange.claims):
                 self._end(exchange)
             elif exchange is self._claiming:
                 self._on_claim_failed(exchange, error, now)
             else:
                 self._retry_or_give_up(exchange, error, now)
-
-    def _simplify_report(self, claims: list[Claim], error: BurrowError) -> bool:
-        """Returns whether the outcomes have changed, so that a new request may succeed."""
-        if error.status == 413:
-            return self.claims.shrink_report(claims)
-        return error.status == 400 and drop_diagnostics(claims)
 
     def _on_extended(self, exchange: Exchange, response: Response, now: float) -> None:
         results = response.document['results']
@@ -222,9 +216,8 @@ class Consumer:
         messages = claimed_messages(response)
         self._last_warning = ''
         is_fifo = response.headers['Burrow-Groups'] == 'fifo'
-        header = response.headers['Burrow-Max-Claims']
-        max_claims = int(header) if header else None
-        keeps_reports = 'Burrow-Keep-Finished' in response.headers  # older nodes refuse results and progress
+        max_claims = int(response.headers['Burrow-Max-Claims'] or 0)
+        keeps_reports = 'Burrow-Keep-Finished' in response.headers
         self._expects_progress |= keeps_reports
         timing = Timing.of(response)
         for message in messages:
