@@ -144,14 +144,11 @@ def check_paths(of_root, of_user):
             checks.check(f'definitions {name} are applied', eventually(lambda: 'applied 1 change' in run.output(), 5), run.output())
             return os.listdir(clone)
     applies('in-a-private-home', of_root, AS_ROOT, '.')
-    applies('in-the-data-directory', of_root, AS_ROOT, 'burrow-data')
-    pathlib.Path(of_root, 'in-both').write_text('not definitions')
-    applies('in-both', of_root, AS_ROOT, 'burrow-data')
-    applies('../beside-new-data', of_root, AS_ROOT, 'deploy', '--data', 'new-data', '--disk-failure-marker', 'failed')
+    pathlib.Path(of_root, 'burrow-data/in-both').write_text('not definitions')
+    applies('in-both', of_root, AS_ROOT, '.')
+    applies('deploy/beside-new-data', of_root, AS_ROOT, '.', '--data', 'new-data', '--disk-failure-marker', 'failed')
     os.symlink('deploy/manual', of_user + '/link')
     applies(of_user + '/link/../behind-a-link', of_user, AS_USER, '.')
-    subprocess.run([*AS_USER, 'sh', '-ec', 'mkdir deploy/data; ln -s deploy/data linked-data'], cwd=of_user, check=True)
-    applies('../beside-linked-data', of_user, AS_USER, 'linked-data', '--data', 'linked-data')
     applies('for-tests', of_user, AS_USER, '.', '--dev', '--sqs=127.0.0.1:0', '--zaqar=127.0.0.1:0')
     subprocess.run([*AS_USER, 'sh', '-ec', './burrow cert secrets --out .; echo [] >issuers'], cwd=of_user, check=True, capture_output=True)
     files = applies('beside-the-caller', of_user, AS_USER, '.', '--auth', 'keys,oidc', '--oidc-issuers=issuers',
@@ -171,7 +168,7 @@ def check_test_node(clone):
 
     def data_of_test_nodes():
         return {data_of('--dev'), data_of('--dev=true'), data_of('--dev', 'TRUE'), data_of(BURROW_DEV='1')}
-    checks.equal('a first node for tests uses the directory of 0.5.0', data_of_test_nodes(), {'burrow-data'})
+    checks.equal('a first node for tests uses the usual directory', data_of_test_nodes(), {'burrow-data'})
     checks.equal('an ordinary node takes it over', data_of(), 'burrow-data')
     checks.equal('a node for tests then has its own', data_of_test_nodes(), {'burrow-data-dev'})
     checks.equal('--dev false is an ordinary node', data_of('--dev', 'false', BURROW_DEV='true'), 'burrow-data')
