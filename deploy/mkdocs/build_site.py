@@ -108,12 +108,6 @@ def tune_search(site: Path) -> None:
     path.write_text(json.dumps({**index, 'docs': entries}))
 
 
-def add_redirects(site: Path) -> None:
-    for old, new in re.findall(r'^([^#\s]+) (\S+)$', (HERE / 'moved.txt').read_text(), re.M):
-        (site / old).write_text(f'<!doctype html><title>Moved</title><meta http-equiv="refresh" content="0; url={new}">\n'
-                                f'<a href="{new}">This page has moved.</a>\n')
-
-
 def make_offline(site: Path) -> None:
     """Writes the script that theme/main.html loads, and removes what only web servers, debuggers and other languages need."""
     index = (site / 'search/search_index.json').read_text()
@@ -149,7 +143,6 @@ def build(scratch: Path) -> Path:
         sys.exit(f'site: MkDocs failed:\n{result.stdout}{result.stderr}')
     site = scratch / 'site'
     tune_search(site)
-    add_redirects(site)
     make_offline(site)
     if findings := broken_links(site):
         sys.exit('\n'.join(findings))

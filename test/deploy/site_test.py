@@ -38,8 +38,6 @@ def search(site: Path) -> None:
         browser.picture('site-search')
         checks.equal('nothing is loaded from the network', browser.js(REMOTE_RESOURCES), [])
         checks.equal('the browser reports no error', browser.complaints(), [])
-        browser.driver.get(f'{browser.url}/sizing.html')
-        browser.until(lambda: browser.driver.current_url.endswith('/scaling.html#sizing'), 'a former page to redirect')
 
 
 def rendering(site: Path) -> None:
@@ -52,7 +50,6 @@ def refusals(tree: Path) -> None:
         shutil.copytree(f'{ROOT}/{folder}', tree / folder, ignore=shutil.ignore_patterns('manual'))
     manual = tree / 'deploy/manual'
     manual.mkdir()
-    (tree / 'deploy/mkdocs/moved.txt').write_text('')
     (manual / 'page.md').write_text('# Page\n')
     listed = '# Manual\n\n## Section\n\n- [Page](page.md)\n\n'
     for index, error in ((listed + '[a](missing.md)', 'broken link to missing.md'), ('# Manual\n', 'list these pages'),

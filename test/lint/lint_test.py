@@ -13,7 +13,6 @@ UNIT = '[Service]\nExecStart=/usr/local/bin/burrow serve\n'
 GATEWAY = [f'actors/gateway/{folder}/y.hpp' for folder in ('api', 'aws/sqs', 'server')]
 API, SQS, SERVER = (f'#include "{header}"\n' for header in GATEWAY)
 SHARED_TYPE = ('cluster/base/shared.hpp', OK + 'namespace a {\nstruct shared {};\n}\n')
-RELEASED_LINK = ('test/lint/released_links.txt', 'a.md Kept\n')
 CASES = [  # lint, file, content, what must be printed (None: nothing may be)
     ('layers', 'cluster/queue/a.cpp', '#include "actors/common/x.hpp"\n', 'a.cpp:1: cluster/ may not include actors/'),
     ('layers', 'cluster/queue/a.cpp', '\n#include "cluster/raft/x.hpp"\n', 'a.cpp:2: cluster/queue may not include cluster/raft'),
@@ -112,8 +111,6 @@ CASES = [  # lint, file, content, what must be printed (None: nothing may be)
     ('references', 'README.md', 'Call `gone_away()`.\n', '`gone_away()` is not in the code'),
     ('references', 'README.md', 'In `cluster/raft` and `cluster/gone`.\n', 'cluster/gone is not there'),
     ('manual', 'deploy/manual/a.md', '## Kept\n', None),
-    ('manual', 'deploy/manual/a.md', '## Renamed\n', '"Kept", which is no heading of a.md'),
-    ('manual', 'deploy/manual/b.md', '## Kept\n', 'a.md, which is missing'),
     ('manual', 'deploy/manual/a.md', '## Kept\n' + 'word ' * 88_499, '88501 words'),
     ('deploy', 'deploy/container/Dockerfile', 'FROM debian:12 AS build\n' + IMAGE, None),
     ('deploy', 'deploy/container/Dockerfile', 'FROM debian:latest\n' + IMAGE, 'Dockerfile:1: debian:latest names no version'),
@@ -136,7 +133,7 @@ CASES = [  # lint, file, content, what must be printed (None: nothing may be)
 def run(lint, path, content):
     with tempfile.TemporaryDirectory() as root:
         headers = ['actors/common/x.hpp', 'cluster/raft/x.hpp', 'cluster/queue/x.hpp', 'cluster/queue/indexes/x.hpp'] + GATEWAY
-        for p, text in [(header, OK) for header in headers] + [SHARED_TYPE, RELEASED_LINK, (path, content)]:
+        for p, text in [(header, OK) for header in headers] + [SHARED_TYPE, (path, content)]:
             os.makedirs(os.path.dirname(os.path.join(root, p)), exist_ok=True)
             with open(os.path.join(root, p), 'w') as f:
                 f.write(text)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The manual stays short, and keeps the pages and headings that releases refer to.
+"""The manual stays short enough to be read.
 
 usage: manual.py [--root DIR]     prints `file:line: what is wrong`; exit 1 if anything is
 """
@@ -15,7 +15,6 @@ WORDS_MAX = 88_500  # with the specifications
 PAGES_MAX = 55
 MANUAL = 'deploy/manual'
 SPECIFICATIONS = 'proto/api'
-LINKS = 'test/lint/released_links.txt'
 CODE_BLOCK = re.compile(r'^ *```.*?^ *```', re.MULTILINE | re.DOTALL)
 
 
@@ -34,21 +33,9 @@ def size_findings(root: Path) -> Iterator[str]:
         yield f'{MANUAL}/README.md:1: {len(words)} pages, at most {PAGES_MAX}'
 
 
-def link_findings(root: Path) -> Iterator[str]:
-    for number, line in enumerate((root / LINKS).read_text().splitlines(), 1):
-        if line.startswith('#'):
-            continue
-        name, _, heading = line.partition(' ')
-        page = root / MANUAL / name
-        if not page.is_file():
-            yield f'{LINKS}:{number}: a release refers to {name}, which is missing'
-        elif heading and not re.search(rf'^#+ {re.escape(heading)}$', page.read_text(), re.M):
-            yield f'{LINKS}:{number}: a release refers to "{heading}", which is no heading of {name}'
-
-
 def main() -> int:
     root = Path(root_of(sys.argv))
-    found = [*size_findings(root), *link_findings(root)]
+    found = list(size_findings(root))
     print('\n'.join(found) or 'manual: in order')
     return 1 if found else 0
 
