@@ -147,7 +147,7 @@ def signed_in_owner(b: Browser, *arguments: str) -> Iterator[Client]:
         token = operator.call('POST', '/admin/v1/keys', {'action': 'create', 'tenant': 'shop', 'role': 'owner'}).json()['token']
         owner, b.url = Client(node.http, token=token, close=True), f'http://127.0.0.1:{node.http}'
         b.driver.get(f'{b.url}/ui/')
-        submit(b, 'Sign in', username=token, password=token)
+        submit(b, 'Sign in', username=token, password=f'token = "{token}" # the owner')
         yield owner
 
 

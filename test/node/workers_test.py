@@ -40,7 +40,8 @@ def on_one_node():
         if TIMING:
             run(service, [shared_cases.throughput], [command_cases.overhead], [result_cases.last_look])
         else:
-            run(service, (*shared_cases.QUICK, *progress_cases.QUICK, scenario_cases.late_key, scenario_cases.replaced_key), command_cases.QUICK,
+            run(service, (*shared_cases.QUICK, *progress_cases.QUICK, scenario_cases.late_key, scenario_cases.replaced_key,
+                          scenario_cases.edited_key), command_cases.QUICK,
                 (*scenario_cases.QUICK, *client_cases.QUICK, *connection_cases.QUICK), sharing_cases.QUICK, at_once=6)
             run(service, result_cases.SHARED, result_cases.COMMAND, result_cases.CLIENTS, [fault_cases.fault_script], at_once=6)
             run(service, name_cases.QUICK, clients=[name_cases.wrong_name], at_once=6)

@@ -119,6 +119,27 @@ def replaced_key(case):
     case.check('a worker continues when its key file is replaced', worker.stop(signal.SIGINT) == 0)
 
 
+def edited_key(case):
+    """The secret has every character that an imported one may have."""
+    node, key_id, secret = case.service.nodes[0], 'EDITEDKEYFOR' + case.front_end.upper(), 'a-._~+/' * 5 + '='
+    imported = Client(node.admin, token=operator_token(node.data)).call(
+        'POST', '/admin/v1/keys', {'action': 'import', 'tenant': 'shop', 'role': 'consumer', 'id': key_id, 'secret': secret})
+    assert imported.status == 200, imported.body
+    token, path = f'brw_{key_id}_{secret}', pathlib.Path(case.directory, 'edited')
+    for port in (member.http for member in case.service.nodes):
+        wait(lambda: Client(port, token=token).call('GET', f'/v1.0/{case.queue}').status != 401, 'the key to spread')
+
+    def worker_with(content):
+        path.write_bytes(content)
+        return case.start(variables={'BURROW_KEY_FILE': str(path)}, exit_when_empty=True)
+    for form, encoding in (('{}', 'utf-8'), ('token = "{}"  # ttl = 30d\r\n', 'utf-8-sig'), ("# Zürich\n\ttoken\t=\t'{}'\n", 'cp1252'),
+                           ('"{}"\n', 'utf-8'), ('{}\xa0# role=consumer\n', 'utf-8')):
+        case.check(f'a key file can be {form!r} in {encoding}', worker_with(form.format(token).encode(encoding)).exit_code() == 0)
+    if case.front_end != 'command':
+        worker = worker_with(f'token = {token}\n'.encode('utf-16'))
+        case.check('a key file must be UTF-8', worker.exit_code() == 1 and 'or is not UTF-8' in worker.output())
+
+
 def start_and_disable_key(case, is_ready, **options):
     node = case.service.nodes[0]
     admin = Client(node.admin, token=operator_token(node.data))
@@ -197,7 +218,7 @@ def renamed_package(case):
         case.check('the package loads under another name', case.launch([NODE, '-e', 'require("@acme/queue")']).exit_code() == 0)
 
 
-KEY_FILES = (replaced_key, late_key, key_never_replaced)
+KEY_FILES = (edited_key, replaced_key, late_key, key_never_replaced)
 QUICK = (self_checking('arguments', 'natural arguments work, or fail with the remedy'),
          foreign_server,
          self_checking('managing', 'jobs are looked up, rescheduled and cancelled'),

@@ -2,6 +2,7 @@
 
 #include "actors/gateway/access/keystone/wire.hpp"
 #include "cluster/identity/token.hpp"
+#include "node/base/settings/settings_file.hpp"
 
 #include <fmt/format.h>
 
@@ -20,6 +21,12 @@ bool is_credential_text(std::string_view text) {
   return is_keystone_token || identity::may_be_jwt(text) || identity::read_token(text);
 }
 
+/// Without its quotes and comment. Empty if a quote is not closed.
+std::string key_file_value(std::string_view raw) {
+  auto value = setting_value(raw, hash_sign::comment);
+  return value ? std::move(*value) : std::string{};
+}
+
 } // namespace
 
 std::string text_of_key(const key_on_file& key) {
@@ -35,9 +42,9 @@ std::optional<key_on_file> read_key(std::string_view text) {
     const auto line = without_spaces(text.substr(0, end));
     text.remove_prefix(std::min(end + 1, text.size()));
     if (line.empty() || line.front() == '#') continue;
-    const auto equals = line.find('=');
+    const auto equals = is_credential_text(key_file_value(line)) ? line.npos : line.find('='); // a secret can have one
     const auto name = equals == line.npos ? std::string_view("token") : without_spaces(line.substr(0, equals));
-    const auto value = equals == line.npos ? line : without_spaces(line.substr(equals + 1));
+    const auto value = key_file_value(equals == line.npos ? line : line.substr(equals + 1));
     if (name == "token" && is_credential_text(out.token) && is_credential_text(value)) return std::nullopt; // which?
     if (name == "token") out.token = value;
     if (name == "endpoint") out.endpoint = value;

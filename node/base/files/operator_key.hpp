@@ -17,8 +17,8 @@ struct key_on_file {
   std::string endpoint, token;
 };
 [[nodiscard]] std::string text_of_key(const key_on_file& key);
-/// `token = brw_...` and `endpoint = URL`, or a token alone; lines that begin with # are none. Nothing if there is
-/// none. A Keystone token may take the place of the key.
+/// `token = brw_...` and `endpoint = URL`, or a token alone, with quotes and comments as in a settings file. Nothing if
+/// there is none. A Keystone token may take the place of the key.
 [[nodiscard]] std::optional<key_on_file> read_key(std::string_view text);
 
 } // namespace burrow

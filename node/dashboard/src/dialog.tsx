@@ -137,7 +137,7 @@ export async function order(path: string, what: Order, done: string) {
 }
 
 /** Finds the id and secret in a token, also in the whole text of a key's file. */
-export const keyToken = /(?:^|[\s=])brw_([^_\s]+)_(\S+)/;
+export const keyToken = /(?:^|[\s="'])brw_([^_\s]+)_([^\s"'#]+)/;
 
 /** Id and secret of a key, which browsers keep like name and password. Over the page, which keeps what is typed. */
 export function signIn(enter: (id: string, secret: string) => Promise<void>): Promise<void> {

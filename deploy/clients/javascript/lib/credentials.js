@@ -5,6 +5,8 @@ const { fs, path } = require('#builtins');
 const { monotonic } = require('./time.js');
 
 const REREAD_INTERVAL = 1;
+// An imported secret can have more characters than a token, but a path must not pass for one.
+const TOKEN_LINE = /^ *(?:token *= *)?(["']?)(brw_[\w.~+/=-]+|[\w.=-]+)\1 *(?:#.*)?$/m;
 const KEY_START = /brw_[A-Za-z0-9]{16,}_/;
 
 /** No key, a fixed key, or the key in a file that may be replaced at any time. */
@@ -47,13 +49,13 @@ class Credentials {
 /** @param {string} file */
 function readToken(file) {
   const token = findToken(fs.readFileSync(file, 'utf8').trim());
-  if (!token) throw new TypeError(`${file} contains no key; write one with \`burrow key create --out\``);
-  return token;
+  if (token) return token;
+  throw new TypeError(`${file} contains no key, or is not UTF-8; write one with \`burrow key create --out\``);
 }
 
 /** @param {string} text */
 function findToken(text) {
-  return /^ *(?:token *= *)?([\w.=-]+)\s*$/m.exec(text)?.[1];
+  return TOKEN_LINE.exec(text.replace(/[^\S\r\n]/g, ' '))?.[2];
 }
 
 module.exports = { Credentials };

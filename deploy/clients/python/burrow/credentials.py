@@ -11,6 +11,8 @@ import time
 from typing import Any
 
 REREAD_INTERVAL = 1
+# An imported secret can have more characters than a token, but a path must not pass for one.
+TOKEN_LINE = re.compile(r'''^ *(?:token *= *)?(["']?)(brw_[\w.~+/=-]+|[\w.=-]+)\1 *(?:#.*)?$''', re.M | re.ASCII)
 KEY_START = re.compile(r'brw_[A-Za-z0-9]{16,}_')
 
 
@@ -55,12 +57,12 @@ class Credentials:
 
 
 def _read_token(file: pathlib.Path) -> Token:
-    token = _find_token(file.read_text(encoding='utf-8-sig'))
+    token = _find_token(file.read_text(encoding='utf-8-sig', errors='replace'))
     if not token:
-        raise ValueError(f'{file} contains no key; write one with `burrow key create --out`')
+        raise ValueError(f'{file} contains no key, or is not UTF-8; write one with `burrow key create --out`')
     return token
 
 
 def _find_token(text: str) -> Token | None:
-    match = re.search(r'^ *(?:token *= *)?([\w.=-]+)\s*$', text, re.MULTILINE | re.ASCII)
-    return Token(match[1]) if match else None
+    match = TOKEN_LINE.search(re.sub(r'[^\S\n]', ' ', text))
+    return Token(match[2]) if match else None
