@@ -72,7 +72,6 @@ constexpr std::array problem_table = {
     problem_facts{404, "node-not-found", "No such node", false},
     problem_facts{409, "refused", "Request refused", false},
     problem_facts{409, "no-cluster", "Node is not part of a cluster", false},
-    problem_facts{409, "cluster-member", "Node is part of a cluster", false},
     problem_facts{409, "backup-running", "A backup is already running", false},
     problem_facts{409, "no-room", "Not enough space for the backup", false},
     problem_facts{422, "invalid-directory", "Invalid backup directory", false},

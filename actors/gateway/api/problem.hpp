@@ -76,7 +76,6 @@ enum class problem_type : std::uint8_t {
   node_not_found,
   refused,
   no_cluster,
-  cluster_member,
   backup_running,
   no_room,
   invalid_directory,

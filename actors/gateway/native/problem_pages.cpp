@@ -129,9 +129,6 @@ constexpr std::array pages = {
                  "Fix the cause. If the plan allows it, you can force the request by giving a reason."},
     problem_page{"The node is not part of a cluster, so there is no other node to move anything to.",
                  "Join other nodes to it first."},
-    problem_page{
-        "A single node does not hold everything that its cluster acknowledged, so a copy of it is not a valid backup.",
-        "Only version 0.1.0 refuses this. Upgrade all nodes, then back up the whole cluster."},
     problem_page{"A backup or tenant restore is already running. A cluster runs only one at a time.",
                  "Wait for the backup to finish, or cancel it."},
     problem_page{"The target file system does not have enough free space for the backup.",
