@@ -206,17 +206,4 @@ std::string plain_spaces(std::string_view text) {
   return out;
 }
 
-bool is_utf8(std::string_view text) { return check_utf8(text).ok(); }
-
-result<void> check_utf8(std::string_view text) {
-  const char *at = text.data(), *const end = at + text.size();
-  while (at != end) {
-    if (utf::is_valid_codepoint(next_utf8_character(at, end))) continue;
-    text_position position;
-    position.advance(text.substr(0, static_cast<std::size_t>(at - 1 - text.data())));
-    return position.error_here("the text is not UTF-8; if it is Windows-1252 or Latin-1, convert it");
-  }
-  return {};
-}
-
 } // namespace burrow

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "cluster/base/result.hpp"
+#include "cluster/base/utf8.hpp"
 
 #include <cstdint>
 #include <string>
@@ -20,7 +21,7 @@ struct text_position {
   void advance(char byte) {
     if (byte == '\n')
       *this = {line + 1, 1};
-    else if ((static_cast<unsigned char>(byte) & 0xC0U) != 0x80U)
+    else if (!continues_character(byte))
       ++column;
   }
   void advance(std::string_view text) {
@@ -74,8 +75,5 @@ class text_stream {
 
 /// Replaces no-break and other wide spaces by plain ones, and removes characters that have no width.
 [[nodiscard]] std::string plain_spaces(std::string_view text);
-[[nodiscard]] bool is_utf8(std::string_view text);
-/// Error: invalid_parameter, with the position of the first invalid byte.
-[[nodiscard]] result<void> check_utf8(std::string_view text);
 
 } // namespace burrow

@@ -1,5 +1,6 @@
 // Clients and public test suites compare the reasons with those of Amazon SNS, so they keep its wording.
 #include "actors/filters/condition.hpp"
+#include "cluster/base/utf8.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -140,9 +141,7 @@ result<condition> read_anything_but(const json_tree& policy, tree_node at) {
 } // namespace
 
 std::string policy_excerpt(std::string_view text) {
-  std::size_t size = std::min<std::size_t>(text.size(), 64);
-  while (size > 0 && size < text.size() && (static_cast<unsigned char>(text[size]) & 0xC0U) == 0x80U) --size;
-  std::string shown(text.substr(0, size));
+  std::string shown(utf8_prefix(text, 64));
   // XML cannot carry control characters.
   std::ranges::replace_if(
       shown, [](char c) { return static_cast<unsigned char>(c) < 0x20; }, '?');

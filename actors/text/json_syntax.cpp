@@ -44,13 +44,18 @@ std::string json_error_at(text_position at, std::string_view before, std::string
 
 } // namespace
 
+result<void> check_utf8(std::string_view text, text_position start) {
+  const auto valid = valid_utf8_bytes(text);
+  if (valid == text.size()) return {};
+  start.advance(text.substr(0, valid));
+  return start.error_here("the text is not UTF-8; if it is Windows-1252 or Latin-1, convert it");
+}
+
 std::string json_syntax_error(std::string_view text, text_position start) {
   text = without_bom(text);
   if (const auto encoding = wide_encoding_of(text); !encoding.empty())
     return "The text is encoded as " + std::string{encoding} + "; convert it to UTF-8.";
-  if (const auto valid = valid_utf8_bytes(text); valid < text.size())
-    return json_error_at(start, text.substr(0, valid),
-                         "the text is not UTF-8; if it is Windows-1252 or Latin-1, convert it");
+  if (const auto valid = check_utf8(text, start); !valid) return "Invalid JSON at " + valid.error().context + ".";
   json_scan scan{text};
   scan.space();
   const bool has_value = scan.value();

@@ -15,6 +15,9 @@ inline constexpr std::string_view utf8_bom = "\xEF\xBB\xBF";
   return text.starts_with(utf8_bom) ? text.substr(utf8_bom.size()) : text;
 }
 
+/// Error: invalid_parameter, with the position of the first invalid byte. `start` is that of `text` in its file.
+[[nodiscard]] result<void> check_utf8(std::string_view text, text_position start = {});
+
 /// A sentence with the line and column of the first error in `text`, or the name of its wrong encoding. Lines and
 /// columns start at 1, and columns count characters. Empty if `text` is valid JSON, or is nested too deeply to tell.
 /// `start` is the position of `text` in its file.

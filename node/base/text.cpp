@@ -1,6 +1,7 @@
 #include "node/base/text.hpp"
 
 #include "actors/text/percent.hpp"
+#include "cluster/base/utf8.hpp"
 #include "node/base/control_characters.hpp"
 #include "node/base/url_passwords.hpp"
 
@@ -19,8 +20,7 @@ constexpr std::array<std::pair<std::string_view, int>, 4> size_units{
 
 /// Width on a terminal, near enough: UTF-8 continuation bytes take no column.
 std::size_t columns_of(std::string_view text) {
-  return static_cast<std::size_t>(
-    std::count_if(text.begin(), text.end(), [](char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }));
+  return text.size() - static_cast<std::size_t>(std::ranges::count_if(text, continues_character));
 }
 
 bool numeric(std::string_view text) {

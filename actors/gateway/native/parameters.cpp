@@ -7,6 +7,7 @@
 #include "actors/text/timestamp.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "cluster/base/nearest.hpp"
+#include "cluster/base/utf8.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 
 #include <array>
@@ -216,9 +217,9 @@ problem unknown(std::string_view name, parameter_set known) {
 
 problem bad_parameter(std::string_view name, std::string_view why) {
   problem p{problem_type::invalid_parameter, {}, {}};
-  const std::string shown{utf8_is_valid(name) ? name.substr(0, 64) : "?"};
-  p.detail = "Parameter " + (utf8_is_valid(shown) ? shown : "?") + " " + std::string{why};
-  p.members = json_object_with("parameter", utf8_is_valid(shown) ? shown : "?");
+  const std::string shown{utf8_is_valid(name) ? utf8_prefix(name, 64) : "?"};
+  p.detail = "Parameter " + shown + " " + std::string{why};
+  p.members = json_object_with("parameter", shown);
   return p;
 }
 

@@ -3,6 +3,7 @@
 #include "actors/gateway/api/setting_advice.hpp"
 #include "actors/gateway/native/job_values.hpp"
 #include "actors/text/json_members.hpp"
+#include "cluster/base/utf8.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
@@ -204,10 +205,8 @@ void write_settled_state(json_writer& json, const queue::target_result& result) 
 }
 
 std::string cut_error_text(std::string text, std::size_t bytes_max) {
-  if (text.size() <= bytes_max) return text;
-  std::size_t end = bytes_max;
-  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0U) == 0x80U) --end;
-  return text.substr(0, end);
+  text.resize(utf8_prefix(text, bytes_max).size());
+  return text;
 }
 
 } // namespace burrow

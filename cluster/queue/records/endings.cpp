@@ -1,6 +1,7 @@
 #include "cluster/queue/records/endings.hpp"
 
 #include "cluster/base/assert.hpp"
+#include "cluster/base/utf8.hpp"
 #include "cluster/queue/records/ending_records.hpp"
 
 #include <algorithm>
@@ -149,11 +150,7 @@ std::string label_of(const message& job, std::initializer_list<std::string_view>
   const auto& meta = job.attributes.meta;
   for (const std::string_view name : names) {
     const auto found = meta.find(std::string(name));
-    if (found == meta.end()) continue;
-    const std::string& value = found->second;
-    std::size_t end = std::min(value.size(), job_label_bytes_max);
-    while (end > 0 && end < value.size() && (static_cast<unsigned char>(value[end]) & 0xC0U) == 0x80U) --end;
-    return value.substr(0, end);
+    if (found != meta.end()) return std::string(utf8_prefix(found->second, job_label_bytes_max));
   }
   return {};
 }

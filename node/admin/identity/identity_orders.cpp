@@ -1,10 +1,10 @@
 #include "node/admin/identity/identity_orders.hpp"
 
-#include "actors/common/text_file.hpp"
 #include "actors/gateway/access/gate.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "actors/transport/tls/certificates.hpp"
 #include "cluster/base/assert.hpp"
+#include "cluster/base/utf8.hpp"
 #include "cluster/identity/claims.hpp"
 #include "cluster/identity/token.hpp"
 #include "node/base/files/data_directory.hpp"
@@ -102,9 +102,7 @@ void draw(key_change& what, instant now, const std::string& who) {
   BURROW_ASSERT(secret.has_value());
   what.secret = *secret;
   key.created = now;
-  auto maker = who.substr(0, 2 * identity::label_bytes_max);
-  while (!is_utf8(maker)) maker.pop_back(); // a long subject can move the cut into a character of the label
-  key.made_by = std::move(maker);
+  key.made_by = std::string(utf8_prefix(who, 2 * identity::label_bytes_max));
   key.disabled = key.restored = false;
 }
 

@@ -2,6 +2,7 @@
 
 #include "actors/common/text_file.hpp"
 #include "actors/common/whole_file.hpp"
+#include "actors/text/json_scan.hpp"
 #include "cluster/identity/claims.hpp"
 #include "node/base/files/document.hpp"
 #include "node/base/text.hpp"
@@ -39,7 +40,7 @@ std::string read_issuer_scopes(const oidc::json& value, oidc::issuer_config& con
 std::string read_issuer_audiences(const oidc::json& value, oidc::issuer_config& config) {
   for (const auto& entry : value.is_array() ? value : oidc::json::array({value})) {
     const auto text = entry.is_string() ? entry.get<std::string>() : std::string{};
-    if (text.empty() || !is_utf8(text) || config.audiences.size() == oidc::audiences_max)
+    if (text.empty() || !utf8_is_valid(text) || config.audiences.size() == oidc::audiences_max)
       return fmt::format("audience must be a string that is not empty, or a list of up to {}", oidc::audiences_max);
     config.audiences.push_back(text);
   }
@@ -67,7 +68,7 @@ std::string read_issuer_field(const std::string& name, const oidc::json& value, 
     known.emplace_back(field);
     if (name != field) continue;
     config.*member = text;
-    return text.empty() || !is_utf8(text) ? name + " must be a string that is not empty" : "";
+    return text.empty() || !utf8_is_valid(text) ? name + " must be a string that is not empty" : "";
   }
   const auto near = nearest(name, known);
   return fmt::format("unknown field \"{}\"{}", one_line(name, 60), near ? "; did you mean " + *near + "?" : "");

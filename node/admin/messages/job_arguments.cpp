@@ -2,6 +2,7 @@
 
 #include "actors/text/base64.hpp"
 #include "actors/text/json_members.hpp"
+#include "cluster/base/utf8.hpp"
 #include "node/admin/messages/job_kind.hpp"
 #include "node/base/text.hpp"
 

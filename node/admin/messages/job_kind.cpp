@@ -1,6 +1,7 @@
 #include "node/admin/messages/job_kind.hpp"
 
 #include "actors/text/typed_attributes.hpp"
+#include "cluster/base/utf8.hpp"
 #include "node/base/text.hpp"
 
 #include <algorithm>
@@ -53,13 +54,6 @@ std::optional<queue::job_error> last_error_of(const queue::message& message) {
   auto text = meta_value(message, queue::retry_error_meta);
   if (!text) return std::nullopt;
   return queue::job_error{.text = std::move(*text), .at = message.created};
-}
-
-std::string_view utf8_prefix(std::string_view text, std::size_t bytes_max) {
-  if (text.size() <= bytes_max) return text;
-  std::size_t end = bytes_max;
-  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0U) == 0x80U) --end;
-  return text.substr(0, end);
 }
 
 } // namespace burrow

@@ -27,7 +27,4 @@ inline constexpr std::string_view task_id_meta = "task-id";
 /// The error of the job's last attempt, which is among the metadata of a republished one.
 [[nodiscard]] std::optional<queue::job_error> last_error_of(const queue::message& message);
 
-/// The longest prefix that does not end inside a character.
-[[nodiscard]] std::string_view utf8_prefix(std::string_view text, std::size_t bytes_max);
-
 } // namespace burrow

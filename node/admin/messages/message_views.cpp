@@ -2,6 +2,7 @@
 
 #include "actors/text/base64.hpp"
 #include "actors/text/json_scan.hpp"
+#include "cluster/base/utf8.hpp"
 #include "cluster/routing/summary_sum.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/health/discard_views.hpp"
@@ -129,10 +130,9 @@ json inspected_message_json(const queue::message& m, instant now) {
 }
 
 void put_preview(json& into, std::string_view body) {
-  auto text = body.substr(0, message_views::preview_bytes);
-  // A character that was cut in two is no reason to call it bytes.
-  for (int cut = 0; cut < 3 && text.size() < body.size() && !utf8_is_valid(text); ++cut) text.remove_suffix(1);
-  if (utf8_is_valid(text)) {
+  const auto text = utf8_prefix(body, message_views::preview_bytes);
+  // The cut drops at most three bytes of a text, but can drop all of a binary body.
+  if (text.size() + 3 >= std::min(body.size(), message_views::preview_bytes) && utf8_is_valid(text)) {
     into["preview"] = text;
     return;
   }

@@ -331,7 +331,7 @@ class yaml_events final : public YAML::EventHandler {
     const auto at = input_.note_value(mark);
     check_tag(tag, at);
     // The parser turns the escapes \N and \_ into single bytes.
-    if (!is_utf8(text)) return builder_.fail(at, "write this escape sequence as \\uXXXX");
+    if (!utf8_is_valid(text)) return builder_.fail(at, "write this escape sequence as \\uXXXX");
     const bool is_text = tag == "!" || tag.ends_with(":str") || typed_scalar(text).is_null();
     auto value = is_text ? document_value(text) : untyped_scalar(text);
     remember(anchor, value, at);

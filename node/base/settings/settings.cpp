@@ -7,6 +7,7 @@
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/access/proxies.hpp"
 #include "actors/gateway/server/tls_ciphers.hpp"
+#include "actors/text/json_scan.hpp"
 #include "node/base/resources/disk_reserve.hpp"
 #include "node/base/resources/sizing.hpp"
 #include "node/base/settings/backup_settings.hpp"
@@ -386,7 +387,7 @@ class settings_reader {
     std::string wrong = value ? std::string{} : value.error().context;
     std::error_code unseen;
     // Names on the disk are bytes, so one that is there is meant.
-    if (value && !is_utf8(*value) && !fs::exists(*value, unseen)) wrong = "invalid UTF-8; save the file as UTF-8";
+    if (value && !utf8_is_valid(*value) && !fs::exists(*value, unseen)) wrong = "invalid UTF-8; save the file as UTF-8";
     // Quotes and what stood behind a # were read otherwise once. A node that now looked elsewhere would begin empty.
     const auto before = released_value(raw);
     const auto has_store = [&](const std::string& directory) { return fs::exists(directory + "/rocks", unseen); };

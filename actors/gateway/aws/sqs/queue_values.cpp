@@ -1,6 +1,7 @@
 #include "actors/gateway/aws/sqs/queue_values.hpp"
 
 #include "actors/gateway/api/references.hpp"
+#include "cluster/base/utf8.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
@@ -15,8 +16,6 @@ constexpr std::string_view escaped_tag_prefix = "sqs.tag.";
 constexpr std::size_t tag_key_characters_max = 128, tag_value_characters_max = 256;
 /// A longer attribute is not split into labels, because it would use too many of them.
 constexpr std::size_t split_bytes_max = 2048;
-
-bool continues_character(char c) { return (static_cast<unsigned char>(c) & 0xC0U) == 0x80U; }
 
 bool names_attribute(std::string_view name) {
   return name.starts_with(attribute_prefix) && !name.starts_with(escaped_tag_prefix);
@@ -39,8 +38,8 @@ std::string name_of_part(const std::string& name, std::size_t part) {
 pairs split_value(const std::string& name, std::string_view value) {
   pairs parts;
   do {
-    auto size = std::min(value.size(), limits::label_bytes_max);
-    while (size > 1 && size < value.size() && continues_character(value[size])) --size;
+    // Even an invalid value must advance.
+    const auto size = std::max(utf8_prefix(value, limits::label_bytes_max).size(), value.substr(0, 1).size());
     parts.emplace_back(name_of_part(name, parts.size()), value.substr(0, size));
     value.remove_prefix(size);
   } while (!value.empty());

@@ -2,6 +2,7 @@
 #include "actors/common/text_file.hpp"
 #include "actors/gateway/access/oidc/access.hpp"
 #include "actors/gateway/api/names.hpp"
+#include "actors/text/json_scan.hpp"
 #include "cluster/identity/token.hpp"
 #include "node/base/files/operator_key.hpp"
 #include "node/base/text.hpp"
@@ -23,7 +24,7 @@ result<std::string> path_to_save(std::string_view flag, const std::string& file)
   if (file.empty()) return file;
   std::error_code failed;
   auto path = std::filesystem::absolute(file, failed).string();
-  if (std::filesystem::is_regular_file(path, failed) && is_utf8(path)) return path;
+  if (std::filesystem::is_regular_file(path, failed) && utf8_is_valid(path)) return path;
   return error{errc::config_invalid,
                fmt::format("{}: {} must be a regular file with a UTF-8 path, because the context saves the path", flag,
                            one_line(file, 200))};

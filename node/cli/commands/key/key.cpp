@@ -1,5 +1,6 @@
 // `burrow key` and `burrow auth`: who may do what. Secrets come from standard input and are shown once.
 #include "actors/common/text_file.hpp"
+#include "actors/text/json_scan.hpp"
 #include "cluster/identity/token.hpp"
 #include "node/base/files/operator_key.hpp"
 #include "node/base/files/private_file.hpp"
@@ -152,7 +153,7 @@ int explain_token(const cli_context& context) {
   const auto input = or_fail(read_secret_input(), exit_usage, "cannot read the token: ");
   auto token = input;
   std::erase_if(token, [](char c) { return c == ' ' || c == '\n' || c == '\t'; });
-  if (token.empty() || !is_utf8(token))
+  if (token.empty() || !utf8_is_valid(token))
     throw cli_failure(exit_usage, "standard input must contain the token\nusage: burrow key explain < TOKEN");
   const auto explained =
       json_of(cli_client(context).send("POST", "/admin/v1/keys/explain", {.json = {{"token", token}}}), "accepted");

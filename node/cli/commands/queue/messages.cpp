@@ -1,8 +1,8 @@
 // `burrow queue put, take, settle, peek, show, purge`: the native API by hand. Bodies go to standard output as they
 // are only when they are asked for alone; in tables they are cut and made harmless.
-#include "actors/common/text_file.hpp"
 #include "actors/common/whole_file.hpp"
 #include "actors/gateway/api/http.hpp"
+#include "actors/text/json_scan.hpp"
 #include "actors/text/trace_context.hpp"
 #include "actors/text/base64.hpp"
 #include "actors/text/uuid.hpp"
@@ -121,7 +121,7 @@ http_reply send_put(const cli_context& context, cli_client& client, const std::s
   // ~messages would read a JSON body as a batch, so send a batch of one.
   cli_json entry{{"content_type", type}};
   entry.update(attributes);
-  if (is_utf8(body)) {
+  if (utf8_is_valid(body)) {
     entry["body"] = body;
   } else {
     std::string encoded;

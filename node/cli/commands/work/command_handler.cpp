@@ -1,5 +1,6 @@
 // Runs a command for each job. The body is in an anonymous file, so a command that ignores its input blocks nothing,
 // and no command ever reads a truncated body. A job ends when its whole process group has ended.
+#include "cluster/base/utf8.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/commands/work/group_guard.hpp"
 #include "node/cli/commands/work/group_output.hpp"
@@ -198,8 +199,7 @@ class error_relay {
   }
 
   [[nodiscard]] std::string tail() const {
-    const auto is_continuation = [](char byte) { return (static_cast<unsigned char>(byte) & 0xC0U) == 0x80U; };
-    std::string text(std::ranges::find_if_not(tail_, is_continuation), tail_.end());
+    std::string text(std::ranges::find_if_not(tail_, continues_character), tail_.end());
     text.erase(text.find_last_not_of(" \t\r\n") + 1);
     return text;
   }
