@@ -2,7 +2,8 @@
 
 #include "cluster/identity/token.hpp"
 
-#include <boost/locale/utf.hpp>
+#include <boost/endian/conversion.hpp>
+#include <boost/locale/encoding_utf.hpp>
 #include <fmt/format.h>
 
 #include <fcntl.h>
@@ -10,8 +11,10 @@
 
 #include <array>
 #include <cerrno>
-#include <iterator>
+#include <cstring>
+#include <optional>
 #include <system_error>
+#include <utility>
 
 namespace burrow {
 namespace {
@@ -20,8 +23,7 @@ namespace utf = boost::locale::utf;
 using namespace std::string_view_literals;
 
 constexpr std::size_t text_piece_bytes = std::size_t{64} << 10, text_file_bytes_max = std::size_t{256} << 20;
-/// Detection looks at this many bytes.
-constexpr std::size_t signature_bytes = 4;
+constexpr std::size_t mark_bytes_max = 4;
 
 struct encoding_mark {
   std::string_view bytes;
@@ -37,21 +39,23 @@ constexpr std::array<encoding_mark, 5> encoding_marks = {{{"\xFF\xFE\0\0"sv, 4, 
 /// Of gzip, Zstandard, ZIP and xz.
 constexpr std::array compression_marks = {"\x1F\x8B"sv, "\x28\xB5\x2F\xFD"sv, "PK\x03\x04"sv, "\xFD\x37zX"sv};
 
-/// Without a mark, the first character is taken to be ASCII, which has zero bytes in the wide encodings.
-encoding_mark encoding_of(std::string_view start) {
-  for (const auto& mark : encoding_marks)
-    if (start.starts_with(mark.bytes)) return mark;
-  if (start.starts_with("\0\0\0"sv)) return {{}, 4, true};
-  if (start.size() >= 4 && start.substr(1, 3) == "\0\0\0"sv) return {{}, 4, false};
-  if (start.size() >= 2 && (start[0] == '\0' || start[1] == '\0')) return {{}, 2, start[0] == '\0'};
-  return {{}, 1, false};
-}
-
-utf::code_point code_unit_of(std::string_view bytes, bool is_big_endian) {
-  utf::code_point unit = 0;
-  for (std::size_t i = 0; i < bytes.size(); ++i)
-    unit = unit << 8U | static_cast<unsigned char>(bytes[is_big_endian ? i : bytes.size() - 1 - i]);
-  return unit;
+/// Converts the whole characters at the start of `bytes`, and removes them. Nothing if they are not valid.
+/// iconv is not used, because it loads these encodings from modules that the container image lacks.
+template <class Unit>
+std::optional<std::string> take_as_utf8(std::string& bytes, bool is_big_endian) {
+  namespace conv = boost::locale::conv;
+  using boost::endian::order;
+  std::basic_string<Unit> units(bytes.size() / sizeof(Unit), Unit{});
+  std::memcpy(units.data(), bytes.data(), units.size() * sizeof(Unit));
+  for (Unit& unit : units)
+    unit = boost::endian::conditional_reverse(unit, is_big_endian ? order::big : order::little, order::native);
+  if (!units.empty() && utf::utf_traits<Unit>::trail_length(units.back()) > 0) units.pop_back();
+  bytes.erase(0, units.size() * sizeof(Unit));
+  try {
+    return conv::utf_to_utf<char>(units, conv::stop);
+  } catch (const conv::conversion_error&) {
+    return std::nullopt;
+  }
 }
 
 /// Decodes the next character of [at, end). An invalid one is one byte long.
@@ -99,51 +103,35 @@ result<void> text_decoder::decode(std::string_view piece, std::string& out) {
   const bool is_last = piece.empty();
   undecoded_ += piece;
   if (unit_bytes_ == 0) {
-    if (undecoded_.size() < signature_bytes && !is_last) return {};
-    if (auto detected = detect_encoding(); !detected) return detected;
+    if (undecoded_.size() < mark_bytes_max && !is_last) return {};
+    if (auto known = read_mark(); !known) return known;
   }
-  if (unit_bytes_ > 1) return decode_wide(is_last, out);
-  append(undecoded_, out);
-  undecoded_.clear();
+  const auto utf8 = unit_bytes_ == 1   ? std::optional(std::exchange(undecoded_, {}))
+                    : unit_bytes_ == 2 ? take_as_utf8<char16_t>(undecoded_, is_big_endian_)
+                                       : take_as_utf8<char32_t>(undecoded_, is_big_endian_);
+  // A shell adds a newline of one byte to what it passes on.
+  if (!utf8 || (is_last && !undecoded_.empty() && undecoded_ != "\n"))
+    return error{errc::invalid_parameter, fmt::format("the file starts as UTF-{0}, but is not valid UTF-{0}; it may be "
+                                                      "truncated, or mix encodings",
+                                                      unit_bytes_ * 8)};
+  append(*utf8, out);
   return {};
 }
 
-result<void> text_decoder::detect_encoding() {
+result<void> text_decoder::read_mark() {
   for (const auto mark : compression_marks)
     if (undecoded_.starts_with(mark))
       return error{errc::invalid_parameter, "the file is compressed; decompress it first"};
-  const auto encoding = encoding_of(undecoded_);
-  undecoded_.erase(0, encoding.bytes.size());
-  unit_bytes_ = encoding.unit_bytes;
-  is_big_endian_ = encoding.is_big_endian;
-  return {};
-}
-
-result<void> text_decoder::decode_wide(bool is_last, std::string& out) {
-  const auto invalid = [&] {
-    return position_.error_here(fmt::format("the file starts as UTF-{0}, but is not valid UTF-{0} here; it may be "
-                                            "truncated, or mix encodings",
-                                            unit_bytes_ * 8));
-  };
-  std::string_view rest = undecoded_;
-  while (rest.size() >= unit_bytes_) {
-    auto character = code_unit_of(rest.substr(0, unit_bytes_), is_big_endian_);
-    const bool is_pair = unit_bytes_ == 2 && character >= 0xD800 && character < 0xDC00;
-    if (is_pair && rest.size() < 4) break;
-    if (is_pair) {
-      const auto low = code_unit_of(rest.substr(2, 2), is_big_endian_);
-      if (low < 0xDC00 || low > 0xDFFF) return invalid();
-      character = 0x10000 + ((character - 0xD800) << 10U) + (low - 0xDC00);
-    }
-    if (!utf::is_valid_codepoint(character)) return invalid();
-    std::string utf8;
-    utf::utf_traits<char>::encode(character, std::back_inserter(utf8));
-    append(utf8, out);
-    rest.remove_prefix(is_pair ? 4 : unit_bytes_);
+  for (const auto& mark : encoding_marks) {
+    if (!undecoded_.starts_with(mark.bytes)) continue;
+    undecoded_.erase(0, mark.bytes.size());
+    unit_bytes_ = mark.unit_bytes;
+    is_big_endian_ = mark.is_big_endian;
+    return {};
   }
-  // A shell adds a newline of one byte to what it passes on.
-  if (is_last && !rest.empty() && rest != "\n") return invalid();
-  undecoded_.erase(0, undecoded_.size() - rest.size());
+  if (undecoded_.find('\0') < 2)
+    return error{errc::invalid_parameter, "the file has zero bytes, and no byte-order mark; save it as UTF-8"};
+  unit_bytes_ = 1;
   return {};
 }
 
@@ -153,7 +141,6 @@ void text_decoder::append(std::string_view utf8, std::string& out) {
     follows_carriage_return_ = byte == '\r';
     if (ends_crlf) continue;
     out += follows_carriage_return_ ? '\n' : byte;
-    position_.advance(out.back());
   }
 }
 

@@ -1,5 +1,5 @@
-// The one reader for text files that users supply. It detects the encoding (UTF-8, UTF-16 or UTF-32, with or without a
-// byte-order mark) and returns UTF-8 whose lines end with \n. Message bodies never pass through it.
+// The one reader for text files that users supply. A file is UTF-8, unless its byte-order mark says UTF-16 or UTF-32.
+// The result is UTF-8 whose lines end with \n. Message bodies never pass through it.
 //
 // Bytes that are not valid UTF-8, such as Windows-1252, are kept, because they may be in a comment or a path. A parser
 // that needs Unicode refuses them with their position; nothing guesses a code page.
@@ -38,14 +38,12 @@ class text_decoder {
   [[nodiscard]] result<void> decode(std::string_view piece, std::string& out);
 
  private:
-  [[nodiscard]] result<void> detect_encoding();
-  [[nodiscard]] result<void> decode_wide(bool is_last, std::string& out);
+  [[nodiscard]] result<void> read_mark();
   void append(std::string_view utf8, std::string& out);
 
   std::string undecoded_;
   std::size_t unit_bytes_ = 0; ///< 0 until the encoding is known
   bool is_big_endian_ = false, follows_carriage_return_ = false;
-  text_position position_;
 };
 
 /// Reads a file of any size from its current offset. It does not own the descriptor.

@@ -42,10 +42,11 @@ def formats(node):
                  and (now['tenants'][0]['stored_bytes'], now['tenants'][0]['label']) == (50 << 30, 'Zürich'), (done, now))
     commented = '// reviewed\n' + json.dumps(now, indent=2, ensure_ascii=False).replace('"Zürich",', '"Zürich", /* HQ */')
     for text, name in (YAML, 'YAML'), (commented, 'JSON with comments'):
-        for encoding in 'utf-8-sig', 'utf-16', 'utf-16-be', 'utf-32':
+        for encoding in 'utf-8-sig', 'utf-16', 'utf-32':
             done = apply(node, text.replace('\n', '\r\n').encode(encoding))
             checks.check(f'{name} means the same in {encoding}', (done.returncode, done.stdout) == (0, 'no changes\n'), done)
     for content, error in ((YAML.encode('cp1252'), 'line 3, column 57: the text is not UTF-8'),
+                           (YAML.encode('utf-16-be'), 'no byte-order mark; save it as UTF-8'),
                            (YAML + 'queues: []\n', 'line 12, column 1: "queues" occurs twice; the first is in line 4'),
                            ('{"burrow_definitions": 1, "queues": [], "queues": []}', '"queues" occurs twice'),
                            (YAML.replace('max_body', 'default_ttl'), 'line 8, column 7: "default_ttl" occurs twice'),

@@ -45,7 +45,7 @@ def formats(node):
     layouts = {'lines': as_lines(messages), 'array': json.dumps(messages), 'batch': json.dumps({'messages': messages}),
                'indented': json.dumps(messages, indent=2, ensure_ascii=False).replace('\n', '\r\n')}
     for layout, text in layouts.items():
-        for encoding in 'utf-8-sig', 'utf-16', 'utf-32-be':
+        for encoding in 'utf-8-sig', 'utf-16', 'utf-32':
             runs = [import_file(node, f'shop/{layout}-{encoding}', text.encode(encoding)) for _ in range(2)]
             checks.check(f'{layout} in {encoding} is imported once', runs[0].stderr == '' and 'skipped 150' in runs[1].stdout and
                          bodies(node, f'{layout}-{encoding}') == [message['body'] for message in messages], runs)

@@ -40,19 +40,29 @@ TEST_CASE("text is decoded from every Unicode encoding, wherever its pieces end"
   const std::string expected = "a\n\u00e9\n\U0001F600\n";
   CHECK(decoded_bytewise("\uFEFFa\r\n\u00e9\r\U0001F600\n") == expected);
   for (const bool is_big_endian : {false, true}) {
-    for (const std::size_t skipped_mark : {0U, 1U}) {
-      const auto utf16 = std::u16string_view{u"\uFEFFa\r\n\u00e9\r\U0001F600\n"}.substr(skipped_mark);
-      const auto utf32 = std::u32string_view{U"\uFEFFa\r\n\u00e9\r\U0001F600\n"}.substr(skipped_mark);
-      CHECK(decoded_bytewise(encoded_units(utf16, is_big_endian)) == expected);
-      CHECK(decode_text(encoded_units(utf32, is_big_endian)).value() == expected);
+    const auto utf16 = encoded_units<char16_t>(u"\uFEFFa\r\n\u00e9\r\U0001F600\n", is_big_endian);
+    const auto utf32 = encoded_units<char32_t>(U"\uFEFFa\r\n\u00e9\r\U0001F600\n", is_big_endian);
+    for (const auto& bytes : {utf16, utf32, utf16 + '\n'}) {
+      CHECK(decoded_bytewise(bytes) == expected);
+      CHECK(decode_text(bytes).value() == expected);
     }
+    for (const auto& unmarked : {utf16.substr(2), utf32.substr(4)})
+      CHECK(decoded_bytewise(unmarked).ends_with("no byte-order mark; save it as UTF-8"));
   }
 }
 
-TEST_CASE("text that cannot be decoded is refused with its position") {
-  CHECK(decoded_bytewise("\xFF\xFEx\0\n\0y\0\x00\xD8z\0"s).starts_with("line 2, column 2: "));
-  CHECK(decoded_bytewise("\xFF\xFEx\0y"s).starts_with("line 1, column 2: "));
+TEST_CASE("text that cannot be decoded is refused") {
+  for (const auto& bytes : {"\xFF\xFEx\0\x00\xD8z\0"s, "\xFF\xFEx\0\x00\xDC"s, "\xFF\xFEx\0\x00\xD8"s, "\xFF\xFEx\0y"s})
+    CHECK(decoded_bytewise(bytes).starts_with("the file starts as UTF-16, but is not valid"));
+  CHECK(decoded_bytewise("\xFF\xFE\0\0\0\0\x11\0"s).starts_with("the file starts as UTF-32, but is not valid"));
   CHECK(decoded_bytewise("\x1F\x8B\x08\0"s) == "the file is compressed; decompress it first");
+}
+
+TEST_CASE("text is cut between its characters") {
+  for (const std::size_t bytes_max : {1U, 2U, 3U, 4U}) CHECK(utf8_prefix("a\U0001F600b", bytes_max) == "a");
+  CHECK(utf8_prefix("a\U0001F600b", 5) == "a\U0001F600");
+  CHECK(utf8_prefix("\u00e9", 1).empty());
+  CHECK(utf8_prefix("\u00e9", 2) == "\u00e9");
 }
 
 TEST_CASE("a document can be JSON with comments, or YAML") {
