@@ -2,7 +2,6 @@
 
 #include "actors/common/text_file.hpp"
 #include "actors/common/whole_file.hpp"
-#include "actors/text/json_scan.hpp"
 #include "cluster/identity/claims.hpp"
 #include "node/base/files/document.hpp"
 #include "node/base/text.hpp"
@@ -25,6 +24,12 @@ constexpr issuer_field issuer_text_fields[] = {{"name", &oidc::issuer_config::na
                                                {"sign_in.client_id", &oidc::issuer_config::client_id},
                                                {"sign_in.secret_file", &oidc::issuer_config::secret_file}};
 
+/// In JSON, an id or a number of seconds may lack its quotes. Empty for other values.
+std::string issuer_text(const oidc::json& value) {
+  if (value.is_number_integer()) return value.dump();
+  return value.is_string() ? value.get<std::string>() : std::string{};
+}
+
 // The functions that return a string return the mistake, or an empty one.
 
 std::string read_issuer_scopes(const oidc::json& value, oidc::issuer_config& config) {
@@ -39,8 +44,8 @@ std::string read_issuer_scopes(const oidc::json& value, oidc::issuer_config& con
 
 std::string read_issuer_audiences(const oidc::json& value, oidc::issuer_config& config) {
   for (const auto& entry : value.is_array() ? value : oidc::json::array({value})) {
-    const auto text = entry.is_string() ? entry.get<std::string>() : std::string{};
-    if (text.empty() || !utf8_is_valid(text) || config.audiences.size() == oidc::audiences_max)
+    const auto text = issuer_text(entry);
+    if (text.empty() || config.audiences.size() == oidc::audiences_max)
       return fmt::format("audience must be a string that is not empty, or a list of up to {}", oidc::audiences_max);
     config.audiences.push_back(text);
   }
@@ -48,7 +53,7 @@ std::string read_issuer_audiences(const oidc::json& value, oidc::issuer_config& 
 }
 
 std::string read_issuer_field(const std::string& name, const oidc::json& value, oidc::issuer_config& config) {
-  const auto text = value.is_string() ? value.get<std::string>() : std::string{};
+  const auto text = issuer_text(value);
   if (name == "sign_in") {
     if (!value.contains("client_id")) return "sign_in needs client_id";
     for (const auto& field : value.items())
@@ -68,7 +73,7 @@ std::string read_issuer_field(const std::string& name, const oidc::json& value, 
     known.emplace_back(field);
     if (name != field) continue;
     config.*member = text;
-    return text.empty() || !utf8_is_valid(text) ? name + " must be a string that is not empty" : "";
+    return text.empty() ? name + " must be a string that is not empty" : "";
   }
   const auto near = nearest(name, known);
   return fmt::format("unknown field \"{}\"{}", one_line(name, 60), near ? "; did you mean " + *near + "?" : "");

@@ -201,8 +201,10 @@ result<document> build_from_json(std::string_view text) {
   return builder.finish();
 }
 
-bool starts_like_json_object(std::string_view strict_text) {
+/// A list in brackets is just as often YAML, so it counts only if it is valid.
+bool is_meant_as_json(std::string_view strict_text) {
   json_scan scan{strict_text};
+  if (scan.take('[')) return json_syntax_error(strict_text).empty();
   return scan.take('{') && (scan.peek() == '"' || scan.peek() == '}' || scan.done());
 }
 
@@ -515,7 +517,7 @@ result<document> parse_json_document(std::string_view text) {
 
 result<std::vector<document>> parse_documents(std::string_view text, json_field_test holds_json) {
   const auto json = strict_json(text);
-  if (!starts_like_json_object(json) || json.find("\n---") != std::string::npos) return parse_yaml(text, holds_json);
+  if (!is_meant_as_json(json) || json.find("\n---") != std::string::npos) return parse_yaml(text, holds_json);
   auto parsed = parse_strict_json(json);
   if (!parsed) return parsed.error();
   resolve_scalars(parsed->root, {}, holds_json, false);

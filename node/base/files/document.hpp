@@ -29,11 +29,11 @@ struct document {
 /// Whether a field holds JSON of any shape. `parent` is the key of its object, or of the list that has the object.
 using json_field_test = bool (*)(std::string_view parent, std::string_view key);
 
-/// JSON as above if the text starts like a JSON object, and otherwise the YAML documents that are not empty. Every YAML
-/// scalar except null becomes a string, so that `1.10` and `no` stay as they were written; the caller knows the types,
-/// and converts. Only within a mapping or list in a field that `holds_json` do numbers and booleans keep their types.
-/// Such a field without a value is an empty string. In both formats, an integer in such a field that exceeds 64 bits
-/// becomes a binary value with its digits.
+/// JSON as above if the text starts like a JSON object or is a JSON list, and otherwise the YAML documents that are not
+/// empty. Every YAML scalar except null becomes a string, so that `1.10` and `no` stay as they were written; the caller
+/// knows the types, and converts. Only within a mapping or list in a field that `holds_json` do numbers and booleans
+/// keep their types. Such a field without a value is an empty string. In both formats, an integer in such a field that
+/// exceeds 64 bits becomes a binary value with its digits.
 [[nodiscard]] result<std::vector<document>> parse_documents(std::string_view text, json_field_test holds_json);
 
 /// Both take a field that `holds_json`. The text equals that of dump(), except that large integers keep their digits.

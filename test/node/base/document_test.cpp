@@ -76,6 +76,8 @@ TEST_CASE("a document can be JSON with comments, or YAML") {
       {"- json: 1.10\n- json:\n  \u00e9:\n- json: null",
        "[{\"json\":\"1.10\"},{\"json\":\"\",\"\u00e9\":null},{\"json\":null}]"},
       {"{a: b}", R"({"a":"b"})"},
+      {"// a\n[{\"a\": \"b\", /* c */},]", R"([{"a":"b"}])"},
+      {R"([{"a": https://b}])", R"([{"a":"https://b"}])"},
       {"a: |\n  text\n", R"({"a":"text\n"})"},
       {"a: &x {b: 1, c: 2}\nd: {c: 3, <<: *x}", R"({"a":{"b":"1","c":"2"},"d":{"c":"3","b":"1"}})"}};
   for (const auto& one : cases) CHECK(document_outcome(one.first) == one.second);
