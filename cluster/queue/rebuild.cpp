@@ -5,8 +5,8 @@
 #include "cluster/queue/indexes/backlog.hpp"
 #include "cluster/queue/records/discards.hpp"
 #include "cluster/queue/records/endings.hpp"
+#include "cluster/queue/records/frozen/rehash.hpp"
 #include "cluster/queue/records/idempotency_records.hpp"
-#include "cluster/queue/records/rehash.hpp"
 #include "cluster/queue/records/retry_records.hpp"
 #include "cluster/queue/records/shared_bodies.hpp"
 

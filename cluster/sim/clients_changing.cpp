@@ -1,6 +1,6 @@
 // Clients that change every queue setting while messages come and go, and that purge and delete queues. Each shard has
 // three such queues per tenant. A queue's name contains its shard, as placement would decide it.
-#include "cluster/queue/records/rehash.hpp"
+#include "cluster/queue/records/frozen/rehash.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 #include "cluster/sim/clients.hpp"
 

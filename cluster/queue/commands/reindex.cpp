@@ -3,8 +3,8 @@
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/commands/moves/moving.hpp"
 #include "cluster/queue/indexes/backlog.hpp"
+#include "cluster/queue/records/frozen/rehash.hpp"
 #include "cluster/queue/records/group_records.hpp"
-#include "cluster/queue/records/rehash.hpp"
 
 #include <algorithm>
 

@@ -1,5 +1,6 @@
 #include "cluster/queue/records/ending_records.hpp"
 
+#include "cluster/queue/records/tagged_section.hpp"
 #include "cluster/queue/records/times.hpp"
 #include "cluster/queue/types/stored_size.hpp"
 
@@ -15,6 +16,8 @@ std::string ending_key_prefix(queue_number number, key::kind kind, std::size_t r
   prefix.push_back(static_cast<char>(kind));
   return prefix;
 }
+
+using ending_section = tagged_section<>;
 
 } // namespace
 
@@ -55,6 +58,7 @@ std::string encode(const job_status& ending) {
   std::string bytes;
   bytes.reserve(ending_bytes({}, ending));
   byte_writer out(bytes);
+  ending_section::write(out, ending);
   out.u8(static_cast<std::uint8_t>(ending.state));
   out.u8(static_cast<std::uint8_t>(ending.result_omitted));
   out.u64(ending.id.high);
@@ -74,6 +78,7 @@ std::string encode(const job_status& ending) {
 std::optional<job_status> decode_ending(std::string_view bytes) {
   byte_reader in(bytes);
   job_status ending;
+  if (!ending_section::read(in, ending)) return std::nullopt;
   ending.state = static_cast<job_state>(in.u8());
   ending.result_omitted = static_cast<result_omission>(in.u8());
   ending.id = {in.u64(), in.u64()};

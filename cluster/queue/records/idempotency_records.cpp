@@ -1,6 +1,7 @@
 #include "cluster/queue/records/idempotency_records.hpp"
 
 #include "cluster/queue/records/records.hpp"
+#include "cluster/queue/records/tagged_section.hpp"
 
 namespace burrow::queue {
 
@@ -86,6 +87,9 @@ remembered_claim read_claim(byte_reader& in, std::uint64_t base, bool& fine) {
   return x;
 }
 
+using memory_section = tagged_section<>;
+using remembered_id_section = tagged_section<>;
+
 } // namespace
 
 namespace key {
@@ -126,6 +130,7 @@ std::string memory_due(instant deadline, std::uint64_t number) {
 std::string encode(const memory_record& x) {
   std::string bytes;
   byte_writer out(bytes);
+  memory_section::write(out, x);
   out.varint(x.number);
   out.varint(x.keys);
   out.varint(x.producers);
@@ -138,6 +143,7 @@ std::string encode(const memory_record& x) {
 std::optional<memory_record> decode_memory(std::string_view bytes) {
   byte_reader in(bytes);
   memory_record x;
+  if (!memory_section::read(in, x)) return std::nullopt;
   x.number = in.varint();
   x.keys = in.varint();
   x.producers = in.varint();
@@ -219,6 +225,7 @@ std::optional<remembered_producer> decode_producer(std::string_view bytes) {
 std::string encode(const remembered_id& x) {
   std::string bytes;
   byte_writer out(bytes);
+  remembered_id_section::write(out, x);
   out.varint(static_cast<std::uint64_t>(x.at.ms));
   out.varint(static_cast<std::uint64_t>((x.until - x.at).count()));
   out.varint(x.number);
@@ -229,6 +236,7 @@ std::string encode(const remembered_id& x) {
 std::optional<remembered_id> decode_id(std::string_view bytes) {
   byte_reader in(bytes);
   remembered_id x;
+  if (!remembered_id_section::read(in, x)) return std::nullopt;
   x.at = {static_cast<std::int64_t>(in.varint())};
   x.until = x.at + duration{static_cast<std::int64_t>(in.varint())};
   x.number = in.varint();

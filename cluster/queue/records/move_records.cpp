@@ -1,6 +1,7 @@
 #include "cluster/queue/records/move_records.hpp"
 
 #include "cluster/base/assert.hpp"
+#include "cluster/queue/records/tagged_section.hpp"
 #include "cluster/queue/records/times.hpp"
 #include "cluster/queue/types/subscription.hpp"
 
@@ -35,6 +36,7 @@ std::string timed(char family, instant at, task_id task) {
 }
 
 // A leaving message with fields of version 5 starts with a zero byte, which is the length of no tenant's name.
+constexpr std::string_view leaving_prefix_marker("\0", 1);
 enum leaving_flag : std::uint8_t {
   keeps_ttl_start = 1,
   needs_queue = 2, ///< it has an original too
@@ -75,19 +77,17 @@ void write_naming(byte_writer& out, dead_letter_name naming) {
   out.u8(static_cast<std::uint8_t>(naming));
 }
 
-/// Removes it from the front of `bytes`, if it is there. False if it is malformed.
-bool take_naming(std::string_view& bytes, dead_letter_name& naming) {
-  if (!bytes.starts_with(naming_marker)) return true;
-  byte_reader in(bytes.substr(naming_marker.size()));
+/// Reads it if it comes next. False if it is malformed.
+bool read_naming(byte_reader& in, dead_letter_name& naming) {
+  if (!skip_marker(in, naming_marker)) return true;
   naming = static_cast<dead_letter_name>(in.u8());
-  bytes = in.rest();
   return naming == dead_letter_name::kept || naming == dead_letter_name::lost;
 }
 
 void write_leaving_prefix(byte_writer& out, const leaving_message& x) {
   const std::uint8_t flags = flags_of(x);
   if (flags == 0) return;
-  out.u8(0);
+  out.raw(leaving_prefix_marker);
   out.u8(flags);
   if ((flags & has_surcharge) != 0) out.varint(x.surcharge);
   if ((flags & is_delayed) != 0) out.varint(ms(x.moved.delayed_until));
@@ -98,7 +98,6 @@ void write_leaving_prefix(byte_writer& out, const leaving_message& x) {
   out.sized(encode(stored_message{.item = x.original}));
 }
 bool read_leaving_prefix(byte_reader& in, leaving_message& x) {
-  static_cast<void>(in.u8());
   const auto flags = in.u8();
   x.moved.keeps_ttl_start = (flags & keeps_ttl_start) != 0;
   x.moved.needs_queue = (flags & needs_queue) != 0;
@@ -172,6 +171,10 @@ bool read_task_suffix(byte_reader& in, task_record& x) {
   if (x.delegated) x.reported = {{in.varint()}, in.varint(), in.varint(), in.varint()};
   return flags != 0 && flags < 2 * task_is_cancelled && (!x.delegated || parts > 0);
 }
+
+using pair_section = tagged_section<>;
+using leaving_section = tagged_section<>;
+using task_section = tagged_section<>;
 
 } // namespace
 
@@ -257,6 +260,7 @@ std::optional<move_route> decode_redirection(std::string_view bytes) {
 std::string encode(const pair_record& x) {
   std::string bytes;
   byte_writer out(bytes);
+  pair_section::write(out, x);
   for (const auto n : {x.last, x.open, x.lowest.life, x.lowest.number}) out.varint(n);
   for (const auto& [slot, weight] : x.weights) {
     out.u32(slot);
@@ -267,6 +271,7 @@ std::string encode(const pair_record& x) {
 std::optional<pair_record> decode_pair(std::string_view bytes) {
   byte_reader in(bytes);
   pair_record x;
+  if (!pair_section::read(in, x)) return std::nullopt;
   for (auto* n : {&x.last, &x.open, &x.lowest.life, &x.lowest.number}) *n = in.varint();
   while (in.ok() && in.left() > 0) {
     const std::uint32_t slot = in.u32();
@@ -295,6 +300,7 @@ std::optional<move_number> decode_move(std::string_view bytes) {
 std::string encode(const leaving_message& x) {
   std::string bytes;
   byte_writer out(bytes);
+  leaving_section::write(out, x);
   write_naming(out, x.moved.naming);
   write_leaving_prefix(out, x);
   out.sized(x.from.tenant);
@@ -310,10 +316,10 @@ std::string encode(const leaving_message& x) {
 }
 std::optional<leaving_message> decode_leaving(const move_number& number, std::string_view bytes) {
   leaving_message x;
-  if (!take_naming(bytes, x.moved.naming)) return std::nullopt;
   byte_reader in(bytes);
+  if (!leaving_section::read(in, x) || !read_naming(in, x.moved.naming)) return std::nullopt;
   x.moved.number = number;
-  if (bytes.starts_with('\0') && !read_leaving_prefix(in, x)) return std::nullopt;
+  if (skip_marker(in, leaving_prefix_marker) && !read_leaving_prefix(in, x)) return std::nullopt;
   x.from.tenant = in.sized();
   x.from.queue = in.sized();
   x.moved.to = {x.from.tenant, std::string(in.sized())};
@@ -328,6 +334,7 @@ std::optional<leaving_message> decode_leaving(const move_number& number, std::st
 std::string encode(const task_record& x) {
   std::string bytes;
   byte_writer out(bytes);
+  task_section::write(out, x);
   const task_view& v = x.view;
   out.u8(static_cast<std::uint8_t>(v.state));
   out.u8(static_cast<std::uint8_t>((v.to ? 1 : 0) | (x.has_ids ? 2 : 0) | (x.walked ? 4 : 0) | (x.needs_queue ? 8 : 0) |
@@ -344,6 +351,7 @@ std::string encode(const task_record& x) {
 std::optional<task_record> decode_task(task_id id, std::string_view bytes) {
   byte_reader in(bytes);
   task_record x;
+  if (!task_section::read(in, x)) return std::nullopt;
   task_view& v = x.view;
   v.id = id;
   v.state = static_cast<task_state>(in.u8());

@@ -1,9 +1,9 @@
 #include "cluster/queue/records/records.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/queue/records/times.hpp"
-#include "cluster/queue/records/version_5_fields.hpp"
-#include "cluster/queue/types/settings_table.hpp"
+#include "cluster/queue/records/frozen/positional_fields.hpp"
+#include "cluster/queue/records/tagged_section.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
 
 namespace burrow::queue {
 
@@ -137,280 +137,58 @@ queue_ref queue_of(std::string_view key) {
 
 namespace {
 
-/// A shard with schedules stores every field. The record of any other has fewer numbers.
-std::string encode_shard_with_schedules(const shard_record& shard) {
+using shard_section = tagged_section<>;
+using queue_section = tagged_section<>;
+using tenant_section = tagged_section<>;
+using more_settings_section = tagged_section<>;
+
+template <class Section, class Record>
+std::string encode_record(const Record& record, std::size_t usual_bytes = 0) {
   std::string bytes;
+  bytes.reserve(usual_bytes);
   byte_writer out(bytes);
-  for (const std::uint64_t n :
-       {ms(shard.due), shard.sweeps, shard.life, shard.moving, shard.lines, std::uint64_t{shard.line_moves},
-        shard.turn.value, shard.steps, shard.ended, ms(shard.gateways_due), std::uint64_t{shard.gateways_lost},
-        std::uint64_t{shard.version}, shard.regrouping, shard.quiet_since.value, ms(shard.held_until), shard.schedules})
-    out.varint(n);
+  Section::write(out, record);
+  write_positional(out, record);
   return bytes;
 }
 
-std::optional<shard_record> decode_shard_with_schedules(std::string_view bytes) {
+template <class Section, class Record>
+bool read_record(std::string_view bytes, Record& record) {
   byte_reader in(bytes);
-  shard_record shard;
-  shard.due = read_instant(in);
-  for (auto* n : {&shard.sweeps, &shard.life, &shard.moving, &shard.lines}) *n = in.varint();
-  shard.line_moves = in.varint() == 1;
-  for (auto* n : {&shard.turn.value, &shard.steps, &shard.ended}) *n = in.varint();
-  shard.gateways_due = read_instant(in);
-  shard.gateways_lost = in.varint() == 1;
-  shard.version = static_cast<std::uint16_t>(in.varint());
-  for (auto* n : {&shard.regrouping, &shard.quiet_since.value}) *n = in.varint();
-  shard.held_until = read_instant(in);
-  shard.schedules = in.varint();
-  const bool is_known = shard.version >= version_first && shard.version <= version_supported;
-  if (!in.done() || shard.schedules == 0 || !is_known || encode_shard_with_schedules(shard) != bytes)
-    return std::nullopt;
-  return shard;
+  return Section::read(in, record) && read_positional(in, record);
 }
 
-/// Begins a shard's record that has dates; the rest of the record follows them. No varint is written like this.
-constexpr std::string_view shard_dates_marker{"\x80\x00", 2};
-
-std::string encode_shard_with_dates(shard_record shard) {
-  std::string bytes(shard_dates_marker);
-  byte_writer out(bytes);
-  out.u64(static_cast<std::uint64_t>(shard.dates.offset.count()));
-  out.sized(shard.dates.next_key);
-  out.sized(shard.dates.next_deadline);
-  shard.dates = {};
-  return bytes + encode(shard);
-}
-
-std::optional<shard_record> decode_shard_with_dates(std::string_view bytes) {
-  byte_reader in(bytes.substr(shard_dates_marker.size()));
-  shard_dates dates{duration{static_cast<std::int64_t>(in.u64())}};
-  dates.next_key = in.sized();
-  dates.next_deadline = in.sized();
-  const std::string_view rest = in.rest();
-  if (!in.ok() || dates == shard_dates{} || rest.starts_with(shard_dates_marker)) return std::nullopt;
-  auto shard = decode_shard(rest);
-  if (shard) shard->dates = std::move(dates);
-  return shard;
-}
-
-} // namespace
-
-std::string encode(const shard_record& x) {
-  if (x.dates != shard_dates{}) return encode_shard_with_dates(x);
-  if (x.schedules > 0) return encode_shard_with_schedules(x);
-  std::string bytes;
-  byte_writer out(bytes);
-  out.varint(ms(x.due));
-  out.varint(x.sweeps);
-  if (x == shard_record{.due = x.due, .sweeps = x.sweeps}) return bytes;
-  for (const std::uint64_t n :
-       {x.life, x.moving, x.lines, std::uint64_t{x.line_moves}, x.turn.value, x.steps, x.ended})
-    out.varint(n);
-  if (x.gateways_due == no_instant && !x.gateways_lost && x.version == version_first) return bytes;
-  out.varint(ms(x.gateways_due));
-  out.u8(x.gateways_lost ? 1 : 0);
-  if (x.version == version_first) return bytes;
-  out.varint(x.version);
-  if (x.regrouping > 0 || x.quiet_since.value > 0) out.varint(x.regrouping);
-  if (x.quiet_since.value == 0) return bytes;
-  out.varint(x.quiet_since.value);
-  out.varint(ms(x.held_until));
-  return bytes;
-}
-static std::optional<shard_record> decode_shard_without_schedules(std::string_view bytes) {
-  byte_reader in(bytes);
-  shard_record x;
-  x.due = read_instant(in);
-  x.sweeps = in.varint();
-  if (in.ok() && in.left() > 0) {
-    for (auto* n : {&x.life, &x.moving, &x.lines}) *n = in.varint();
-    const auto moves = in.varint();
-    x.line_moves = moves == 1;
-    x.turn = {in.varint()};
-    x.steps = in.varint();
-    x.ended = in.varint();
-    if (in.ok() && in.left() > 0) {
-      x.gateways_due = read_instant(in);
-      const auto lost = in.u8();
-      x.gateways_lost = lost == 1;
-      const bool versioned = in.ok() && in.left() > 0;
-      if (lost > 1 || (lost == 0 && x.gateways_due == no_instant && !versioned)) return std::nullopt;
-      const auto version = versioned ? in.varint() : version_first;
-      if (version > version_supported || (versioned && version <= version_first)) return std::nullopt;
-      x.version = static_cast<std::uint16_t>(version);
-      const bool regroups = in.ok() && in.left() > 0;
-      if (regroups) x.regrouping = in.varint();
-      const bool holds = in.ok() && in.left() > 0;
-      if (holds) {
-        x.quiet_since = {in.varint()};
-        x.held_until = read_instant(in);
-      }
-      if (holds ? x.quiet_since.value == 0 : regroups == (x.regrouping == 0)) return std::nullopt;
-    }
-    if (moves > 1 || x == shard_record{.due = x.due, .sweeps = x.sweeps}) return std::nullopt;
-  }
-  if (!in.done()) return std::nullopt;
-  return x;
-}
-std::optional<shard_record> decode_shard(std::string_view bytes) {
-  if (bytes.starts_with(shard_dates_marker)) return decode_shard_with_dates(bytes);
-  auto shard = decode_shard_without_schedules(bytes);
-  if (!shard) shard = decode_shard_with_schedules(bytes);
-  return shard;
-}
-
-namespace {
-
-// A word that says which are there, then their values in the order of their numbers.
-void write_rule(byte_writer& out, const dead_letter_rule& x) {
-  out.sized(x.queue);
-  out.varint(x.shard.value);
-  out.varint(x.max_claims);
-  out.u8(static_cast<std::uint8_t>((x.expired ? 1 : 0) | (x.resets_claims ? 0 : 2) | (x.resets_ttl ? 0 : 4)));
-  out.varint(static_cast<std::uint64_t>(x.fallback_ttl_s));
-}
-bool read_rule(byte_reader& in, std::optional<dead_letter_rule>& to) {
-  dead_letter_rule x;
-  x.queue = in.sized();
-  const auto shard = in.varint(), claims = in.varint();
-  const auto flags = in.u8();
-  const auto ttl = in.varint();
-  if (shard > 0xFFFF || claims > limits::dead_letter_claims_max || flags > 7 || ttl > limits::ttl_s_max) return false;
-  x.shard = {static_cast<std::uint16_t>(shard)};
-  x.max_claims = static_cast<std::uint16_t>(claims);
-  x.expired = (flags & 1) != 0;
-  x.resets_claims = (flags & 2) == 0;
-  x.resets_ttl = (flags & 4) == 0;
-  x.fallback_ttl_s = static_cast<std::int64_t>(ttl);
-  const bool fine = is_valid(x);
-  to = std::move(x);
-  return fine;
-}
-
-void write_rules(byte_writer& out, const queue_rules& x) {
-  setting_bits there = x.dead_letter ? bit_of(setting::dead_letter) : 0U;
-  each_rule([&](setting which, auto member) { there |= x.*member ? bit_of(which) : 0U; });
-  out.varint(there);
-  each_rule([&](setting, auto member) {
-    if (x.*member) out.varint(static_cast<std::uint64_t>(*(x.*member)));
-  });
-  if (x.dead_letter) write_rule(out, *x.dead_letter);
-}
-bool read_rules(byte_reader& in, queue_rules& x) {
-  const auto there = in.varint();
-  std::uint64_t known = bit_of(setting::dead_letter);
-  bool fine = true;
-  each_rule([&]<class T>(setting which, std::optional<T> queue_rules::*member) {
-    known |= bit_of(which);
-    if ((there & bit_of(which)) == 0) return;
-    const auto n = in.varint();
-    const auto [low, high] = range_of(which);
-    fine = fine && n >= low && n <= high;
-    x.*member = static_cast<T>(n);
-  });
-  if ((there & bit_of(setting::dead_letter)) != 0) fine = fine && read_rule(in, x.dead_letter);
-  return fine && (there & ~known) == 0;
-}
-
-} // namespace
-
-std::string encode(const queue_record& x) {
-  std::string bytes;
-  bytes.reserve(64);
-  byte_writer out(bytes);
-  for (const std::uint64_t n : {x.number.value, x.revision, x.visible, x.delayed, x.claimed, x.bytes, x.ready,
-                                x.id_like, x.first.value, x.head.value, x.tail == place_end ? 0 : x.tail.value + 1,
-                                ms(x.ttl_last), ms(x.ttl_due), x.ttl_from.value, ms(x.group_due), ms(x.registered)})
-    out.varint(n);
-  // What few queues have is not there for the others.
-  const queue_moves& m = x.moves;
-  const queue_groups& g = x.groups;
-  const bool has_more = has_version_5_fields(x);
-  const bool has_groups = g != queue_groups{} || has_more, has_moves = m != queue_moves{} || has_groups;
-  if (x.raised == 0 && !x.has_settings() && !has_moves) return bytes;
-  for (const std::uint64_t n : {x.raised, x.raised_ready, x.settings_revision}) out.varint(n);
-  if (x.has_settings()) write_rules(out, x.rules);
-  if (has_moves)
-    for (const std::uint64_t n : {m.moving, m.moving_bytes, m.lined, m.lettered, m.tasks, m.task}) out.varint(n);
-  if (has_groups)
-    for (const std::uint64_t n : {g.behind, g.sorted.value, std::uint64_t{g.was}}) out.varint(n);
-  if (has_more) write_version_5_fields(out, x);
-  return bytes;
-}
-std::optional<queue_record> decode_queue(std::string_view bytes) {
-  std::optional<queue_record> record(std::in_place);
-  if (!decode_queue(bytes, *record)) record.reset();
+template <class Section, class Record>
+std::optional<Record> decode_record(std::string_view bytes) {
+  std::optional<Record> record(std::in_place);
+  if (!read_record<Section>(bytes, *record)) record.reset();
   return record;
 }
-bool decode_queue(std::string_view bytes, queue_record& x) {
-  byte_reader in(bytes);
-  x.number = {in.varint()};
-  for (auto* n : {&x.revision, &x.visible, &x.delayed, &x.claimed, &x.bytes, &x.ready, &x.id_like, &x.first.value,
-                  &x.head.value, &x.tail.value})
-    *n = in.varint();
-  x.tail = x.tail.value == 0 ? place_end : place{x.tail.value - 1};
-  x.ttl_last = read_instant(in);
-  x.ttl_due = read_instant(in);
-  x.ttl_from = {in.varint()};
-  x.group_due = read_instant(in);
-  x.registered = read_instant(in);
-  if (in.ok() && in.left() > 0) {
-    for (auto* n : {&x.raised, &x.raised_ready, &x.settings_revision}) *n = in.varint();
-    if (x.has_settings() && !read_rules(in, x.rules)) return false;
-    queue_moves& m = x.moves;
-    const bool has_moves = in.ok() && in.left() > 0;
-    if (has_moves)
-      for (auto* n : {&m.moving, &m.moving_bytes, &m.lined, &m.lettered, &m.tasks, &m.task}) *n = in.varint();
-    const bool has_groups = in.ok() && in.left() > 0;
-    if (has_groups) {
-      x.groups.behind = in.varint();
-      x.groups.sorted = {in.varint()};
-      const auto was = in.varint();
-      if (was > static_cast<std::uint64_t>(group_mode::fifo) + 1) return false;
-      x.groups.was = static_cast<std::uint8_t>(was);
-    }
-    const bool has_more = in.ok() && in.left() > 0;
-    if (has_more && !read_version_5_fields(in, x)) return false;
-    if (has_more && !has_version_5_fields(x)) return false;
-    if (!has_more && has_groups == (x.groups == queue_groups{})) return false;
-    if (!has_groups && has_moves == (m == queue_moves{})) return false;
-    if (x.raised == 0 && !x.has_settings() && !has_moves) return false;
-  }
-  return in.done();
+
+} // namespace
+
+std::string encode(const shard_record& x) { return encode_record<shard_section>(x); }
+std::optional<shard_record> decode_shard(std::string_view bytes) {
+  return decode_record<shard_section, shard_record>(bytes);
 }
 
-std::string encode(const tenant_record& x) {
-  std::string bytes;
-  byte_writer out(bytes);
-  out.varint(x.queues);
-  out.varint(x.messages);
-  out.varint(x.bytes);
-  if (x.subscriptions > 0 || x.discarding_queues > 0 || x.schedules > 0) out.varint(x.subscriptions);
-  if (x.discarding_queues > 0 || x.schedules > 0) out.varint(x.discarding_queues);
-  if (x.schedules > 0) out.varint(x.schedules);
-  return bytes;
+std::string encode(const queue_record& x) { return encode_record<queue_section>(x, 64); }
+std::optional<queue_record> decode_queue(std::string_view bytes) {
+  return decode_record<queue_section, queue_record>(bytes);
 }
+bool decode_queue(std::string_view bytes, queue_record& x) { return read_record<queue_section>(bytes, x); }
+
+std::string encode(const tenant_record& x) { return encode_record<tenant_section>(x); }
 std::optional<tenant_record> decode_tenant(std::string_view bytes) {
-  byte_reader in(bytes);
-  tenant_record x;
-  x.queues = in.varint();
-  x.messages = in.varint();
-  x.bytes = in.varint();
-  bool is_canonical = true; // zeros at the end are left out
-  for (auto* n : {&x.subscriptions, &x.discarding_queues, &x.schedules}) {
-    if (!in.ok() || in.left() == 0) break;
-    *n = in.varint();
-    is_canonical = *n > 0;
-  }
-  if (!in.done() || !is_canonical) return std::nullopt;
-  return x;
+  return decode_record<tenant_section, tenant_record>(bytes);
 }
 
 // Properties follow the labels in the same list, after a pair with an empty name, which no label has.
 std::string encode_more(const settings& x) {
   std::string bytes;
-  if (x.labels.empty() && x.properties.empty() && !x.zone) return bytes;
   byte_writer out(bytes);
+  more_settings_section::write(out, x);
+  if (bytes.empty() && x.labels.empty() && x.properties.empty() && !x.zone) return bytes;
   const auto write_pair = [&](std::string_view name, std::string_view value) {
     out.sized(name);
     out.sized(value);
@@ -424,6 +202,7 @@ std::string encode_more(const settings& x) {
 }
 bool decode_more(std::string_view bytes, settings& to) {
   byte_reader in(bytes);
+  if (!more_settings_section::read(in, to)) return false;
   auto* pairs = &to.labels;
   for (auto n = in.varint(); n > 0 && in.ok(); --n) {
     const auto name = in.sized();

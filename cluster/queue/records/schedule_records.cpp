@@ -1,5 +1,6 @@
 #include "cluster/queue/records/schedule_records.hpp"
 
+#include "cluster/queue/records/tagged_section.hpp"
 #include "cluster/queue/records/times.hpp"
 
 namespace burrow::queue {
@@ -21,6 +22,8 @@ std::string schedule_key_in(char family, const queue_ref& queue, std::string_vie
   key.append(queue.queue).push_back('\0');
   return key.append(name);
 }
+
+using schedule_section = tagged_section<>;
 
 } // namespace
 
@@ -53,6 +56,7 @@ std::string encode(const stored_schedule& stored) {
   const schedule& item = stored.item;
   std::string bytes;
   byte_writer out(bytes);
+  schedule_section::write(out, stored);
   out.u8(static_cast<std::uint8_t>((item.paused ? flag_paused : 0) | (item.skips_overlap ? flag_skips : 0) |
                                    (stored.has_group ? flag_grouped : 0) | (item.last ? flag_attempted : 0) |
                                    (item.is_held ? flag_held : 0) | (item.is_bulk_hold ? flag_bulk_hold : 0)));
@@ -75,6 +79,7 @@ std::optional<stored_schedule> decode_schedule(std::string_view key, std::string
   schedule& item = stored.item;
   if (!key::read_schedule(key, item.queue, item.name)) return std::nullopt;
   byte_reader in(bytes);
+  if (!schedule_section::read(in, stored)) return std::nullopt;
   const auto flags = in.u8();
   item.paused = (flags & flag_paused) != 0;
   item.is_held = item.paused && (flags & flag_held) != 0;

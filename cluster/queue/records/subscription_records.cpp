@@ -1,6 +1,7 @@
 #include "cluster/queue/records/subscription_records.hpp"
 
 #include "cluster/base/assert.hpp"
+#include "cluster/queue/records/tagged_section.hpp"
 #include "cluster/queue/records/times.hpp"
 
 #include <algorithm>
@@ -190,6 +191,8 @@ bool read_subscription_key(std::string_view key, stored_subscription& x) {
          message_id::parse26(x.record.id).has_value();
 }
 
+using subscription_section = tagged_section<>;
+
 } // namespace
 
 namespace key {
@@ -230,6 +233,7 @@ std::string encode(const stored_subscription& x) {
   const auto backoff_retries = r.options.retry ? r.options.retry->backoff_retries : std::nullopt;
   std::string bytes;
   byte_writer out(bytes);
+  subscription_section::write(out, x);
   out.u8(static_cast<std::uint8_t>(
       (r.confirmed ? is_confirmed : 0) | (r.options.post_data ? has_post_data : 0) |
       (r.options.retry ? has_retry_policy : 0) | (r.last_attempt ? has_attempt : 0) |
@@ -256,6 +260,7 @@ std::optional<stored_subscription> decode_subscription(std::string_view key, std
   subscription& r = x.record;
   if (!read_subscription_key(key, x)) return std::nullopt;
   byte_reader in(bytes);
+  if (!subscription_section::read(in, x)) return std::nullopt;
   const auto flags = in.u8();
   r.confirmed = (flags & is_confirmed) != 0;
   x.number = in.varint();

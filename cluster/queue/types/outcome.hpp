@@ -28,7 +28,7 @@ struct outcome {
   std::vector<shard_id> leaving_to;     ///< shards that something began to leave for, ascending
   std::uint16_t version = 0;            ///< of the machine, in force after the entry
   delta changes;
-  /// Set when a rehash completes (records/rehash.hpp): the hash of the state after `changes`. It replaces the running
+  /// Set when a rehash completes (frozen/rehash.hpp): the hash of the state after `changes`. It replaces the running
   /// one.
   std::optional<hash128> state_hash;
 };

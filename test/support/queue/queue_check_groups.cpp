@@ -1,7 +1,7 @@
 // Whether what a state keeps of groups follows from its messages (cluster/queue/records/group_records.hpp).
+#include "cluster/queue/records/frozen/rehash.hpp"
 #include "cluster/queue/records/group_records.hpp"
 #include "cluster/queue/records/idempotency_records.hpp"
-#include "cluster/queue/records/rehash.hpp"
 #include "test/support/queue/queue_check.hpp"
 
 #include <algorithm>

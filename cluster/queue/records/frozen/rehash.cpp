@@ -1,4 +1,4 @@
-#include "cluster/queue/records/rehash.hpp"
+#include "cluster/queue/records/frozen/rehash.hpp"
 
 #include "cluster/base/assert.hpp"
 #include "cluster/base/bytes.hpp"

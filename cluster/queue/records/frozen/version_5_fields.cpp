@@ -1,4 +1,4 @@
-#include "cluster/queue/records/version_5_fields.hpp"
+#include "cluster/queue/records/frozen/version_5_fields.hpp"
 
 #include "cluster/queue/records/subscription_records.hpp"
 #include "cluster/queue/records/times.hpp"

@@ -1,4 +1,4 @@
-// The end of a queue's record: the fields that machine version 5 and later ones added. Private to records.cpp.
+// The end of a queue's record: the fields that machine versions 5 to 12 added. Private to positional_fields.cpp.
 #pragma once
 
 #include "cluster/queue/records/records.hpp"
