@@ -2,6 +2,7 @@
 
 #include "cluster/backup/queue_index.hpp"
 #include "cluster/backup/retention.hpp"
+#include "cluster/replica/recovery/logged_state.hpp"
 
 #include <set>
 
@@ -37,6 +38,23 @@ void note_moves(move_ledgers& ledgers, shard_id here, std::string_view key, std:
     break;
   case key::arrived_family: ledgers[{key::shard_of(key), here}].arrived.insert(key::move_of(key).number); break;
   default: break;
+  }
+}
+
+/// Call it for the pairs of one shard, in order.
+void count_pair(census_by_tenant& tenants, queue_index& queues, instant shard_time, std::string_view key,
+                std::string_view value) {
+  if (queue_index::is_queue(key)) {
+    queues.add(key, value);
+    if (queue::decode_queue(value).value_or(queue::queue_record{}).is_counted())
+      ++tenants[queue::key::queue_of(key).tenant].queues;
+  }
+  const auto* const owner = queues.owner_of(key);
+  if (const auto stored = owner != nullptr ? message_in(owner->retention, key, value) : std::nullopt) {
+    auto& census = tenants[owner->name.tenant];
+    ++census.messages;
+    census.bytes += stored->item.body.size;
+    if (stored->item.is_gone(shard_time)) ++census.expired;
   }
 }
 
@@ -85,29 +103,26 @@ result<std::vector<std::string>> unmark_intact(target& in, const manifest& backu
   return unmarked;
 }
 
-result<std::map<tenant_id, tenant_census>> take_census(target& from, const manifest& backup, instant now,
-                                                       const read_observer& observer, damage_report* damage) {
-  std::map<tenant_id, tenant_census> tenants;
+result<census_by_tenant> take_census(target& from, const manifest& backup, instant now, const read_observer& observer,
+                                     damage_report* damage) {
+  census_by_tenant tenants;
   for (const auto& copy : backup.shards) {
     queue_index queues;
     const auto count = [&](std::string_view key, std::string_view value) {
-      if (queue_index::is_queue(key)) {
-        queues.add(key, value);
-        if (queue::decode_queue(value).value_or(queue::queue_record{}).is_counted())
-          ++tenants[queue::key::queue_of(key).tenant].queues;
-      }
-      const auto* const owner = queues.owner_of(key);
-      if (const auto stored = owner != nullptr ? message_in(owner->retention, key, value) : std::nullopt) {
-        auto& census = tenants[owner->name.tenant];
-        ++census.messages;
-        census.bytes += stored->item.body.size;
-        if (stored->item.is_gone(now - copy.applied.offsets.wall)) ++census.expired;
-      }
+      count_pair(tenants, queues, now - copy.applied.offsets.wall, key, value);
       return false;
     };
     if (auto done = read_shard(from, backup, copy, {count, nullptr, observer, damage}); !done) return done.error();
   }
   return tenants;
+}
+
+result<void> add_to_census(census_by_tenant& tenants, const store& copy, shard_id shard, instant now) {
+  queue_index queues;
+  const auto count = [&](const codec::applied_record& applied, std::string_view key, std::string_view value) {
+    count_pair(tenants, queues, now - applied.offsets.wall, key, value);
+  };
+  return read_logged_state(copy, shard, count);
 }
 
 } // namespace burrow::backup

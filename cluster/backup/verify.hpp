@@ -18,10 +18,12 @@ struct tenant_census {
   std::uint64_t queues = 0, messages = 0, bytes = 0;
   std::uint64_t expired = 0; ///< of `messages`, those whose ttl has run out
 };
+using census_by_tenant = std::map<tenant_id, tenant_census>;
 
 /// Counts the messages in queues, by tenant, as of `now`. Reads no bodies. Errors: those of read_shard().
-[[nodiscard]] result<std::map<tenant_id, tenant_census>> take_census(target& from, const manifest& backup, instant now,
-                                                                     const read_observer& observer,
-                                                                     damage_report* damage = nullptr);
+[[nodiscard]] result<census_by_tenant> take_census(target& from, const manifest& backup, instant now,
+                                                   const read_observer& observer, damage_report* damage = nullptr);
+/// Adds a shard in the copy of a single node's store, including what only its log has. Errors: corrupt, io_failed.
+[[nodiscard]] result<void> add_to_census(census_by_tenant& tenants, const store& copy, shard_id shard, instant now);
 
 } // namespace burrow::backup

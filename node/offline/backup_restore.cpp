@@ -179,14 +179,18 @@ result<void> note_unchecked(const std::string& data, const backup_manifest& mani
 
 } // namespace
 
+result<backup_manifest> read_restorable_manifest(const std::string& directory) {
+  auto manifest = read_manifest(directory);
+  if (!manifest || keys::reads_format(manifest->identity.format)) return manifest;
+  return error{errc::config_invalid,
+               fmt::format("the backup has data format {}, but this version reads formats up to {}",
+                           manifest->identity.format, keys::format_latest)};
+}
+
 result<restored_backup> restore_backup(const std::string& directory, const std::string& data,
                                        const backup_progress& step, const restore_choices& choices) {
-  auto manifest = read_manifest(directory);
+  auto manifest = read_restorable_manifest(directory);
   if (!manifest) return manifest.error();
-  if (!keys::reads_format(manifest->identity.format))
-    return error{errc::config_invalid,
-                 fmt::format("the backup has data format {}, but this version reads formats up to {}",
-                             manifest->identity.format, keys::format_latest)};
   restored_backup out;
   out.manifest = std::move(*manifest);
   const auto lock = begin_restore(data, directory);

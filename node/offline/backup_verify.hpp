@@ -35,6 +35,8 @@ struct restore_choices {
   bool restarts_ttl = false; ///< each message and subscription gets its whole ttl again
   bool accepts_loss = false; ///< restore the rest of a damaged cluster backup
 };
+/// Like read_manifest(), but a format that this version cannot read is config_invalid.
+[[nodiscard]] result<backup_manifest> read_restorable_manifest(const std::string& directory);
 /// Locks `data`, removes what an unfinished restore has left there, and marks it so that no node starts on it. Returns
 /// the lock's file descriptor. Errors: config_invalid (`data` is in use), io_failed.
 [[nodiscard]] result<int> begin_restore(const std::string& data, const std::string& source);

@@ -200,6 +200,9 @@ def restored(checks, node, directory, before, claimed):
     with Node(data=data, arguments=SMALL) as other:
         other.start()
         client = other.client()
+        counted = {one['tenant']: one['messages'] for one in json.loads(burrow('restore', '--from', directory, '--dry-run', '--output', 'json').stdout)['tenants']}
+        listed = json.loads(on(other, 'queue', 'list', '--output', 'json').stdout)
+        checks.equal('a dry run counts every message, also those that only the log has', sum(counted.values()), sum(one['messages'] for one in listed))
         lost = missing(client, before)
         checks.check(f'all {len(before)} acknowledged before it began are there', not lost and before, repr(lost[:5]))
         kept = [(f'/v1.0/kept/q{i % 10}/m{i}', b'kept %d ' % i * 200) for i in range(300)]

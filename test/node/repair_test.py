@@ -10,7 +10,7 @@ import os
 import sys
 
 from support.burrow_node import Checks, Node
-from support.cli_run import burrow
+from support.cli_run import burrow, cli
 from support.waiting import wait
 from damage_test import (OTHERS, SMALL, VICTIM, accepted, audited, count, files, fill, flip_last,
                          is_in_a_table, mark, others, put, put_alone, put_needle, read, refused, status,
@@ -52,6 +52,12 @@ def repaired_hole(checks):
         flip_last(node, '.log', 'needle-one')
         accepted(checks, node, 'a byte flipped by a test')
         shard = status(node)['shards']['out_of_service'][0]['shard']
+        copy = node.scratch + '/copy'
+        checks.equal('a copy of the store holds the damaged shard', cli(node, 'backup', 'create', copy).returncode, 8)
+        done = burrow('restore', '--from', copy, '--dry-run')
+        checks.check('a dry run says that it could not count it', done.returncode == 8 and f'uncounted shard {shard}:' in done.stdout, shown(done))
+        done = burrow('restore', '--from', copy, '--data', node.scratch + '/restored')
+        checks.check('and so does a restore', 'restored' in done.stdout and f'not counted in shard {shard}:' in done.stderr, shown(done))
         node.kill()
         node.arguments = SMALL
         done = repair(node, shard, '--yes')

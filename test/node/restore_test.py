@@ -12,7 +12,7 @@ from support.backup_drills import (RESTORE_PAGE, as_json, backup_ids, call, cont
                                    job_after_running, metric, offline, run_drills)
 from support.burrow_cluster import Cluster
 from support.burrow_node import BINARY, Checks
-from support.cli_run import remote
+from support.cli_run import burrow, remote
 from support.cluster_load import names_stored, stored
 
 checks = Checks()
@@ -243,6 +243,14 @@ def new_volume_and_new_ttl():
                     f.write('a new volume')
                 restore = ('restore', '--from', source, '--data', new[0].data)
                 fails(checks, 'an unknown ttl mode is refused', offline(*restore, '--ttl', 'again'), 2, 'keep or restart')
+                preview = as_json(None, 'restore', '--from', source, '--dry-run')
+                checks.equal(f'a dry run counts the messages of a {kind}', (preview['expired'], preview['tenants']),
+                             (1, [{'tenant': 'shop', 'queues': 2, 'messages': 601, 'bytes': 601, 'expired': 1}]))
+                fails(checks, 'also as a table', offline('restore', '--from', source, '--tenant', 'shop', '--dry-run'), 0, 'EXPIRED')
+                fails(checks, 'but not for another tenant', offline('restore', '--from', source, '--tenant', 'mall', '--dry-run'), 3, 'no queue')
+                fails(checks, 'expired messages need a confirmation', burrow(*restore), 5, '1 of 601 messages have expired')
+                checks.equal('without which nothing is written', sorted(os.listdir(new[0].data)), ['lost+found', 'notes'])
+                checks.equal('with it they are counted', as_json(None, *restore[:-1], new.directory + '/kept', '--yes')['expired'], 1)
                 as_json(None, *restore, '--ttl', 'restart')
                 new.grow()
                 checks.check(f'a {kind} brings back an expired message', names_stored(new[0].endpoint, 'shop', 'brief') == ['m0'])
@@ -250,6 +258,7 @@ def new_volume_and_new_ttl():
                 as_json(new[0], 'backup', 'create', new.directory + '/next', '--incremental')
                 checks.check('its state matches its hash', as_json(None, 'backup', 'verify', new.directory + '/next')['good'])
                 fails(checks, "a node's directory is refused", offline(*restore), 5, 'files of a node')
+        checks.check('counting has not changed the copy', as_json(None, 'backup', 'verify', copy)['good'])
         os.rmdir(copy + '/lost+found')
 
 

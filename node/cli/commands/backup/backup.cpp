@@ -2,9 +2,12 @@
 // are requests to a node. The other commands read the backup themselves: a single-node backup here, a cluster backup in
 // backup/.
 #include "node/base/files/durable_file.hpp"
+#include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
+#include "node/cli/commands/backup/census.hpp"
 #include "node/cli/commands/backup/stored_backups.hpp"
 #include "node/cli/output/progress.hpp"
+#include "node/offline/copy_census.hpp"
 #include "node/offline/targets/open_target.hpp"
 #include "node/cli/commands/command.hpp"
 
@@ -310,6 +313,32 @@ int verify(const cli_context& context) {
   return code;
 }
 
+copy_census count_store_copy(const cli_context& context) {
+  const auto from = context.option("from");
+  if (is_folder_of_backup(from)) throw folder_of_backup_failure();
+  if (context.has("accept-loss"))
+    throw cli_failure(exit_usage, "--accept-loss needs a cluster backup; this is a copy of a single node's store");
+  progress_bar bar("count", !context.quiet, " shards");
+  const auto show = [&](std::uint64_t done, std::uint64_t total) {
+    bar.show(done, total);
+    return true;
+  };
+  return or_fail(take_copy_census(from, read_clocks().wall, show), backup_failure);
+}
+
+int preview_copy_restore(const cli_context& context) {
+  const auto census = count_store_copy(context);
+  const int code = census.damaged.empty() ? exit_done : exit_warnings;
+  auto out = facts(census.manifest);
+  const auto table = describe_census(context, census.tenants, out);
+  out["damaged_shards"] = census.damaged;
+  if (print_json_list(context, out)) return code;
+  fmt::print("backup    {} of node {}, as of {}\n{}", human_size(census.manifest.bytes()), census.manifest.node,
+             census.manifest.created, table);
+  for (const auto& shard : census.damaged) fmt::print("uncounted {}\n", shard);
+  return code;
+}
+
 int restore_directory(const cli_context& context) {
   const auto from = context.option("from"), data = context.option("data");
   if (from.empty() || data.empty())
@@ -328,9 +357,11 @@ int restore_directory(const cli_context& context) {
   const restore_choices choices{keys == "keep" ? restored_keys::on : restored_keys::off, ttl == "restart",
                                 context.has("accept-loss")};
   if (is_cluster_backup(from)) return restore_cluster_backup(context, choices);
-  if (is_folder_of_backup(from)) throw folder_of_backup_failure();
-  if (context.has("accept-loss"))
-    throw cli_failure(exit_usage, "--accept-loss needs a cluster backup; this is a copy of a single node's store");
+  const auto census = count_store_copy(context);
+  if (!choices.restarts_ttl)
+    for (const auto& shard : census.damaged)
+      fmt::print(stderr, "warning: expired messages were not counted in {}\n", shard);
+  const auto expired = confirm_expired(context, census.tenants, choices.restarts_ttl);
   std::optional<result<restored_backup>> done;
   {
     progress_bar bar("restore", !context.quiet);
@@ -348,6 +379,7 @@ int restore_directory(const cli_context& context) {
   out["restored_node_id"] = fmt::format("{:016x}", r.identity.node.value);
   out["restored_cluster_id"] = hex_id(r.identity.cluster);
   out["damaged_shards"] = r.damaged;
+  out["expired"] = expired;
   out["keys_off"] = r.keys_off;
   if (print_json_list(context, out)) return code;
   fmt::print("restored  {} as of {} into {}, as node {} of a new cluster\n", human_size(r.manifest.bytes()),
@@ -361,8 +393,9 @@ int restore_directory(const cli_context& context) {
 int restore(const cli_context& context) {
   if (context.has("queue")) return restore_into_cluster(context);
   if (context.has("dry-run")) {
-    if (is_cluster_backup(context.option("from"))) return preview_cluster_restore(context);
-    throw cli_failure(exit_usage, "--dry-run needs --from with the location of a cluster backup");
+    const auto from = context.option("from");
+    if (from.empty()) throw cli_failure(exit_usage, "--dry-run needs --from with the location of a backup");
+    return is_cluster_backup(from) ? preview_cluster_restore(context) : preview_copy_restore(context);
   }
   if (context.has("tenant")) return restore_into_cluster(context);
   for (const char* flag : {"as", "no-wait", "start-over"})

@@ -4,6 +4,7 @@
 #include "cluster/backup/verify.hpp"
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
+#include "node/cli/commands/backup/census.hpp"
 #include "node/cli/output/progress.hpp"
 #include "node/offline/cluster_restore.hpp"
 #include "node/offline/targets/open_target.hpp"
@@ -14,8 +15,6 @@
 
 namespace burrow {
 namespace {
-
-using census_by_tenant = std::map<tenant_id, backup::tenant_census>;
 
 struct opened_backup {
   std::unique_ptr<backup::target> target;
@@ -48,7 +47,7 @@ auto with_progress(const cli_context& context, const char* label, std::uint64_t 
   }));
 }
 
-census_by_tenant count_messages(const cli_context& context, const opened_backup& opened) {
+backup::census_by_tenant count_messages(const cli_context& context, const opened_backup& opened) {
   backup::damage_report damage{context.has("accept-loss")};
   std::uint64_t state_bytes = 0;
   for (const auto& copy : opened.manifest.shards)
@@ -57,15 +56,6 @@ census_by_tenant count_messages(const cli_context& context, const opened_backup&
     return or_fail(backup::take_census(*opened.target, opened.manifest, read_clocks().wall, observer, &damage),
                    backup_failure);
   });
-}
-
-backup::tenant_census total_of(const census_by_tenant& tenants) {
-  backup::tenant_census total;
-  for (const auto& [name, census] : tenants) {
-    total.messages += census.messages;
-    total.expired += census.expired;
-  }
-  return total;
 }
 
 cli_json manifest_facts(const backup::manifest& manifest) {
@@ -205,27 +195,12 @@ int preview_cluster_restore(const cli_context& context) {
   const auto objects = or_fail(opened.target->list(), backup_failure);
   const auto absent = opened.manifest.absent_from(objects);
   const auto corrupt = backup::marked_corrupt(opened.manifest, objects);
-  auto tenants = count_messages(context, opened);
-  if (context.has("tenant")) {
-    std::erase_if(tenants, [&](const auto& one) { return one.first != context.option("tenant"); });
-    if (tenants.empty()) throw cli_failure(exit_not_found, "the backup has no queue of this tenant");
-  }
   auto out = manifest_facts(opened.manifest);
-  out.update({{"expired", total_of(tenants).expired}, {"missing_objects", absent}, {"tenants", cli_json::array()}});
-  out["corrupt_objects"] = corrupt;
-  std::vector<std::vector<std::string>> rows;
-  for (const auto& [name, census] : tenants) {
-    out["tenants"].push_back({{"tenant", name},
-                              {"queues", census.queues},
-                              {"messages", census.messages},
-                              {"bytes", census.bytes},
-                              {"expired", census.expired}});
-    rows.push_back({one_line(name, 80), human_count(census.queues), human_count(census.messages),
-                    human_size(census.bytes), human_count(census.expired)});
-  }
+  const auto table = describe_census(context, count_messages(context, opened), out);
+  out.update({{"missing_objects", absent}, {"corrupt_objects", corrupt}});
   if (!print_json_list(context, out)) {
     print_backup_heading(opened.manifest);
-    fmt::print("{}", table_text({"TENANT", "QUEUES", "MESSAGES", "SIZE", "EXPIRED"}, rows, context.heads));
+    fmt::print("{}", table);
     for (const auto& name : absent) fmt::print("missing   {}\n", name);
     for (const auto& name : corrupt) fmt::print("corrupt   {}\n", name);
   }
@@ -241,20 +216,14 @@ int restore_cluster_backup(const cli_context& context, const restore_choices& ch
   const auto from = context.option("from"), data = context.option("data");
   const auto opened = open_backup(context, from);
   const auto& manifest = opened.manifest;
-  const auto tenants = count_messages(context, opened);
-  const auto total = total_of(tenants);
-  if (total.expired > 0 && !choices.restarts_ttl) {
-    fmt::print(stderr, "{} of {} have expired since the backup. To keep them, add --ttl restart.\n",
-               human_count(total.expired), human_count(total.messages, "message"));
-    confirm(context, "Restore anyway?");
-  }
+  const auto expired = confirm_expired(context, count_messages(context, opened), choices.restarts_ttl);
   const auto restored = with_progress(context, "restore", manifest.bytes(), [&](const backup::read_observer& observer) {
     return or_fail(restore_cluster(*opened.target, manifest, from, data, choices, observer), backup_failure);
   });
   auto out = manifest_facts(manifest);
   out.update({{"restored_node_id", fmt::format("{:016x}", restored.identity.node.value)},
               {"restored_cluster_id", hex_id(restored.identity.cluster)},
-              {"expired", choices.restarts_ttl ? 0 : total.expired},
+              {"expired", expired},
               {"keys_off", restored.keys_off},
               {"sealing_keys", restored.sealing_keys}});
   const bool has_loss = !restored.damage.shards.empty();

@@ -2,6 +2,7 @@
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/codec/log_records.hpp"
 #include "cluster/queue/records/records.hpp"
+#include "cluster/replica/recovery/logged_state.hpp"
 #include "cluster/replica/recovery/repair.hpp"
 #include "cluster/storage/keys.hpp"
 #include "cluster/storage/memory_store.hpp"
@@ -93,6 +94,30 @@ TEST_CASE("a new_identity that was cut short can be begun again") {
   REQUIRE(reidentify_replica(data, anew).ok());
   REQUIRE(reidentify_replica(data, anew).ok());
   CHECK(names_in(data) == std::vector<std::string>{"a", "b", "c"});
+}
+
+TEST_CASE("the logged state has the entries that the stored one lacks, and reading it writes nothing") {
+  memory_store data{{}};
+  fill(data);
+  const auto stored_keys = state_keys(data);
+  direct_shard shard(data, here);
+  shard.run(put("d"), {"hello"});
+  queue::take first;
+  first.action = queue::take_action::remove;
+  first.limit = 1;
+  shard.run({jobs, {}, first});
+  REQUIRE(state_keys(data) == stored_keys);
+  const auto sequence = data.sequence();
+  std::vector<std::string> names, logged_keys;
+  const auto note = [&](const codec::applied_record&, std::string_view key, std::string_view value) {
+    logged_keys.push_back(keys::queue({1}, record_of(data).generation, key));
+    if (queue::key::is_message(key)) names.push_back(queue::decode_message({}, value).value().item.name);
+  };
+  REQUIRE(read_logged_state(data, {1}, note).ok());
+  CHECK(names == std::vector<std::string>{"b", "c", "d"});
+  CHECK(data.sequence() == sequence);
+  shard.finish();
+  CHECK(logged_keys == state_keys(data));
 }
 
 TEST_CASE("a shard that was never there stays so") {
