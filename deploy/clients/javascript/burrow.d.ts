@@ -175,7 +175,7 @@ export class Job extends ReceivedMessage {
   /** 1 for the first attempt. */
   attempt: number;
   /** Whether a failure makes the job a dead letter. */
-  isLastAttempt: boolean | null;
+  isLastAttempt: boolean;
   /** `signal.aborted` becomes true when the handler should stop. Its result is then ignored. */
   signal: AbortSignal;
   /** What an earlier attempt has last reported, or null. */
