@@ -42,7 +42,8 @@ std::optional<key_on_file> read_key(std::string_view text) {
     const auto line = without_spaces(text.substr(0, end));
     text.remove_prefix(std::min(end + 1, text.size()));
     if (line.empty() || line.front() == '#') continue;
-    const auto equals = is_credential_text(key_file_value(line)) ? line.npos : line.find('='); // a secret can have one
+    const auto equals =
+        identity::read_token(key_file_value(line)) ? line.npos : line.find('='); // a secret can have one
     const auto name = equals == line.npos ? std::string_view("token") : without_spaces(line.substr(0, equals));
     const auto value = key_file_value(equals == line.npos ? line : line.substr(equals + 1));
     if (name == "token" && is_credential_text(out.token) && is_credential_text(value)) return std::nullopt; // which?
