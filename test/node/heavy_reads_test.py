@@ -16,6 +16,7 @@ import time
 from support.burrow_cluster import Cluster
 from support.burrow_node import SHIM, Node, latency, operator_token
 from support.cases import run_cases
+from support.cli_run import cli
 from support.crowd import Crowd
 from support.ports import free_ports
 from support.resource_usage import MIB, cpu_seconds, process_figure, series
@@ -208,6 +209,29 @@ def large_responses(checks):
         flood(checks, nodes, 'single messages', spread(nodes, 800), ('GET', '/v1.0/heavy/one/large?detail=body'))
 
 
+def bystanders(checks):
+    """Requests that are small, or alone, do not suffer from the account's others."""
+    with one_node('--resources-memory', str(MEMORY)) as (node,):
+        client = node.client()
+        fill(node, 'wide', 100, 100_000, 10)
+        shown = cli(node, 'queue', 'peek', 'heavy/wide', '--limit', '95', '--output', 'json')
+        checks.equal('peek follows a shortened page', len({one['id'] for one in json.loads(shown.stdout)}), 95)
+        with Crowd() as crowd:
+            crowd.send([node.http] * 200, 'DELETE', '/v1.0/heavy/empty?wait=60&detail=full&limit=1')
+            wait(lambda: client.call('GET', '/v1.0/heavy/empty/~stats').json()['waiters'] == 200, 'the polls')
+            checks.equal('idle removals shorten no list', len(client.call('GET', '/v1.0/heavy/wide?limit=10&detail=full').json()), 10)
+
+        client.call('PUT', '/v1.0/heavy/one/~settings', {'max_body': 16 * MIB})
+        client.call('PUT', '/v1.0/heavy/one/large', os.urandom(16 * MIB))
+        put(node, 'jobs', 'grey')
+        with Crowd(receive_buffer=65536) as crowd:
+            crowd.send([node.http] * 2, 'GET', '/v1.0/heavy/one/large')
+            wait(lambda: total([node], 'burrow_http_buffer_waits_total') > 0, 'a download to wait')
+            waits = total([node], 'burrow_http_buffer_waits_total')
+            checks.equal('a small claim does not wait behind a large download',
+                         (client.call('POST', '/v1.0/heavy/jobs?hide=60&detail=full').status, total([node], 'burrow_http_buffer_waits_total')), (200, waits))
+
+
 def reads_behind_a_sync(checks):
     """On one node a read waits for no sync, so this needs a leader that is slower than its followers."""
     with Cluster(3, ['--shards', '1', '--limits-inflight', '10000', '--limits-waiters', '10000']) as cluster:
@@ -246,5 +270,5 @@ def every_large_response(checks):
 
 
 if __name__ == '__main__':
-    sys.exit(run_cases([few_searches, takes_by_meta, large_responses],
+    sys.exit(run_cases([few_searches, takes_by_meta, large_responses, bystanders],
                        [many_searches, takes_beside_searches, reads_behind_a_sync, every_large_response]))

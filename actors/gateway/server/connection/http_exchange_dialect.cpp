@@ -96,7 +96,7 @@ io_task<bool> http_exchange::run_plan() {
   const auto account = access_.payer(*dialect_);
   auto& requested = *call_->plan.operation;
   // Nothing is taken for a client that lets its account's answers lie.
-  bool has_room = !requested.want_bodies || !room_.is_lacking(account);
+  bool has_room = !requested.want_bodies || room_.may_run(account, requested);
   // The client of a preceding operation must not wait for that outcome.
   is_repeatable_ = !call_->plan.preceding;
   if (!has_room && is_repeatable_) {

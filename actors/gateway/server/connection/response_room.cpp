@@ -17,20 +17,27 @@ void lower_bytes_max(std::uint64_t& bytes_max, std::uint64_t most) {
   if (bytes_max == 0 || bytes_max > most) bytes_max = most;
 }
 
+/// What a DELETE has taken cannot be given up.
+bool is_removal(const operation& requested) {
+  const auto* const take = std::get_if<queue::take>(&requested.what);
+  return take != nullptr && take->action == queue::take_action::remove;
+}
+
 } // namespace
 
 void response_room::begin_page(std::string_view account, operation& requested) {
   auto* const list = std::get_if<queue::list_messages>(&requested.what);
   auto* const take = requested.want_bodies ? std::get_if<queue::take>(&requested.what) : nullptr;
-  const bool removes = take != nullptr && take->action == queue::take_action::remove;
+  const bool removes = take != nullptr && is_removal(requested);
   // A list of ids has no next page.
   const bool is_page =
       list != nullptr ? list->limit > 1 && list->filter.ids.empty() : take != nullptr && take->limit > 1;
-  // What a DELETE has taken cannot be given up, so it counts for as long as it waits.
+  // A removal counts for as long as it waits, so those that wait share a count of their own.
   const bool may_idle = requested.wait.count() > 0 && !removes;
   poll_idle_at_ = may_idle ? std::optional{std::chrono::steady_clock::now() + poll_idle_after} : std::nullopt;
   if (!is_page && !removes) return;
-  std::size_t most = page_.emplace(home_.shared().buffers, account).bytes_max();
+  const auto counted_as = std::string(account).append(removes && requested.wait.count() > 0 ? "/removals" : "");
+  std::size_t most = page_.emplace(home_.shared().buffers, counted_as).bytes_max();
   if (reserved_ > 0) most = std::min(most, reserved_ / 2);
   most = std::max(most, limits::http_uncharged_bytes);
   if (take != nullptr) return lower_bytes_max(take->bytes_max, most);
@@ -40,6 +47,11 @@ void response_room::begin_page(std::string_view account, operation& requested) {
 
 void response_room::forget_idle_poll(steady_time now) {
   if (poll_idle_at_ && *poll_idle_at_ <= now) release();
+}
+
+bool response_room::may_run(std::string_view account, const operation& requested) const {
+  if (is_removal(requested)) return !is_lacking(account);
+  return reserved_ > 0 || !home_.shared().buffers.is_full(account);
 }
 
 bool response_room::is_lacking(std::string_view account) const {

@@ -31,8 +31,8 @@ class response_room {
   /// A long poll that is still waiting stops counting, so that idle workers do not shorten other pages.
   void forget_idle_poll(steady_time now);
 
-  /// Whether a large response would have to wait.
-  [[nodiscard]] bool is_lacking(std::string_view account) const;
+  /// Whether a request for bodies need not wait first. Its result may be small enough to pass those that wait for room.
+  [[nodiscard]] bool may_run(std::string_view account, const operation& requested) const;
   /// Whether a result of this size is not worth building a response for. That also holds while the thread falls behind
   /// with its results: giving one up takes no time, and the request then has its room before it runs again.
   [[nodiscard]] bool should_give_up(std::string_view account, std::size_t bytes) const;
@@ -46,6 +46,9 @@ class response_room {
   void release();
 
  private:
+  /// Whether a large response would have to wait.
+  [[nodiscard]] bool is_lacking(std::string_view account) const;
+
   io_thread& home_;
   connection& connection_;
   const request_access& access_;

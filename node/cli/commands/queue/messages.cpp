@@ -258,15 +258,25 @@ int peek(const cli_context& context) {
   const auto path = context.target.path();
   const auto limit = context.number("limit", 10, 1, 1000);
   cli_client client(context);
-  const auto reply = client.send(
-      "GET", fmt::format("{}?limit={}&detail=full{}", path, limit, context.has("hidden") ? "&match_hidden=true" : ""),
-      {.expected = {404}});
-  if (reply.status == 404) {
+  auto messages = cli_json::array();
+  std::string cursor;
+  for (bool has_more = true; has_more && messages.size() < limit;) { // a page can be shorter than its limit
+    const auto target = with_query(path, {{"limit", std::to_string(limit - messages.size())},
+                                          {"detail", "full"},
+                                          {"match_hidden", context.has("hidden") ? "true" : ""},
+                                          {"cursor", cursor}});
+    const auto reply = client.send("GET", target, {.expected = {404}});
+    const auto page = reply.status == 404 ? cli_json::array() : json_of(reply, json_array);
+    messages.insert(messages.end(), page.begin(), page.end());
+    const std::string next(reply.field("burrow-cursor"));
+    has_more = !reply.field("link").empty() && !next.empty() && std::exchange(cursor, next) != next;
+  }
+  if (messages.empty()) {
     optional_reads reads(client);
     note_unknown_queue(context, reads);
     return report_no_messages(context);
   }
-  print_taken(context, json_of(reply, json_array));
+  print_taken(context, messages);
   return exit_done;
 }
 
@@ -316,7 +326,7 @@ constexpr cli_flag put_flags[] = {
     {"tracestate", "T", "Vendor data of that trace context. Default: none."},
     {"if-claimed", "MODE",
      "If a worker holds the message with this id: replace ends its claim, and wait delivers the new message after "
-     "it. Default: replace."},
+     "it. Default: wait if the worker has a receipt and the group stays, else replace."},
     {"if-absent", "", "Exit with 5 instead of replacing a message that has this id."},
     {"idempotency-key", "K", "Deduplicate retries that use the same key. Default: none."},
     {"producer", "P", "Producer name for deduplication; requires --sequence. Default: none."},
