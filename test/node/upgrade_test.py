@@ -308,6 +308,8 @@ def upgrade(c: Cluster, name: str) -> None:
     replace(c, c[0], BINARY)
     refused = cli(c[0], 'upgrade', 'finalize', '--yes')
     checks.check('finalize names an old node', refused.returncode == 5 and f'n2 runs {releases.PREVIOUS}' in refused.stderr, refused)
+    refused = cli(c[1], 'upgrade', 'finalize', '--yes', program=c[0].program)
+    checks.check('and is refused through one', refused.returncode == 5 and 'upgrade the node at this endpoint' in refused.stderr, refused)
     use_everything(c, name + '-mixed')
     replace(c, c[1], BINARY)
     replace(c, c[2], BINARY)

@@ -20,7 +20,17 @@ cli_json read_upgrade(cli_client& client) {
   throw cli_failure(exit_not_found, "this endpoint is not an admin port; select one with --endpoint http://HOST:PORT");
 }
 
+/// A node of the previous release reports on the upgrade to that release. Empty unless another node is ahead of it.
+std::string outdated_endpoint(const cli_json& state) {
+  for (const auto& node : state.value("nodes", cli_json::array()))
+    if (count_in(node, "supported") > count_in(state, "supported"))
+      return fmt::format("upgrade the node at this endpoint to {}, which {} already runs", text_of(node, "program"),
+                         text_of(node, "name"));
+  return {};
+}
+
 std::string next_upgrade_step(const cli_json& state) {
+  if (auto step = outdated_endpoint(state); !step.empty()) return step;
   if (state.at("complete") == true) return "nothing: the upgrade is complete";
   if (state.at("finalized") == true) return "start any node that is down, so that the remaining shards can switch";
   if (state.at("obstacle").is_string()) return text_of(state, "obstacle");
@@ -72,6 +82,8 @@ int finalize_upgrade_command(const cli_context& context) {
   const auto wait = std::chrono::seconds(context.seconds("wait", 60, 0, 86'400));
   cli_client client(context);
   auto state = read_upgrade(client);
+  if (const auto step = outdated_endpoint(state); !step.empty())
+    throw cli_failure(exit_refused, "cannot finalize the upgrade: first " + step);
   if (state.at("obstacle").is_string())
     throw cli_failure(exit_refused, "cannot finalize the upgrade: " + text_of(state, "obstacle"));
   if (state.at("finalized") == false) {
