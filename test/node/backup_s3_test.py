@@ -104,6 +104,9 @@ def proxy_responses(responses=((404, b'404 page not found'), (200, b'<html>Back 
                              done.returncode == 0 and not left and not created.get('damaged_objects') and
                              [key for key in store.objects if key.endswith(('.json', '.corrupt'))] == [f'burrow/{created["id"]}/manifest.json'], done)
 
+        interrupt((413, b'<html>Too large</html>'), 'PUT', 'manifest')
+        fails(checks, "a proxy's limit is not retried", remote(node, 'backup', 'create'), 1, 'HTTP 413')
+
         store.fault = lambda method, key: 'bodies/' in key and (404, b'')
         impatient = write(c.directory + '/impatient.conf', f'endpoint_url = {store.url}\n{KEY}retry_for = 1\n')
         restore = 'restore', '--from', TARGET, '--s3-config', impatient, '--data'

@@ -95,7 +95,8 @@ result<s3_response> s3_connection::exchange(const std::function<result<s3_reques
     const auto cause = code == CURLE_OK ? response.description() : curl_.describe(code);
     const auto reason =
         fmt::format("the request to {} failed: {}", request->url.substr(0, request->url.find('?')), cause);
-    const bool may_retry = is_temporary_failure(code) && now < first_failure + patience;
+    const bool is_too_large = code == CURLE_OK && response.status == 413; // a proxy's limit, which will not change
+    const bool may_retry = is_temporary_failure(code) && !is_too_large && now < first_failure + patience;
     if (may_retry && failures == 0) options_.on_retry(reason);
     if (!may_retry || !pause(failures)) return error{errc::io_failed, reason};
   }
