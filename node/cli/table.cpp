@@ -14,7 +14,8 @@ int version_command(const cli_context&) {
 
 constexpr cli_flag shared[] = {
     {"endpoint", "URL",
-     "Node to connect to, or several separated by commas. A URL can have a path prefix. "
+     "Node to connect to, or several separated by commas. A URL can have a path prefix. Without a scheme, it is "
+     "https:// unless the host is loopback. "
      "Default: BURROW_ENDPOINT, else the context's endpoint, else http://127.0.0.1:8081, or with a tenant's key that "
      "node's client port."},
     {"context", "NAME",

@@ -306,6 +306,18 @@ def scripted(*replies: object) -> str:
     return str(Server(*([one if isinstance(one, bytes) else response(json.dumps(one).encode())] for one in replies)).url)
 
 
+def schemes(cli: Cli, home: str) -> None:
+    """The name is only sent to the proxy, and never resolved."""
+    server, proxy = Server([response()]), Server([response(status='403 Forbidden')])
+    cli.expect('loopback needs no scheme', 0, 'hello', server.url.removeprefix('http://'))
+    cli.expect('another host gets https://', FAILED, 'https://queue.example.test:8081', 'queue.example.test:8081', *TAKE, '--proxy', proxy.url)
+    cli.check('so the proxy sees only a tunnel', 'CONNECT queue.example.test:8081' in str(proxy.requests), proxy.requests)
+    with open(home + '/named.key', 'w', encoding='utf-8') as file:
+        file.write('endpoint = https://queue.example.test\ntoken = brw_ID_SECRET\n')
+    done = burrow('context', 'add', 'named', 'https://queue.example.test', '--key-file', file.name, env={'HOME': home + '/named'})
+    cli.check('an endpoint with two dots is no token', done.returncode == 0, done)
+
+
 def gateway_errors(cli: Cli) -> None:
     stats = {'visible': 1, 'delayed': 0, 'claimed': 0}
     pages = {status: response(b'<html>No</html>', f'{status} No') for status in (400, 403, 404)}
@@ -365,6 +377,7 @@ def main():
         explicit_proxy(cli, home)
         tls_through_proxy(cli, ours, foreign)
         local_key(cli)
+        schemes(cli, home)
         gateway_errors(cli)
         waits_after_changes(cli)
         replaced_jobs(cli)

@@ -1,5 +1,6 @@
 #include "node/cli/client/endpoints.hpp"
 
+#include "node/base/settings/settings.hpp"
 #include "node/base/url_passwords.hpp"
 #include "node/cli/client/keys.hpp"
 #include "node/cli/client/contexts.hpp"
@@ -25,12 +26,22 @@ std::size_t best_endpoint(std::vector<http_client>& clients) {
 
 } // namespace
 
+bool is_loopback_endpoint(std::string_view endpoint) {
+  if (const auto scheme_end = endpoint.find("://"); scheme_end != std::string_view::npos)
+    endpoint.remove_prefix(scheme_end + 3);
+  const auto host = endpoint.starts_with('[') ? endpoint.substr(1, endpoint.find(']') - 1)
+                                              : endpoint.substr(0, endpoint.find_first_of(":/"));
+  return host == "localhost" || is_loopback(host);
+}
+
 std::vector<std::string> split_endpoints(std::string_view list) {
   std::vector<std::string> endpoints;
   for (std::size_t start = 0; start <= list.size();) {
     const auto end = std::min(list.find(',', start), list.size());
     start = std::min(list.find_first_not_of(' ', start), end);
-    endpoints.emplace_back(list.substr(start, end - start));
+    auto& endpoint = endpoints.emplace_back(list.substr(start, end - start));
+    if (!endpoint.empty() && endpoint.find("://") == std::string::npos)
+      endpoint.insert(0, is_loopback_endpoint(endpoint) ? "http://" : "https://");
     start = end + 1;
   }
   return endpoints;

@@ -10,8 +10,12 @@
 
 namespace burrow {
 
-/// Never empty.
+/// Never empty. An endpoint without a scheme gets https://, unless it is on this machine, so that no key travels in
+/// clear.
 [[nodiscard]] std::vector<std::string> split_endpoints(std::string_view list);
+
+/// `endpoint` need not have a scheme.
+[[nodiscard]] bool is_loopback_endpoint(std::string_view endpoint);
 
 struct endpoint_list {
   std::string urls;

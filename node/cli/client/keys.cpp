@@ -34,19 +34,11 @@ std::vector<std::string> data_directories() {
 }
 
 /// Two ways to write one address of this machine.
-std::string plain_endpoint(std::string text) {
+std::string plain_endpoint(const std::string& endpoint) {
+  std::string text = split_endpoints(endpoint).front();
   while (text.ends_with('/')) text.pop_back();
-  if (!text.starts_with("http://") && !text.starts_with("https://")) text.insert(0, "http://");
   if (const auto at = text.find("//localhost:"); at != text.npos) text.replace(at, 12, "//127.0.0.1:");
   return text;
-}
-
-bool is_loopback_endpoint(const std::string& endpoint) {
-  const auto url = plain_endpoint(endpoint);
-  const auto rest = url.substr(url.find("//") + 2);
-  const auto host =
-      rest.starts_with('[') ? rest.substr(1, rest.find(']') - 1) : rest.substr(0, rest.find_first_of(":/"));
-  return host == "localhost" || is_loopback(host);
 }
 
 /// A command may create several clients, but a pipe can be read only once.

@@ -250,7 +250,7 @@ void read_workload(const cli_context& context, workload& what) {
   what.prefix = url.substr(std::min(url.find('/'), url.size()));
   url.remove_suffix(what.prefix.size());
   const auto colon = url.rfind(':');
-  if (colon == std::string_view::npos || colon + 1 == url.size())
+  if (colon == std::string_view::npos || colon + 1 == url.size() || context.endpoint.starts_with("https://"))
     throw cli_failure(exit_usage, "--endpoint must be http://HOST:PORT");
   what.host = url.substr(0, colon);
   what.port = url.substr(colon + 1);

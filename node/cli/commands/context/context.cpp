@@ -33,10 +33,12 @@ result<std::string> path_to_save(std::string_view flag, const std::string& file)
 /// Loads the TLS files as a later command will, so that a wrong file is reported now.
 saved_context connection_to_save(const cli_context& context, const std::string& url) {
   // BURROW_TLS_CA is also set for commands that use no TLS.
-  const bool uses_tls = url.find("https://") != std::string::npos;
+  const auto endpoints = split_endpoints(url);
+  const bool uses_tls =
+      std::ranges::any_of(endpoints, [](const std::string& one) { return one.starts_with("https://"); });
   const auto ca = or_fail(path_to_save("--tls-ca", uses_tls ? context.tls_ca : ""), exit_usage);
   const auto certificate = or_fail(path_to_save("--client-certificate", context.certificate), exit_usage);
-  for (const auto& endpoint : split_endpoints(url)) {
+  for (const auto& endpoint : endpoints) {
     auto client = or_fail(http_client::make(endpoint, 1, ca), exit_usage);
     or_fail(client.use_proxy(context.proxy.value_or("")), exit_usage);
     if (!certificate.empty()) or_fail(client.show_certificate(certificate), exit_usage);
