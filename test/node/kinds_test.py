@@ -178,6 +178,20 @@ def arguments(checks, node):
         checks.equal(f'{verb} reports unreadable bodies to a script', (done.returncode, json.loads(done.stdout).get('unreadable')), (8, 2))
 
 
+def masks(checks, node):
+    shop = Shop(node, 'masks')
+    for name, shown in ('masked', "{'password': '***'}"), ('plain', "{'password': 'hunter2', 'tags': [None, True]}"):
+        task = celery_task('log_in', name, 7, password='hunter2', tags=[None, True])
+        task['body']['headers'].update(argsrepr='(7,)', kwargsrepr=shown)
+        shop.send('jobs', [{'id': name, **task}])
+    masked, plain = shop.output('messages jobs')
+    checks.equal('a masked task shows its headers', (masked['arguments'], masked['preview'], masked['masked']), ("(7,) {'password': '***'}",) * 2 + (True,))
+    checks.equal('another one shows its summary', (plain['arguments'], 'masked' in plain), ('7, password="hunter2", tags=[null,true]', False))
+    checks.equal('--where still selects by the body', shop.found('jobs --where kwargs.password=hunter2'), ['masked', 'plain'])
+    asked = shop.queue('purge jobs --where headers.id=masked --dry-run')
+    checks.check('a confirmation hides it too', '***' in asked.stderr and 'hunter2' not in asked.stderr + asked.stdout, asked)
+
+
 def hidden_from_operators(checks, node):
     shop = Shop(node, 'hidden')
     shop.configure('jobs')
@@ -363,7 +377,7 @@ def manual(checks, node):
     checks.equal('and have their effect', shop.table('celery'), {'shop.sync': [1, 0, 0, 0, 0], 'shop.send_mail': [1, 0, 0, 0, 0]})
 
 
-PARTS = (table, long_queue, arguments, hidden_from_operators, no_wider_selection, retries, postponed_jobs, stacks_and_reasons,
+PARTS = (table, long_queue, arguments, masks, hidden_from_operators, no_wider_selection, retries, postponed_jobs, stacks_and_reasons,
          inserted_dead_letters, dead_letters_without_rule, clients, manual)
 
 

@@ -71,6 +71,12 @@ bool is_celery_envelope(std::string_view document) {
          json_child(json_child(document, "properties"), "delivery_info").starts_with('{');
 }
 
+std::string shortened_summary(std::string text) {
+  constexpr std::string_view ellipsis = "\u2026";
+  if (text.size() <= argument_summary_bytes_max) return text;
+  return std::string(utf8_prefix(text, argument_summary_bytes_max - ellipsis.size())).append(ellipsis);
+}
+
 /// Stops growing at the limit, so that a large body costs no large copy.
 class summary_text {
  public:
@@ -83,11 +89,7 @@ class summary_text {
     return text_.size() <= argument_summary_bytes_max;
   }
 
-  [[nodiscard]] std::string finish() const {
-    constexpr std::string_view ellipsis = "\u2026";
-    if (text_.size() <= argument_summary_bytes_max) return text_;
-    return std::string(utf8_prefix(text_, argument_summary_bytes_max - ellipsis.size())).append(ellipsis);
-  }
+  [[nodiscard]] std::string finish() const { return shortened_summary(text_); }
 
  private:
   std::string text_;
@@ -135,6 +137,30 @@ std::string without_wrappers(std::string_view value) {
     value.remove_prefix(start + child.size());
   }
   return out.append(value);
+}
+
+/// Whether Python's text `shown` has each name and scalar in a value, as far as a summary with `bytes_left` goes.
+bool is_shown_in(std::string_view shown, std::string_view value, std::size_t& bytes_left) {
+  const auto has_text = [&](std::string_view text) {
+    text = text.substr(0, bytes_left);
+    bytes_left -= std::min(bytes_left, text.size() + 1);
+    return shown.find(text) != std::string_view::npos;
+  };
+  if (value == "null") return has_text("None");
+  if (value == "true" || value == "false") return has_text(value == "true" ? "True" : "False");
+  if (const auto wrapped = wrapped_string(value)) return has_text(json_unquoted(*wrapped));
+  if (!value.starts_with('[') && !value.starts_with('{')) return has_text(plain_json_text(value));
+  bool is_shown = true;
+  const auto check = [&](std::string_view child) {
+    is_shown = is_shown && is_shown_in(shown, child, bytes_left);
+    return is_shown && bytes_left > 0;
+  };
+  each_json_element(value, check);
+  each_json_member(value, [&](std::string_view name, std::string_view child) {
+    is_shown = has_text(name);
+    return check(child);
+  });
+  return is_shown;
 }
 
 } // namespace
@@ -203,7 +229,24 @@ std::string job_document::task_name() const {
   return name.starts_with('"') ? json_unquoted(name) : std::string{};
 }
 
+std::optional<std::string> job_document::masked_arguments() const {
+  std::string headers;
+  bool is_masked = false;
+  std::size_t bytes_left = argument_summary_bytes_max;
+  for (const std::string name : {"args", "kwargs"}) {
+    const auto header = is_celery() ? json_at("headers." + name + "repr") : std::string_view{};
+    if (!header.starts_with('"')) continue;
+    const std::string shown = json_unquoted(header);
+    const auto values = json_child(content_, name);
+    // A pickle has no summary, but a preview would show it.
+    is_masked = is_masked || values.empty() || !is_shown_in(shown, values, bytes_left);
+    headers.append(headers.empty() ? "" : " ").append(shown);
+  }
+  return is_masked ? std::optional(shortened_summary(std::move(headers))) : std::nullopt;
+}
+
 std::optional<std::string> job_document::argument_summary(std::string_view id, std::string_view kind) const {
+  if (auto masked = masked_arguments()) return masked;
   if (!content_.starts_with('{')) return std::nullopt;
   summary_text summary;
   const auto args = json_child(content_, "args"), kwargs = json_child(content_, "kwargs");

@@ -34,8 +34,11 @@ class job_document {
   /// Empty unless it is a Celery task.
   [[nodiscard]] std::string task_name() const;
   /// For a call: `7, "pdf", customer_id=42`. For another object with a kind: its members, except those that repeat the
-  /// id or the kind. Otherwise nothing.
+  /// id or the kind. Otherwise nothing. It shows masked_arguments() instead, if there are any.
   [[nodiscard]] std::optional<std::string> argument_summary(std::string_view id, std::string_view kind) const;
+  /// Celery's headers `argsrepr` and `kwargsrepr`, if the summary would show a value that they do not have. A sender
+  /// sets them to hide a secret. Celery fills them for every other task.
+  [[nodiscard]] std::optional<std::string> masked_arguments() const;
 
  private:
   [[nodiscard]] bool is_celery() const { return !headers_.empty(); }

@@ -163,8 +163,10 @@ void add_previews(const message_scanner& scanner, const std::vector<previewed_me
     if (found == nullptr || !found->item || a.bodies.empty()) return;
     const auto& message = *found->item;
     const auto body = message.client_body(a.bodies.front().view());
-    put_preview(*into[i], body);
     const job_document document(body);
+    const auto masked = document.masked_arguments();
+    put_preview(*into[i], masked ? std::string_view(*masked) : body);
+    if (masked) (*into[i])["masked"] = true;
     const auto kind = kind_of(message);
     if (auto summary = document.argument_summary(message.shown_id(), kind))
       (*into[i])["arguments"] = std::move(*summary);
@@ -257,7 +259,7 @@ result<message_page> message_views::selection(const message_choice& choice) cons
 std::optional<message_views::line_before> message_views::look_before(const queue_partitions& partition,
                                                                      const queue::message& which,
                                                                      const queue::queue_rules& rules) const {
-  const bool lifo = rules.lifo.value_or(false), by_priority = rules.priority_max() > 0;
+  const bool lifo = rules.lifo.value_or(false), by_priority = rules.priority_max() > 0 || rules.accepts_any_priority();
   const auto mode = rules.grouping();
   // Whatever follows is taken later, but where groups take turns.
   const bool by_place = !lifo && !by_priority && mode != queue::group_mode::fair;
@@ -426,7 +428,7 @@ result<json> message_views::explain_wait(const found_message& found, std::uint64
   put_discards(explanation, status->whole_queue.discards, status->whole_queue.next_expiry, found.now);
   note_group_rate(explanation, m, rules);
   if (m.rerun_at != no_instant)
-    explanation["notes"].push_back("The message was replaced with if_claimed=wait. The worker has the previous body, "
+    explanation["notes"].push_back("The message was replaced while claimed. The worker has the previous body, "
                                    "and the new one is delivered after that claim has ended.");
   for (const auto& note : status->subscription_notes) explanation["notes"].push_back(note);
   return explanation;

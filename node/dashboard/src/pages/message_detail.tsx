@@ -216,7 +216,12 @@ export async function detail(
           <pre>{why.stack}</pre>
         </div>
       )}
-      {whole ? (
+      {whole && seen?.masked ? (
+        <details>
+          <summary>Show the body, which may have arguments that its sender has masked</summary>
+          {body(m)}
+        </details>
+      ) : whole ? (
         body(m)
       ) : (
         <p>{me.bodies ? `The body is too large to display (${size(seen!.size)}).` : hiddenWhy(account)}</p>
