@@ -343,6 +343,12 @@ disposition consumer::settle_failure(const queue::message& message, const attemp
   const bool is_last = message.claims >= options.max_attempts;
   const auto& origin = message.attributes.topic;
   const bool is_confirmation = origin && origin->has(queue::topic_flag::confirmation); // of no use to a queue
+  // SNS and Zaqar have their own policies, and max_backlog is there to protect the quota.
+  const bool is_kept = options.format == queue::delivery_format::raw && options.controls.max_backlog == 0;
+  if (is_last && options.dead_letter.empty() && is_kept) {
+    settlements_.reject(message, to_->dead_letters, outcome.describe());
+    return disposition::dead_lettered;
+  }
   if (is_last && (options.dead_letter.empty() || is_confirmation)) {
     settlements_.give_up(message);
     return disposition::dropped;

@@ -85,7 +85,9 @@ class consumer {
   [[nodiscard]] std::vector<std::string> take_log_lines() { return log_.take_lines(); }
   /// The commands that are due. Each can be repeated safely. command_ended() must follow each.
   [[nodiscard]] std::vector<queue::command> take_commands(duration now);
-  void command_ended(const queue::command& command) { settlements_.command_ended(command); }
+  void command_ended(const queue::command& command, const queue::targets_reply* reply) {
+    settlements_.command_ended(command, reply);
+  }
   /// The next time at which any answer above changes by itself.
   [[nodiscard]] duration next_wake(duration now) const;
 

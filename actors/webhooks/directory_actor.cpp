@@ -132,7 +132,9 @@ class directory {
         continue;
       }
       if (!state.partial.empty() && state.partial.front()->view.source != item.source) assign_partial(state);
-      state.partial.push_back(destination_of(std::move(item), found->first, *o_.rules, std::move(signer)));
+      const queue_ref dead_letters{item.source.tenant, queue::default_dead_letter_queue(item.source.queue)};
+      state.partial.push_back(destination_of(std::move(item), found->first, *o_.rules, std::move(signer),
+                                             {placement::shard_of(dead_letters, o_.routing), o_.default_ttl}));
     }
     if (state.reading && state.partial.empty()) assign(*state.reading, {});
     if (!state.next_page && !state.partial.empty()) assign_partial(state);

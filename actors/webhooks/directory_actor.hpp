@@ -4,6 +4,7 @@
 
 #include "actors/common/shell.hpp"
 #include "actors/webhooks/rules/policy.hpp"
+#include "cluster/placement/route.hpp"
 
 #include <caf/fwd.hpp>
 
@@ -15,6 +16,8 @@ struct directory_options {
   caf::actor supervisor; ///< of the node
   std::shared_ptr<const policy> rules;
   clock_source clock;
+  placement::routing routing{};
+  duration default_ttl{0};
 };
 
 /// Understands leadership, subscriptions_notice and became_takeable from the replicas (see use_webhooks), and

@@ -114,8 +114,9 @@ void add_default_header(outbound_request& request, const char* lower_name, std::
 }
 
 destination_ptr destination_of(queue::subscription_view view, shard_id shard, const policy& rules,
-                               std::optional<sns_signer> signer) {
+                               std::optional<sns_signer> signer, default_dead_letters dead_letters) {
   auto out = std::make_shared<destination>();
+  out->dead_letters = dead_letters;
   if (view.record.options.format == queue::delivery_format::sns && rules.sns().format != nullptr)
     out->format = rules.sns().format(view, rules, signer ? &*signer : nullptr);
   out->view = std::move(view);

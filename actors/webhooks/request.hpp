@@ -31,6 +31,12 @@ class message_format {
 /// Adds a header unless the value is unusable, or the request has it already.
 void add_default_header(outbound_request& request, const char* lower_name, std::string_view value);
 
+/// What the node knows of the queue that gets a subscription's dead letters if it names none.
+struct default_dead_letters {
+  shard_id shard{};
+  duration ttl{0}; ///< the node's default
+};
+
 /// A subscription to a URL, with its secrets and headers opened.
 struct destination {
   queue::subscription_view view{};
@@ -44,6 +50,7 @@ struct destination {
   std::string problem{};
   attribute_reader attributes_of = nullptr;
   std::shared_ptr<const message_format> format{}; ///< null: the body is sent as it is, or as a notification
+  default_dead_letters dead_letters{};
 
   [[nodiscard]] const queue::delivery_controls& controls() const { return view.record.options.controls; }
   [[nodiscard]] duration timeout() const { return std::chrono::seconds(controls().timeout_s); }
@@ -52,7 +59,8 @@ using destination_ptr = std::shared_ptr<const destination>;
 
 /// Only the envelopes of SNS need `signer`.
 [[nodiscard]] destination_ptr destination_of(queue::subscription_view view, shard_id shard, const policy& rules,
-                                             std::optional<sns_signer> signer = std::nullopt);
+                                             std::optional<sns_signer> signer = std::nullopt,
+                                             default_dead_letters dead_letters = {});
 
 /// An upper bound of the memory that a message occupies from its claim to the end of its request. It needs no body.
 [[nodiscard]] std::size_t memory_of(const destination& to, const queue::message& message);

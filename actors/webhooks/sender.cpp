@@ -121,8 +121,8 @@ void sender::end_call(std::uint64_t number, reply_effect* reply, const clock_rea
     // The first message inherits the take's slot. Otherwise each claim could go stale while it waits for one.
     return owner.state.can_send(at.steady) ? begin_request(owner, at) : release(resource::slots, 1);
   }
-  owner.state.command_ended(*command);
   const auto* const targets = std::get_if<queue::targets_reply>(outcome);
+  owner.state.command_ended(*command, targets);
   owner.state.notice(targets != nullptr && targets->visible_left, at.steady);
 }
 

@@ -43,6 +43,13 @@ void settlements::settle(const queue::message& message, queue::job_outcome outco
   batch->targets.push_back({std::move(receipt.id), std::move(receipt.guard), outcome, delay, std::move(error)});
 }
 
+void settlements::reject(const queue::message& message, const default_dead_letters& target, std::string error) {
+  settle(message, queue::job_outcome::reject, duration{0}, std::move(error));
+  auto& batch = std::get<queue::settle>(unsent_.back());
+  batch.dead_letter_shard = target.shard;
+  batch.fallback.ttl = target.ttl;
+}
+
 std::vector<queue::command> settlements::take_commands(const queue_ref& delivery_queue) {
   if (!acknowledged_.empty() && !is_acknowledging_) {
     is_acknowledging_ = true;
@@ -55,13 +62,18 @@ std::vector<queue::command> settlements::take_commands(const queue_ref& delivery
   return commands;
 }
 
-void settlements::command_ended(const queue::command& command) {
+void settlements::command_ended(const queue::command& command, const queue::targets_reply* reply) {
   if (const auto* const removal = std::get_if<queue::remove>(&command.what); removal != nullptr && !removal->gives_up) {
     BURROW_ASSERT(is_acknowledging_);
     is_acknowledging_ = false;
   } else if (std::holds_alternative<queue::unclaim>(command.what)) {
     BURROW_ASSERT(open_unclaims_ > 0);
     --open_unclaims_;
+  } else if (const auto* const batch = std::get_if<queue::settle>(&command.what);
+             batch != nullptr && reply != nullptr) {
+    for (std::size_t i = 0; i < std::min(batch->targets.size(), reply->items.size()); ++i)
+      if (reply->items[i].problem == errc::no_dead_letter)
+        unsent_.emplace_back(queue::remove{{{batch->targets[i].id, batch->targets[i].guard}}, true});
   }
 }
 

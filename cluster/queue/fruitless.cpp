@@ -67,7 +67,7 @@ answer_if_idle try_it(work& w, queue_state& q, const take& what) {
 
 change only(const change& what, const target& one) { return {{one}, what.ttl, what.hide, what.due, what.runs_now}; }
 remove only(const remove& what, const target& one) { return {.targets = {one}, .is_purge = what.is_purge}; }
-settle only(const settle&, const settle_target& one) { return {{one}}; }
+settle only(const settle& what, const settle_target& one) { return {{one}, {}, what.dead_letter_shard}; }
 bool changes_what_it_finds(const change& what) {
   const auto has_progress = [](const target& one) { return !one.progress.empty(); };
   return what.ttl || what.hide || what.due || std::ranges::any_of(what.targets, has_progress);

@@ -26,9 +26,11 @@ void begin(queue_state& q, const queue_record& was, instant now) {
   q.record.surcharge = {.moving = moving_surcharge, .settings = was.surcharge.settings};
   q.record.fanout = {};                                // the records of the subscriptions bring it back
   q.record.discards = {.counts = was.discards.counts}; // storing it registers the deadline again
-  q.record.schedules = {};                             // as for the subscriptions
+  q.record.discards.last_consumed = was.discards.last_consumed;
+  q.record.schedules = {}; // as for the subscriptions
   // A damaged store may hold the ending of an earlier job with the same id, so none is kept.
   if (was.rules.keeps_endings()) q.record.endings = {.horizon = std::max(now, was.endings.horizon)};
+  q.record.rejections = was.rejections;
   q.record.number = was.number;
   q.record.moves = moves;
   q.record.bytes = moves.moving_bytes;

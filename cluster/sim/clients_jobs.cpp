@@ -28,11 +28,11 @@ queue::configure draw_job_rules(std::size_t shards, random& chance) {
   return command;
 }
 
-queue::settle draw_outcome(const queue::target& claimed, random& chance) {
+queue::settle draw_outcome(const queue::target& claimed, shard_id dead_letter_shard, random& chance) {
   queue::settle_target one{claimed.id, claimed.guard, static_cast<queue::job_outcome>(chance.below(4))};
   if (chance.chance(300)) one.after = some_ms(chance, 0, 2'000);
   if (chance.chance(500)) one.error.assign(chance.between(1, 40), 'e');
-  return {{std::move(one)}};
+  return {{std::move(one)}, {}, dead_letter_shard};
 }
 
 /// Endings leave only by the limit of bytes, so that no step of a clock changes a lookup.
@@ -89,7 +89,8 @@ void clients::draw_job(operation& op, shard_memory& memory, random& chance) {
       if (item.hide && item.hide->count() % 2 == 0) item.due = run_start + 20 * *std::exchange(item.hide, std::nullopt);
     }
   } else if (action < 55 && !memory.job_receipts.empty()) {
-    op.command = queue::command{name, {}, draw_outcome(memory.job_receipts.back().target, chance)};
+    const shard_id next{static_cast<std::uint16_t>(op.shard.value % plan_.shards + 1)};
+    op.command = queue::command{name, {}, draw_outcome(memory.job_receipts.back().target, next, chance)};
     if (chance.chance(900)) memory.job_receipts.pop_back();
   } else {
     queue::take take;

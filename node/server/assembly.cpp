@@ -342,6 +342,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, const start
   options.routing = routing();
   options.seal_keys = std::move(keys);
   set_account_limits(s, options);
+  options.defaults.is_ttl_unset = !with_.is_set("limits.default_ttl");
   options.partitions = {static_cast<std::uint16_t>(s.partitions), budgets_, metrics_};
   options.partitions.version = version_;
   options.test_webhook = services_.webhooks->tester();
@@ -378,7 +379,7 @@ result<void> running_node::start_gateway(std::vector<seal_key> keys, const start
   gateway_ = std::move(*made);
   const auto ports = gateway_->ports();
   note_listener_urls(*shown, ports, facts_);
-  if (auto started = services_.webhooks->start(supervisor_, ports, registry_); !started) return started;
+  if (auto started = services_.webhooks->start(supervisor_, ports, registry_, routing()); !started) return started;
   // Whoever waits for the node to be ready finds the key there.
   return write_operator_key(with_.values.data, facts_.admin, operator_);
 }

@@ -128,7 +128,7 @@ result<std::string> settings_of_aws_attributes(const std::string& name, bool is_
   for (const auto& label : erased)
     if (!change.values.properties.contains(label)) own["labels"].emplace(label, nullptr);
   if ((change.named & bit_of(queue::setting::dead_letter)) != 0) own.emplace("dead_letter", nullptr);
-  if (const auto data = dialect_data_json(change.values, 0); !data.empty()) own["dialect_data"] = parse_json(data);
+  if (const auto data = dialect_data_json(change.values, {}); !data.empty()) own["dialect_data"] = parse_json(data);
   return own.dump();
 }
 

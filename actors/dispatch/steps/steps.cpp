@@ -15,6 +15,11 @@ step step_for_operation(const dispatch_request& request, const placement::routin
   if (auto* const insert = std::get_if<queue::insert>(&op.what))
     for (auto& item : insert->items)
       if (item.origin) item.origin->shard = placement::shard_of({op.queue.tenant, item.origin->queue}, routing);
+  if (auto* const outcomes = std::get_if<queue::settle>(&op.what);
+      outcomes != nullptr &&
+      std::ranges::count(outcomes->targets, queue::job_outcome::reject, &queue::settle_target::outcome) > 0)
+    outcomes->dead_letter_shard =
+        placement::shard_of({op.queue.tenant, queue::default_dead_letter_queue(op.queue.queue)}, routing);
   return request.operation;
 }
 

@@ -7,6 +7,8 @@
 
 #include <cstdint>
 #include <map>
+#include "cluster/queue/types/settings.hpp"
+
 #include <optional>
 #include <set>
 #include <string>
@@ -14,8 +16,7 @@
 
 namespace burrow {
 
-/// The label of a queue that has settings only because another one sends to it (registration.hpp).
-inline constexpr const char* registered_label = "burrow.registered";
+using queue::registered_label;
 
 enum class reference_role : std::uint8_t {
   source, ///< of a subscription, or the queue of a schedule. Only this can mean an SNS topic by its own name

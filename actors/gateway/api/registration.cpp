@@ -13,10 +13,8 @@ namespace {
 queue::settings_change registration_change(bool is_ordered) {
   queue::settings_change change;
   change.values.labels[registered_label] = "true";
-  if (is_ordered) {
-    change.named = bit_of(queue::setting::groups);
-    change.values.rules.groups = queue::group_mode::fifo;
-  }
+  change.named = bit_of(queue::setting::groups); // otherwise the queue's name would decide
+  if (is_ordered) change.values.rules.groups = queue::group_mode::fifo;
   return change;
 }
 

@@ -31,7 +31,7 @@ void add_queue_warnings(http_response& response, const operation_result& outcome
                 "A message will expire before it is due, because its ttl includes its delay; use a longer ttl.");
   if ((caveats & queue::caveat::copies_remain) != 0)
     add_warning(response, warning_code::copies_remain,
-                "Copies of the delayed message that went to subscriptions are unchanged, and will still be delivered.");
+                "Some copies of the delayed message for subscriptions are unchanged, and will still be delivered.");
   if ((caveats & queue::caveat::result_omitted) != 0)
     add_warning(response, warning_code::result_omitted,
                 "A job is done, but its result was not stored; result_omitted in ~jobs gives the reason.");

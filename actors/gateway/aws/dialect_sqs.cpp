@@ -23,6 +23,7 @@ constexpr std::size_t sender_bytes_max = 64;
 /// What nobody has set has the defaults of this API, within the bounds of the server.
 queue::defaults defaults_of(queue::defaults server) {
   server.ttl = std::chrono::seconds(ttl_s);
+  server.is_ttl_unset = false;
   server.hide = duration{0};
   server.body_bytes_max = std::min(server.body_bytes_max, body_max);
   return server;

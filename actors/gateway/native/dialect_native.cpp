@@ -53,10 +53,22 @@ step first_native_step(native::request& r, std::string_view& metric) {
                          "If-Match cannot be used here, because the target of this request has no ETag.");
 }
 
+native::tools tools_under(std::uint16_t version, native_options options) {
+  options.defaults = queue::defaults_under(version, options.defaults);
+  options.subscriptions.defaults = queue::defaults_under(version, options.subscriptions.defaults);
+  return {version, options, sealer{options.seal_keys, options.account_life}, settings_tag(options.defaults, version)};
+}
+
 } // namespace
 
 native_dialect::native_dialect(const native_options& options)
-    : tools_{options, sealer{options.seal_keys, options.account_life}, settings_tag(options.defaults)} {}
+    : tools_(tools_under(queue::version_supported, options))
+    , tools_before_finalization_(tools_under(queue::version_oldest_served, options)) {}
+
+const native::tools& native_dialect::tools_in_force() const {
+  const auto& version = tools_.options.machine_version;
+  return !version || version() >= queue::version_supported ? tools_ : tools_before_finalization_;
+}
 
 std::shared_ptr<const dialect_description> describe_native(native_settings own) {
   auto out = std::make_shared<dialect_description>();
@@ -160,7 +172,7 @@ result<std::size_t> native_dialect::body_limit_by(const operation_result& answer
 }
 
 plan native_dialect::begin(http_request& request) const {
-  auto context = std::make_unique<native::request>(tools_, request);
+  auto context = std::make_unique<native::request>(tools_in_force(), request);
   native::request& r = *context;
   plan planned;
   planned.start(std::move(context), first_native_step(r, planned.route), request);

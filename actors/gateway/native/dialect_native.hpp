@@ -26,7 +26,10 @@ class native_dialect final : public dialect {
   [[nodiscard]] plan begin(http_request& request) const override;
 
  private:
+  [[nodiscard]] const native::tools& tools_in_force() const;
+
   const native::tools tools_;
+  const native::tools tools_before_finalization_;
 };
 
 } // namespace burrow

@@ -1,10 +1,12 @@
 #include "actors/gateway/native/idempotency.hpp"
 
+#include "actors/text/json_members.hpp"
 #include "cluster/base/bytes.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 #include <vector>
 
 namespace burrow {
@@ -24,6 +26,52 @@ struct only_field {
     }
   }
 };
+
+hash128 hash_of_request(const http_request& request, hash128 body, bool has_trace) {
+  std::vector<std::pair<std::string, std::string_view>> fields;
+  for (const auto& [name, value] : request.fields) {
+    constexpr std::string_view ours = "burrow-";
+    if (name.size() <= ours.size() || !equal_ignoring_case(name.substr(0, ours.size()), ours)) continue;
+    auto& [lower, kept] = fields.emplace_back(std::string{name}, value);
+    for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 32) : c;
+    if (!has_trace && (lower == "burrow-meta-traceparent" || lower == "burrow-meta-tracestate")) fields.pop_back();
+  }
+  std::sort(fields.begin(), fields.end());
+  std::string text;
+  byte_writer out(text);
+  for (const auto part : {request.method_text, request.path, request.query, request.field("content-type")})
+    out.sized(part);
+  out.hash(body);
+  for (const auto& [name, value] : fields) {
+    out.sized(name);
+    out.sized(value);
+  }
+  return hash_of(text);
+}
+
+/// Appends an entry, or its `meta`, without the members of a trace. Returns whether any member is left.
+bool append_untraced(std::string& out, std::string_view object, bool is_meta) {
+  const char* member_start = object.data() + std::min(object.find('"'), object.size() - 1);
+  out.append(object.data(), member_start);
+  bool has_members = false;
+  json_scan scan(object);
+  static_cast<void>(json_object(scan, [&](std::string_view name, std::string_view value) {
+    const std::string_view key(std::exchange(member_start, value.data() + value.size()), value.data());
+    if (name == "traceparent" || name == "tracestate") return true;
+    const std::size_t before = out.size();
+    out += has_members ? key : key.substr(key.find('"'));
+    if (is_meta || name != "meta" || !value.starts_with('{')) {
+      out += value;
+    } else if (!append_untraced(out, value, true)) {
+      out.resize(before);
+      return true;
+    }
+    has_members = true;
+    return true;
+  }));
+  out.append(member_start, object.data() + object.size());
+  return has_members;
+}
 
 } // namespace
 
@@ -67,25 +115,28 @@ std::optional<problem> read_producer(const http_request& request, queue::insert_
   return std::nullopt;
 }
 
-hash128 request_hash(const http_request& request, hash128 body) {
-  std::vector<std::pair<std::string, std::string_view>> fields;
-  for (const auto& [name, value] : request.fields) {
-    constexpr std::string_view ours = "burrow-";
-    if (name.size() <= ours.size() || !equal_ignoring_case(name.substr(0, ours.size()), ours)) continue;
-    auto& [lower, kept] = fields.emplace_back(std::string{name}, value);
-    for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 32) : c;
-  }
-  std::sort(fields.begin(), fields.end());
-  std::string text;
-  byte_writer out(text);
-  for (const auto part : {request.method_text, request.path, request.query, request.field("content-type")})
-    out.sized(part);
-  out.hash(body);
-  for (const auto& [name, value] : fields) {
-    out.sized(name);
-    out.sized(value);
-  }
-  return hash_of(text);
+hash128 request_hash(const http_request& request, hash128 body) { return hash_of_request(request, body, true); }
+
+hash128 untraced_request_hash(const http_request& request, hash128 body) {
+  return hash_of_request(request, body, false);
+}
+
+std::string without_traces(std::string_view batch) {
+  std::string out;
+  const char* copied = batch.data();
+  json_scan envelope(batch);
+  envelope.space();
+  static_cast<void>(json_object(envelope, [&](std::string_view name, std::string_view entries) {
+    json_scan scan(entries);
+    for (bool more = name == "messages" && scan.take('['); more; more = scan.take(',')) {
+      const char* const start = scan.at();
+      if (!scan.value()) break;
+      out.append(std::exchange(copied, scan.at()), start);
+      append_untraced(out, {start, scan.at()}, false);
+    }
+    return true;
+  }));
+  return out.append(copied, batch.data() + batch.size());
 }
 
 } // namespace burrow

@@ -29,6 +29,11 @@ template <class Command>
 /// whatever order.
 [[nodiscard]] hash128 request_hash(const http_request& request, hash128 body);
 
+/// That of the same request without the trace context in Burrow-Meta-* fields. `body` has none either.
+[[nodiscard]] hash128 untraced_request_hash(const http_request& request, hash128 body);
+/// A valid batch without the trace contexts of its entries, as their client would have written it.
+[[nodiscard]] std::string without_traces(std::string_view batch);
+
 /// Errors: invalid_parameter if there is a key and it is none.
 [[nodiscard]] std::optional<problem> key_of(const http_request& request, std::string_view& out);
 

@@ -135,7 +135,10 @@ bool set(parameter_set bit, std::string& value, parameter_set known, parameters&
   case with_ttl: return set_numeric_parameter(value, limits::ttl_s_max, out.ttl);
   case with_hide: return set_numeric_parameter(value, longest_hide(known), out.hide);
   case with_at: out.at = parse_rfc3339(value); return out.at.has_value();
-  case with_if_claimed: out.waits_if_claimed = value == "wait"; return value == "wait" || value == "replace";
+  case with_if_claimed:
+    out.waits_if_claimed = value == "wait";
+    out.replaces_if_claimed = value == "replace";
+    return out.waits_if_claimed || out.replaces_if_claimed;
   case with_limit: return set_limit(value, out.limit);
   case with_marker: out.marker = std::move(value); return true;
   case with_match_hidden: out.match_hidden = equal_ignoring_case(value, "true"); return true;

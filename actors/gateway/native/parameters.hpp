@@ -77,7 +77,7 @@ struct parameters {
   bool from_export = false;
   bool publish = false;
   bool run_now = false;
-  bool waits_if_claimed = false;
+  bool waits_if_claimed = false, replaces_if_claimed = false;
   std::vector<std::pair<std::string, std::string>> match_meta;
   std::vector<std::string> ids;
   std::string ignored; ///< the first name in the query that was not read

@@ -40,15 +40,12 @@ namespace burrow::native {
 
 /// What all requests of a thread share.
 struct tools {
+  std::uint16_t version; ///< of the machine; `options` has the defaults that go with it
   native_options options;
   sealer seals;
   std::string settings_tag; ///< stands for the server's defaults in each ETag of settings
   /// /openapi.json without and with /metrics. Each is empty until it is first requested.
   mutable std::array<std::string, 2> openapi_documents{};
-
-  [[nodiscard]] bool runs_version(std::uint16_t version) const {
-    return !options.machine_version || options.machine_version() >= version;
-  }
 };
 
 /// A request whose path and query are valid. It lives until the response, so steps may refer to it.

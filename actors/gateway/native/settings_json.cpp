@@ -353,7 +353,7 @@ problem incomplete_rule(std::uint8_t members) {
 }
 
 std::string settings_json(const queue::settings& own, const queue::defaults& server, bool with_sources,
-                          std::string_view dialect_data) {
+                          std::string_view dialect_data, std::uint16_t version) {
   json_writer json;
   json.begin_object();
   for (const auto& row : queue::setting_rows) {
@@ -362,7 +362,11 @@ std::string settings_json(const queue::settings& own, const queue::defaults& ser
     json.key(row.name);
     if (with_sources) json.begin_object().key("value");
     const auto fallback = row.is_scalar() ? server_value(row, server) : row.default_value;
-    const bool is_own = write_setting(json, row, own, fallback);
+    // Before version_0_10, a queue without this setting has one priority.
+    const bool has_one_priority =
+        row.number == setting::priorities && !own.rules.priorities && version < queue::version_0_10;
+    if (has_one_priority) json.value(fallback);
+    const bool is_own = !has_one_priority && write_setting(json, row, own, fallback);
     if (!with_sources) continue;
     json.member("from", is_own ? "queue" : fallback != row.default_value ? "server" : "shipped");
     json.end_object();
@@ -376,9 +380,9 @@ void write_default_setting(json_writer& json, const setting_row& row) {
   write_setting(json, row, {}, row.default_value);
 }
 
-std::string settings_tag(const queue::defaults& server) {
+std::string settings_tag(const queue::defaults& server, std::uint16_t version) {
   std::string tag;
-  append_hex(tag, hash_of(settings_json({}, server, false)).low, 8);
+  append_hex(tag, hash_of(settings_json({}, server, false, {}, version)).low, 8);
   return tag;
 }
 

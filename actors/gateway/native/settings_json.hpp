@@ -16,8 +16,8 @@ struct setting_row;
 }
 
 struct settings_read {
-  queue::settings_change change; ///< its dead-letter rule is not placed yet, and lacks its fallback
-  std::uint8_t rule_kept = 0;    ///< rule_member: what a PATCH does not say of the rule
+  queue::settings_change change;   ///< its dead-letter rule is not placed yet, and lacks its fallback
+  std::uint8_t rule_kept = 0;      ///< rule_member: what a PATCH does not say of the rule
   std::string_view dialect_data{}; ///< that field's JSON text, within the request; empty if it is absent
 };
 /// Reads PUT and PATCH alike, but for a dead-letter rule, which only a PATCH may give in part. Errors: invalid_json,
@@ -36,12 +36,13 @@ struct settings_read {
 /// All members in force: the queue's own, else the server's, else as shipped. `with_sources`: each as
 /// {"value", "from"}, followed by `dialect_data` unless that is empty.
 [[nodiscard]] std::string settings_json(const queue::settings& own, const queue::defaults& server, bool with_sources,
-                                        std::string_view dialect_data = {});
+                                        std::string_view dialect_data = {},
+                                        std::uint16_t version = queue::version_supported);
 
 /// The value of a setting that neither the queue nor the server sets.
 void write_default_setting(json_writer& json, const queue::setting_row& row);
 
 /// Stands for the server's defaults in ETags of settings.
-[[nodiscard]] std::string settings_tag(const queue::defaults& server);
+[[nodiscard]] std::string settings_tag(const queue::defaults& server, std::uint16_t version);
 
 } // namespace burrow

@@ -23,6 +23,7 @@ struct conversation final : step_context {
 /// The server's limits with the defaults of this API.
 queue::defaults defaults_within(queue::defaults server) {
   server.ttl = std::chrono::seconds{message_ttl_default_s};
+  server.is_ttl_unset = false;
   server.hide = duration{0};
   return server;
 }

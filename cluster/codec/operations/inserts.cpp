@@ -101,13 +101,15 @@ queue::insert_item read(reader& r, const proto::insert_item& in) {
 } // namespace
 
 void write(proto::defaults& out, const queue::defaults& in) {
-  const auto& [ttl, hide, body_bytes_max, claimed_max, tenant_bytes_max, tenant_queues_max, other_partitions] = in;
+  const auto& [ttl, hide, body_bytes_max, claimed_max, tenant_bytes_max, tenant_queues_max, other_partitions,
+               is_ttl_unset] = in;
   out.set_ttl_ms(ms(ttl));
   out.set_hide_ms(ms(hide));
   out.set_body_bytes_max(body_bytes_max);
   out.set_claimed_max(claimed_max);
   out.set_tenant_bytes_max(tenant_bytes_max);
   out.set_tenant_queues_max(tenant_queues_max);
+  out.set_is_ttl_unset(is_ttl_unset);
   if (other_partitions) {
     const auto& [messages, bytes, claimed] = *other_partitions;
     auto& others = *out.mutable_other_partitions();
@@ -120,6 +122,7 @@ void write(proto::defaults& out, const queue::defaults& in) {
 queue::defaults read(reader& r, const proto::defaults& in) {
   queue::defaults out{r.time(in.ttl_ms()), r.time(in.hide_ms()),  in.body_bytes_max(),
                       in.claimed_max(),    in.tenant_bytes_max(), in.tenant_queues_max()};
+  out.is_ttl_unset = in.is_ttl_unset();
   if (in.has_other_partitions()) {
     const auto& others = in.other_partitions();
     out.other_partitions = queue::queue_usage{others.messages(), others.bytes(), others.claimed()};
@@ -169,7 +172,7 @@ queue::condition read(const proto::condition& in) {
 
 void write(proto::command& out, const queue::insert& in) {
   const auto& [items, atomic, idempotency_key, request_hash, fallback, bounds, copies, skips_copies, waits_for_claim,
-               scheduled, audience, only_replays] = in;
+               scheduled, audience, only_replays, waits_for_receipt, untraced_hash] = in;
   auto& encoded = *out.mutable_insert();
   for (const auto& item : items) write(*encoded.add_items(), item);
   encoded.set_atomic(atomic);
@@ -179,6 +182,8 @@ void write(proto::command& out, const queue::insert& in) {
   if (scheduled) write(*encoded.mutable_scheduled(), *scheduled);
   if (audience) write(*encoded.mutable_audience(), *audience);
   encoded.set_waits_for_claim(waits_for_claim);
+  encoded.set_waits_for_receipt(waits_for_receipt);
+  if (untraced_hash) write(*encoded.mutable_untraced_hash(), *untraced_hash);
   if (!idempotency_key.empty()) encoded.set_idempotency_key(idempotency_key);
   if (request_hash != hash128{}) write(*encoded.mutable_request_hash(), request_hash);
   if (fallback != queue::defaults{}) write(*encoded.mutable_fallback(), fallback);
@@ -196,6 +201,8 @@ queue::insert read(reader& r, const proto::insert& in) {
   if (in.has_scheduled()) out.scheduled = read(r, in.scheduled());
   if (in.has_audience()) out.audience = read(r, in.audience());
   out.waits_for_claim = in.waits_for_claim();
+  out.waits_for_receipt = in.waits_for_receipt();
+  if (in.has_untraced_hash()) out.untraced_hash = read(in.untraced_hash());
   out.idempotency_key = in.idempotency_key();
   out.request_hash = read(in.request_hash());
   out.fallback = read(r, in.fallback());

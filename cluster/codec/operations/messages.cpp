@@ -130,8 +130,9 @@ void write(proto::message_view& out, const queue::message& in) {
                claims_total, revision, in_ttl_order, dead_letter, ttl_from, ttl_restarted, first_claimed, last_error,
                rerun_at, rejected, due_date, expired_claims, lateness, outlives_ttl, postponed, overrun_from, redriven,
                progress, notes] = in;
-  const auto& [release_reason, holder, runs_now, republished] = notes;
-  stays_local(rejected, due_date, lateness, outlives_ttl, overrun_from); // only the machine uses them
+  const auto& [release_reason, holder, runs_now, republished, lacks_receipt, copies_from] = notes;
+  // Only the machine uses these.
+  stays_local(rejected, due_date, lateness, outlives_ttl, overrun_from, lacks_receipt, copies_from);
   out.set_id_high(id.high);
   out.set_id_low(id.low);
   out.set_place(position.value);

@@ -35,7 +35,7 @@ queue::discard_counts read_discards(const proto::queue_summary& in) {
 void write(proto::queue_summary& out, const queue::queue_summary& in) {
   const auto& [name, visible, delayed, claimed, moving, bytes, oldest_created, oldest_visible_since, has_settings,
                blocked, is_delivery_queue, subscriptions, partition, partitions, keyed, layout_revision, discards,
-               next_expiry, delivery, rate_due, schedules, topic, endings] = in;
+               next_expiry, delivery, rate_due, schedules, topic, endings, only_feeds_subscriptions] = in;
   out.set_name(name);
   out.set_visible(visible);
   out.set_delayed(delayed);
@@ -48,6 +48,7 @@ void write(proto::queue_summary& out, const queue::queue_summary& in) {
   out.set_blocked(blocked);
   out.set_is_delivery_queue(is_delivery_queue);
   out.set_subscriptions(subscriptions);
+  out.set_only_feeds_subscriptions(only_feeds_subscriptions);
   out.set_schedules(schedules);
   out.set_rate_due_ms(rate_due.ms);
   if (delivery != queue::delivery_health{}) write(*out.mutable_delivery(), delivery);
@@ -88,6 +89,7 @@ queue::queue_summary read(reader& r, const proto::queue_summary& in) {
                            in.is_delivery_queue(),
                            in.subscriptions()};
   out.rate_due = {in.rate_due_ms()};
+  out.only_feeds_subscriptions = in.only_feeds_subscriptions();
   out.schedules = in.schedules();
   if (in.has_delivery()) out.delivery = read(r, in.delivery());
   out.discards = read_discards(in);

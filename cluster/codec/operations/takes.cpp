@@ -78,7 +78,7 @@ queue::look_answer read(const proto::look_answer& in) {
 void write(proto::command& out, const queue::take& in) {
   const auto& [action, limit, bytes_max, ttl, hide, match_hidden, order, from, below, only, idempotency_key,
                request_hash, fallback, bounds, step, attempt, named, grace, batching, outlives_ttl, returns_nothing,
-               worker] = in;
+               worker, omits_receipts] = in;
   auto& encoded = *out.mutable_take();
   encoded.set_action(static_cast<std::uint32_t>(action));
   encoded.set_limit(limit);
@@ -100,6 +100,7 @@ void write(proto::command& out, const queue::take& in) {
   encoded.set_batching(static_cast<std::uint32_t>(batching));
   encoded.set_outlives_ttl(outlives_ttl);
   encoded.set_returns_nothing(returns_nothing);
+  encoded.set_omits_receipts(omits_receipts);
   if (!worker.empty()) encoded.set_worker(worker);
   encoded.set_grace_ms(ms(grace));
 }
@@ -126,6 +127,7 @@ queue::take read(reader& r, const proto::take& in) {
   out.batching = r.one_of(in.batching(), queue::group_batching::by_group);
   out.outlives_ttl = in.outlives_ttl();
   out.returns_nothing = in.returns_nothing();
+  out.omits_receipts = in.omits_receipts();
   out.worker = in.worker();
   out.grace = r.time(in.grace_ms());
   return out;
@@ -222,9 +224,10 @@ void write(proto::command& out, const queue::remove& in) {
 queue::remove read(reader& r, const proto::remove& in) { return {read_targets(r, in), in.gives_up(), in.is_purge()}; }
 
 void write(proto::command& out, const queue::settle& in) {
-  const auto& [targets, fallback] = in;
+  const auto& [targets, fallback, dead_letter_shard] = in;
   auto& encoded = *out.mutable_settle();
-  if (in.has_results()) write(*encoded.mutable_fallback(), fallback); // no other settlement uses it
+  if (dead_letter_shard) encoded.set_dead_letter_shard(dead_letter_shard->value);
+  if (in.has_results() || dead_letter_shard) write(*encoded.mutable_fallback(), fallback); // no other one uses it
   for (const auto& one : targets) {
     const auto& [id, guard, outcome, after, error_text, result_text, result_omitted, stack, reason, running] = one;
     auto& target = *encoded.add_targets();
@@ -249,7 +252,8 @@ queue::settle read(reader& r, const proto::settle& in) {
                            one.error(), one.result(), r.one_of(one.result_omitted(), queue::result_omission::invalid),
                            one.stack(), one.reason(), read_running_time(r, one)});
   }
-  if (out.has_results()) out.fallback = read(r, in.fallback());
+  if (in.has_dead_letter_shard()) out.dead_letter_shard = shard_id{r.narrow<std::uint16_t>(in.dead_letter_shard())};
+  if (out.has_results() || out.dead_letter_shard) out.fallback = read(r, in.fallback());
   return out;
 }
 

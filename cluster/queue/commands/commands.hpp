@@ -66,7 +66,8 @@ struct taking_order {
   errc problem = errc::ok;
   bool lifo = false, by_priority = false;
 };
-[[nodiscard]] taking_order order_of(const queue_record& q, take_action what, take_order asked, const position& from);
+[[nodiscard]] taking_order order_of(work& w, const queue_record& q, take_action what, take_order asked,
+                                    const position& from);
 
 /// Sets `visible_left`, `rate_wait` and `groups`.
 void note_what_is_left(take_reply& out, const queue_record& queue, instant now);

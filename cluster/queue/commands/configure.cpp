@@ -113,6 +113,7 @@ void delete_queue(work& w, queue_state& q) {
   const queue_rules before = std::exchange(q.record.rules, {});
   adapt_endings(w, q, before);
   q.record.rate = {};
+  q.record.consumers = {};
   q.record.incarnation.topic = {};
   q.record.settings_revision = q.record.incarnation.created = 0;
   q.changed = true;
@@ -141,6 +142,15 @@ settings requested_settings(const settings& before, const configure& what) {
   if (next.rules.partitions == 1) next.rules.partitions.reset();
   if (!next.rules.is_topic()) next.rules.topic.reset();
   return next;
+}
+
+/// Whether the queue's name makes `groups` fifo. A queue that already holds messages keeps its mode.
+bool is_fifo_by_name(const queue_state& queue, const settings& before, const configure& command) {
+  if (command.action == configure_action::forget) return false;
+  if (queue.record.has_settings()) return keeps_fifo(queue.ref.queue, before, command.to);
+  constexpr setting_bits excluding = bit_of(setting::groups) | bit_of(setting::priorities) |
+                                     bit_of(setting::partitions) | bit_of(setting::order) | bit_of(setting::topic);
+  return queue.ref.queue.ends_with(fifo_suffix) && !queue.exists() && (command.to.named & excluding) == 0;
 }
 
 void keep_held_pauses(const settings& before, const settings_change& change, settings& next) {
@@ -178,6 +188,7 @@ void change_settings(work& w, queue_state& q, const configure& what, settings_re
   const settings before = settings_of(w, q);
   if (!w.ok()) return;
   settings next = requested_settings(before, what);
+  if (w.version() >= version_0_10 && is_fifo_by_name(q, before, what)) next.rules.groups = group_mode::fifo;
   if (w.version() >= version_held_pauses && what.action != configure_action::forget)
     keep_held_pauses(before, what.to, next);
   out.value = before;
@@ -198,6 +209,7 @@ void change_settings(work& w, queue_state& q, const configure& what, settings_re
   if (forgets && what.deletes_queue && knows_existence && r.has_settings()) delete_contents(w, q);
   // Before version_existence a deletion is logged without `deletes_queue`.
   if (forgets && (what.deletes_queue || !knows_existence)) erase_discards(q);
+  if (forgets && what.deletes_queue) r.consumers = {};
   if (forgets && what.holds_copies() && r.has_settings() && w.version() >= version_arrivals)
     remember_deletion(w.state(), q.ref);
   if (out.created && w.version() >= version_arrivals) forget_deletion(w.state(), q.ref);

@@ -179,6 +179,17 @@ bool is_deleted_topic(work& txn, const queue_state& queue) {
          is_deletion_remembered(txn.state(), queue.ref);
 }
 
+/// Gives a new *.fifo queue its first settings, and with them its order, when it gets a message with a group.
+void register_fifo_queue(work& txn, queue_state& queue, const insert& command) {
+  if (queue.record.has_settings() || queue.exists() || !queue.ref.queue.ends_with(fifo_suffix)) return;
+  const auto has_group = [](const insert_item& item) { return !item.attributes.group.empty(); };
+  if (txn.version() < version_0_10 || std::ranges::none_of(command.items, has_group)) return;
+  configure registration;
+  registration.to.values.labels[registered_label] = "true";
+  registration.fallback = command.fallback;
+  static_cast<void>(run(txn, queue, registration)); // a quota that refuses it also refuses the message
+}
+
 insert_reply put_all(work& w, queue_state& q, const insert& what) {
   insert_reply out;
   out.items.reserve(what.items.size());
@@ -199,6 +210,8 @@ insert_reply put_all(work& w, queue_state& q, const insert& what) {
     return out;
   }
   if (what.atomic) w.mark(q);
+  register_fifo_queue(w, q, what);
+  if (!w.ok()) return out;
   bool failed = false;
   std::vector<std::string> ids;
   refused_producers refused;
@@ -272,9 +285,12 @@ insert_reply put_request(work& w, queue_state& q, const insert& what) {
   insert_reply out;
   auto key = recall(w, q, what.idempotency_key);
   if (!w.ok()) return out;
+  const hash128 identity =
+      w.version() >= version_0_10 ? what.untraced_hash.value_or(what.request_hash) : what.request_hash;
   if (key.is_repeat) {
-    const bool same =
-        key.record->request == what.request_hash && std::holds_alternative<remembered_insert>(key.record->answer);
+    // A key from before version_0_10 has the hash of the whole request.
+    const bool same = (key.record->request == identity || key.record->request == what.request_hash) &&
+                      std::holds_alternative<remembered_insert>(key.record->answer);
     const bool as_long = same && what.items.size() == std::get<remembered_insert>(key.record->answer).size();
     // Keys outlive a partitioned queue. After its end, this shard gets other items of the batch than it remembers.
     if (!same || (!as_long && q.record.partition.has_layout())) {
@@ -297,7 +313,7 @@ insert_reply put_request(work& w, queue_state& q, const insert& what) {
   if (!w.ok()) return out;
   // What was refused may be sent again with the same key, and then be stored.
   if (is_worth_remembering(out))
-    remember(w, q, key, what.request_hash, to_remember(out));
+    remember(w, q, key, identity, to_remember(out));
   else
     release(w, q, key);
   return out;

@@ -160,7 +160,7 @@ messages_answer read_messages(work& txn, queue_state& queue, const list_messages
   }
   page.lifo = request.lifo;
   if (request.taking) {
-    const taking_order order = order_of(queue.record, *request.taking, request.order, request.from);
+    const taking_order order = order_of(txn, queue.record, *request.taking, request.order, request.from);
     page.lifo = order.lifo;
     page.by_priority = order.by_priority;
     page.problem = order.problem;

@@ -11,6 +11,7 @@
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/schedules/schedules.hpp"
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
+#include "cluster/queue/commands/subscriptions/originals.hpp"
 #include "cluster/queue/commands/subscriptions/views.hpp"
 #include "cluster/queue/commands/sweep.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
@@ -65,6 +66,7 @@ queue_summary summary_of(const queue_state& q, instant now) {
   if (q.record.rules.is_topic()) s.topic = q.record.incarnation.topic;
   s.schedules = static_cast<std::uint32_t>(q.record.schedules.count);
   s.subscriptions = static_cast<std::uint32_t>(std::ranges::count(q.record.fanout.subscribers, false, is_closed));
+  s.only_feeds_subscriptions = s.subscriptions > 0 && only_feeds_subscriptions(q.record);
   const queue_partition& own = q.record.partition;
   s.partition = own.index;
   s.partitions = static_cast<std::uint8_t>(own.layout.partitions());

@@ -142,6 +142,13 @@ bool extend_retention(work& txn, queue_state& queue, const queue_rules& before, 
   return true;
 }
 
+void end_retention(work& txn, queue_state& queue) {
+  retention_change change;
+  change.only_extends = true;
+  change.began = txn.now();
+  start_retention_change(txn, queue, limits::default_ttl_s, change);
+}
+
 bool continue_retention(work& txn, queue_state& queue, std::size_t floor) {
   retention_change& change = queue.record.retention;
   while (change.is_running()) {

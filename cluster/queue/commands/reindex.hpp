@@ -12,6 +12,8 @@ void begin_retention(work& txn, queue_state& queue, const queue_rules& before, d
 /// Extends the unexpired messages that have the default ttl, if the queue's own default_ttl is new, or longer than
 /// before. Returns whether it is.
 bool extend_retention(work& txn, queue_state& queue, const queue_rules& before, duration fallback);
+/// The unexpired messages that have the default ttl no longer expire.
+void end_retention(work& txn, queue_state& queue);
 /// Rewrites messages until the budget falls to `floor`. False if some are left.
 bool continue_retention(work& txn, queue_state& queue, std::size_t floor);
 

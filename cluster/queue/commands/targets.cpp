@@ -4,6 +4,7 @@
 #include "cluster/queue/commands/retries/deduplication.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/size_limits.hpp"
+#include "cluster/queue/commands/subscriptions/delayed_copies.hpp"
 #include "cluster/queue/commands/subscriptions/upkeep.hpp"
 #include "cluster/queue/commands/sweep.hpp"
 #include "cluster/queue/commands/takes/attempts.hpp"
@@ -30,8 +31,9 @@ std::optional<held> locate(work& w, queue_state& q, const Target& t) {
   return h;
 }
 
-bool ignores_receipt_rule(const remove& command) { return command.is_purge; }
-bool ignores_receipt_rule(const auto& /*command*/) { return false; }
+/// A purge ignores require_receipt, and leaves the copies of a message alone.
+bool is_purge(const remove& command) { return command.is_purge; }
+bool is_purge(const auto& /*command*/) { return false; }
 
 bool is_about_claim(work&, const target&) { return false; }
 /// A batch of ~ack can mix outcomes with plain deletions.
@@ -62,15 +64,21 @@ targets_reply each(work& w, queue_state& q, const Command& command, errc refused
     const bool is_held = h && h->item().claimed && h->item().hidden_until > w.now();
     if (result.problem == errc::ok && t.guard.held && !is_held) result.problem = errc::receipt_stale;
     const bool needs_receipt =
-        is_about_claim(w, t) || (q.record.rules.require_receipt.value_or(false) && !ignores_receipt_rule(command));
+        is_about_claim(w, t) || (q.record.rules.require_receipt.value_or(false) && !is_purge(command));
     if (result.problem == errc::ok && !t.guard.receipt && needs_receipt) result.problem = errc::receipt_required;
     if (result.problem == errc::ok) result.problem = refused;
     if (result.problem != errc::ok) continue;
-    const bool has_copies = may_have_delayed_copies(q.record, h->item(), w.now());
-    result.problem = act(*h, t, out);
+    delayed_copies copies(is_purge(command));
+    const instant due = h->item().hidden_until;
+    result.problem = copies.find(w, q, h->item()) ? act(*h, t, out) : errc::busy;
     if (!w.ok()) return out;
     if (result.problem != errc::ok) continue;
-    if (has_copies) result.caveats |= caveat::copies_remain;
+    if constexpr (!std::same_as<Command, change>)
+      copies.cancel(w); // nothing else can be done to a message that was never claimed
+    else if (h->item().hidden_until != due)
+      copies.reschedule(w, h->item().hidden_until);
+    if (!w.ok()) return out;
+    if (copies.has_others()) result.caveats |= caveat::copies_remain;
     update_as_seen(q.record, result.item.emplace(std::move(h->item())), w.now());
   }
   out.visible_left = can_take_now(q.record, w.now());
@@ -143,7 +151,7 @@ targets_reply run(work& txn, queue_state& queue, const settle& command) {
   return each(txn, queue, command, errc::ok, [&](held& loaded, const settle_target& one, targets_reply& out) {
     target_result& result = out.items.back();
     const auto running = running_time_of(loaded.item(), one.running, txn.now());
-    const errc problem = apply_outcome(txn, queue, loaded, one, result);
+    const errc problem = apply_outcome(txn, queue, loaded, command, one, result);
     const bool is_done =
         one.outcome == job_outcome::done && one.guard.receipt && result.state == settled_state::deleted;
     if (is_done) add_running_time(queue, running);
@@ -152,8 +160,7 @@ targets_reply run(work& txn, queue_state& queue, const settle& command) {
     if (!result.move) return problem;
     out.moves.push_back(*result.move);
     // The result depends on the move only if the other shard can refuse it.
-    const queue_rules& rules = queue.record.rules;
-    if (rules.dead_letter && !dead_letter_behavior_of(rules, txn.version()).needs_target) result.move.reset();
+    if (!dead_letter_behavior_of(queue.record.rules, txn.version()).needs_target) result.move.reset();
     return problem;
   });
 }

@@ -290,6 +290,7 @@ void replace_contents(message& item, message& incoming) {
   item.notes.release_reason.clear();
   item.rejected = item.notes.runs_now = false;
   item.notes.republished = incoming.notes.republished;
+  item.notes.copies_from = incoming.notes.copies_from;
   item.rerun_at = incoming.rerun_at;
   if (!is_replaced(item)) reset_claims(item);
   ++item.revision;

@@ -53,8 +53,12 @@ void note_discards(work& w, queue_state& q, discard_reason reason, std::uint64_t
 }
 
 void note_consumer(work& w, queue_state& q) {
-  if (!q.record.fanout.subscribers.empty() && w.version() >= version_discards)
-    q.record.discards.last_consumed = w.now();
+  if (q.record.fanout.subscribers.empty() || w.version() < version_discards) return;
+  if (w.version() >= version_0_10) { // a cancellation sets `last_consumed` too, but is no take
+    q.record.consumers.was_taken = q.record.has_consumer();
+    q.record.consumers.is_known = true;
+  }
+  q.record.discards.last_consumed = w.now();
 }
 
 void erase_discards(queue_state& q) {

@@ -36,8 +36,9 @@ void apply_retention(const retention_change& change, stored_message& stored);
 [[nodiscard]] inline bool is_doomed(const queue_record& record, const message& item) {
   const auto& rule = record.rules.dead_letter;
   const bool is_given_up = item.rejected || item.lateness == late_retry::given_up;
-  return rule && item.claimed && (item.claims >= rule->max_claims || is_given_up) && may_be_dead_lettered(item) &&
-         !is_replaced(item);
+  const bool is_last =
+      rule ? item.claims >= rule->max_claims || is_given_up : item.rejected && !record.rejections.queue.empty();
+  return is_last && item.claimed && may_be_dead_lettered(item) && !is_replaced(item);
 }
 /// When a hidden message can be taken if its hide runs out: then, after its back-off, or when its replacement is due.
 /// The result does not depend on when the deadline is processed.

@@ -49,6 +49,8 @@ constexpr std::uint64_t job_flags = last_error_flag | rerun_flag | rejected_flag
 constexpr std::uint64_t holder_flag = std::uint64_t{1} << 38;
 constexpr std::uint64_t runs_now_flag = std::uint64_t{1} << 39, republished_flag = std::uint64_t{1} << 42; // no fields
 constexpr std::uint64_t copied_flag = std::uint64_t{1} << 40, topic_flag_bit = std::uint64_t{1} << 41;
+constexpr std::uint64_t lacks_receipt_flag = std::uint64_t{1} << 43; // no field follows
+constexpr std::uint64_t copies_from_flag = std::uint64_t{1} << 44;
 constexpr std::uint64_t due_date_flag = std::uint64_t{1} << 48;
 constexpr std::uint64_t expired_claims_flag = std::uint64_t{1} << 49, overrun_flag = std::uint64_t{1} << 50;
 constexpr std::uint64_t valid_claim_flag = std::uint64_t{1} << 51;
@@ -188,7 +190,7 @@ void read_progress_fields(byte_reader& in, stored_message& stored, std::uint64_t
 
 std::uint64_t worker_flags_of(const message& item) {
   return (item.notes.holder ? holder_flag : 0) | (item.notes.runs_now ? runs_now_flag : 0) |
-         (item.notes.republished ? republished_flag : 0);
+         (item.notes.republished ? republished_flag : 0) | (item.notes.lacks_receipt ? lacks_receipt_flag : 0);
 }
 /// The later times are stored as distances from the claim, which are short.
 void write_holder(byte_writer& out, const claim_holder& holder) {
@@ -239,7 +241,7 @@ std::string encode(const stored_message& x) {
              (x.visible_since == no_instant ? 0 : visible_since_flag) | (m.attributes.topic ? topic_flag_bit : 0) |
              (m.due_date == no_instant ? 0 : due_date_flag) | progress_flags_of(x) |
              (m.redriven.count == 0 ? 0 : redriven_flag) | (m.progress.empty() ? 0 : progress_text_flag) |
-             worker_flags_of(m));
+             worker_flags_of(m) | (m.notes.copies_from == place{} ? 0 : copies_from_flag));
   // The mark takes the top bit of the time, which is always clear. A flag would lengthen every record.
   out.u64(m.id.high | (m.id.low & message_id::mark));
   if (flags & own_number) out.u64(m.id.number());
@@ -281,6 +283,7 @@ std::string encode(const stored_message& x) {
   }
   if (!m.progress.empty()) out.sized(m.progress);
   if (m.notes.holder) write_holder(out, *m.notes.holder);
+  if (m.notes.copies_from != place{}) out.varint(m.notes.copies_from.value);
   return bytes;
 }
 
@@ -342,6 +345,8 @@ bool decode_message(place at, std::string_view bytes, stored_message& x) {
   if (all_flags & redriven_flag) m.redriven = {read_instant(in), in.u8()};
   if (all_flags & progress_text_flag) m.progress = in.sized();
   if (all_flags & holder_flag) read_holder(in, m.notes.holder.emplace());
+  if (all_flags & copies_from_flag) m.notes.copies_from = {in.varint()};
+  m.notes.lacks_receipt = (all_flags & lacks_receipt_flag) != 0;
   m.notes.runs_now = (all_flags & runs_now_flag) != 0;
   m.notes.republished = (all_flags & republished_flag) != 0;
   x.reprieved = (flags & reprieved) != 0;

@@ -138,7 +138,13 @@ queue_ref queue_of(std::string_view key) {
 namespace {
 
 using shard_section = tagged_section<>;
-using queue_section = tagged_section<>;
+using queue_section =
+    tagged_section<tagged_field<1, &queue_record::consumers, &queue_consumers::is_known>,
+                   tagged_field<2, &queue_record::consumers, &queue_consumers::was_taken>,
+                   tagged_field<3, &queue_record::consumers, &queue_consumers::has_expiring_originals>,
+                   tagged_field<4, &queue_record::rejections, &rejection_target::queue>,
+                   tagged_field<5, &queue_record::rejections, &rejection_target::shard>,
+                   tagged_field<6, &queue_record::rejections, &rejection_target::fallback_ttl_s>>;
 using tenant_section = tagged_section<>;
 using more_settings_section = tagged_section<>;
 

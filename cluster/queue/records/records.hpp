@@ -97,6 +97,14 @@ struct queue_moves {
   bool operator==(const queue_moves&) const = default;
 };
 
+/// Where the last `reject` without a rule has sent its job. Jobs that wait to move still need it.
+struct rejection_target {
+  std::string queue{}; ///< empty = there was none
+  std::uint16_t shard = 0;
+  std::uint32_t fallback_ttl_s = 0; ///< as in dead_letter_rule
+  bool operator==(const rejection_target&) const = default;
+};
+
 /// What groups of messages have to do with the line of a queue (groups.hpp).
 struct queue_groups {
   std::uint64_t behind = 0; ///< visible messages that are neither fresh nor in line: others of their group come first
@@ -252,6 +260,14 @@ struct queue_discards {
   bool operator==(const queue_discards&) const = default;
 };
 
+/// Whether a queue has a consumer (commands/subscriptions/originals.hpp). Empty before version_0_10.
+struct queue_consumers {
+  bool is_known = false;  ///< otherwise `last_consumed` tells
+  bool was_taken = false; ///< a client has taken a message from it
+  bool has_expiring_originals = false;
+  bool operator==(const queue_consumers&) const = default;
+};
+
 /// What takes have used of a queue's rate (rate_limit.hpp).
 struct queue_rate {
   std::uint64_t debt = 0;
@@ -312,9 +328,14 @@ struct queue_record {
   queue_schedules schedules;
   queue_setbacks setbacks;
   queue_endings endings;
+  queue_consumers consumers;
+  rejection_target rejections;
   bool operator==(const queue_record&) const = default;
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] bool has_settings() const { return settings_revision != 0; }
+  [[nodiscard]] bool has_consumer() const {
+    return consumers.is_known ? consumers.was_taken : discards.last_consumed != no_instant;
+  }
   /// Whether it accepts a message that must not create its queue.
   [[nodiscard]] bool is_existing_queue() const { return has_settings() && !rules.is_topic(); }
   /// Whether messages may stand in line by their group.
@@ -357,6 +378,7 @@ struct queue_record {
     r.rate = rate;
     r.schedules = schedules;
     r.endings = endings;
+    r.consumers = consumers;
     r.bytes = moves.moving_bytes;
     r.moves = moves;
     r.surcharge = surcharge;

@@ -104,6 +104,10 @@ struct insert {
   std::optional<topic_audience> audience{};
   /// Unless its idempotency key is remembered, nothing is stored and the problem is message_not_found (version 7).
   bool only_replays = false;
+  /// Like `waits_for_claim`, but a changed group, or a claim that returned no receipt, is replaced (version_0_10).
+  bool waits_for_receipt = false;
+  /// The `request_hash` that the request would have without its trace context, if it has one (version_0_10).
+  std::optional<hash128> untraced_hash{};
   bool operator==(const insert&) const = default;
 };
 
@@ -158,7 +162,8 @@ struct take {
   bool outlives_ttl = false;                          ///< sets message::outlives_ttl
   /// A removal whose client receives no messages, so their jobs are deleted and not done (version_0_6).
   bool returns_nothing = false;
-  std::string worker{}; ///< of a claim; empty = it has no name (version_0_9)
+  std::string worker{};        ///< of a claim; empty = it has no name (version_0_9)
+  bool omits_receipts = false; ///< the client of this claim gets none (version_0_10)
   bool operator==(const take&) const = default;
 };
 
@@ -234,7 +239,9 @@ struct settle_target {
 /// no_dead_letter.
 struct settle {
   std::vector<settle_target> targets; ///< each stands alone
-  defaults fallback{};                ///< for the account's quota. Encoded only with results
+  defaults fallback{};                ///< encoded only with results, and with `dead_letter_shard`
+  /// That of default_dead_letter_queue(), where `reject` moves a job if the queue has no rule (version_0_10).
+  std::optional<shard_id> dead_letter_shard{};
   bool operator==(const settle&) const = default;
 
   [[nodiscard]] bool has_results() const { return std::ranges::any_of(targets, &settle_target::has_result); }

@@ -2,6 +2,8 @@
 #pragma once
 
 #include "cluster/base/time.hpp"
+#include "cluster/queue/types/queue_limits.hpp"
+#include "cluster/queue/types/version.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -27,8 +29,18 @@ struct defaults {
   /// How much of the queue's limits its other partitions use (version_whole_queue_limits). Without it, a partition has
   /// an equal share of each limit.
   std::optional<queue_usage> other_partitions{};
+  /// `ttl` is 0 because nobody has chosen one (version_0_10). See commands/subscriptions/originals.hpp.
+  bool is_ttl_unset = false;
   bool operator==(const defaults&) const = default;
 };
+
+/// A node's defaults while this machine version is in force. Before version_0_10, an unset ttl is four days.
+[[nodiscard]] inline defaults defaults_under(std::uint16_t version, defaults node) {
+  if (!node.is_ttl_unset || version >= version_0_10) return node;
+  node.ttl = std::chrono::seconds(limits::default_ttl_s);
+  node.is_ttl_unset = false;
+  return node;
+}
 
 /// What bounds the memory of a queue for repeated requests. Only a command with a key or a sequence carries it.
 struct dedupe_bounds {

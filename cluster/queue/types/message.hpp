@@ -130,6 +130,10 @@ struct attempt_notes {
   std::optional<claim_holder> holder{}; ///< of the claim, also after that has expired, since an extension revives it
   bool runs_now = false;                ///< a user has ended its delay, and its worker must not wait either
   bool republished = false;             ///< it was inserted with retry_error_meta
+  // From version_0_10.
+  bool lacks_receipt = false; ///< its claim has returned none
+  /// Of a delayed replacement: its copies for subscriptions start here, and not at its own place. 0 = it has none.
+  burrow::place copies_from{};
   bool operator==(const attempt_notes&) const = default;
 };
 
@@ -172,6 +176,7 @@ struct message {
   void set_claim(claim_id next) {
     claim = next;
     notes.holder.reset();
+    notes.lacks_receipt = false;
   }
   [[nodiscard]] bool is_gone(instant now) const { return expires != no_instant && expires <= now; }
   [[nodiscard]] bool is_visible(instant now) const { return !is_gone(now) && hidden_until <= now; }

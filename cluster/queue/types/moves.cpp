@@ -1,5 +1,8 @@
 #include "cluster/queue/types/moves.hpp"
 
+#include "cluster/queue/types/settings.hpp"
+#include "cluster/queue/types/subscription.hpp"
+
 #include <charconv>
 
 namespace burrow::queue {
@@ -18,6 +21,13 @@ std::optional<task_id> parse_task(std::string_view text) {
   // Only what text_of() makes: two texts must not name one task.
   if (problem != std::errc{} || end != text.data() + text.size() || text_of(id).substr(2) != text) return std::nullopt;
   return id;
+}
+
+std::string default_dead_letter_queue(std::string_view queue) {
+  std::string name(queue);
+  if (looks_like_delivery_queue(name)) name = source_of({{}, name}).queue;
+  name.insert(name.size() - (name.ends_with(fifo_suffix) ? fifo_suffix.size() : 0), "-dead");
+  return is_name(name) ? name : std::string{};
 }
 
 std::string_view to_string(task_state s) {

@@ -36,6 +36,10 @@ struct dead_letter_rule {
   bool operator==(const dead_letter_rule&) const = default;
 };
 
+/// Where `reject` moves a job without a rule: NAME-dead, or NAME-dead.fifo from NAME.fifo. The dead letters of a
+/// delivery queue go where those of its source would. Empty if that name would be too long.
+[[nodiscard]] std::string default_dead_letter_queue(std::string_view queue);
+
 /// Names a move of one pair of shards. `life` is that of the source (raised when it lost acknowledged data): what it
 /// numbers after that must not be taken for what it numbered before.
 struct move_number {

@@ -231,6 +231,7 @@ struct queue_summary {
   std::uint32_t schedules = 0;
   std::optional<topic_counts> topic{}; ///< set if it is a topic
   ending_totals endings{};
+  bool only_feeds_subscriptions = false; ///< see commands/subscriptions/originals.hpp
   bool operator==(const queue_summary&) const = default;
 };
 struct stats_answer {

@@ -107,6 +107,10 @@ struct queue_rules {
   }
 
   [[nodiscard]] std::uint8_t priority_max() const { return static_cast<std::uint8_t>(priorities.value_or(1) - 1); }
+  /// From version_0_10, such a queue lowers no priority.
+  [[nodiscard]] bool accepts_any_priority() const {
+    return !priorities && grouping() == group_mode::none && !partitions;
+  }
   [[nodiscard]] group_mode grouping() const { return groups.value_or(group_mode::none); }
   [[nodiscard]] bool holds_groups() const {
     return release_holds_group.value_or(false) && grouping() != group_mode::none;
@@ -129,6 +133,11 @@ inline constexpr std::size_t properties_max = 128, property_name_bytes_max = 102
 
 /// A property whose name starts with this is private to one dialect. The others do not show it, for example as a tag.
 inline constexpr std::string_view private_property_prefix = "burrow:";
+
+/// The label of a queue that has settings only because of what was sent to it, or is to be sent.
+inline constexpr const char* registered_label = "burrow.registered";
+/// A queue with such a name keeps its groups in order, unless its settings say otherwise.
+inline constexpr std::string_view fifo_suffix = ".fifo";
 
 struct settings {
   queue_rules rules;
@@ -161,5 +170,10 @@ struct settings_change {
 [[nodiscard]] setting_bits later_settings_in(const queue_rules& rules);
 /// The settings after the change. The result may have too many labels: is_valid() says so.
 [[nodiscard]] settings after_change(settings from, const settings_change& by);
+/// Whether `groups` stays `fifo` although a replacement of the settings omits it (version_0_10).
+[[nodiscard]] inline bool keeps_fifo(std::string_view queue_name, const settings& before, const settings_change& by) {
+  return queue_name.ends_with(fifo_suffix) && before.rules.groups == group_mode::fifo &&
+         (by.named & bit_of(setting::groups)) == 0;
+}
 
 } // namespace burrow::queue

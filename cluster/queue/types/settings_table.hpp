@@ -92,7 +92,7 @@ struct setting_row {
 inline constexpr std::array setting_rows = {
     setting_row{.number = setting::default_ttl, .name = "default_ttl", .type = setting_type::seconds,
                 .field = &queue_rules::default_ttl_s, .range = {0, limits::ttl_s_max},
-                .default_value = limits::default_ttl_s, .zero_means = "never expires",
+                .zero_means = "never expires",
                 .description = "Time until a message expires, if the insert gives no ttl.",
                 .form = {"Keep messages for", setting_group::common}},
     setting_row{.number = setting::default_hide, .name = "default_hide", .type = setting_type::seconds,
@@ -136,6 +136,7 @@ inline constexpr std::array setting_rows = {
                 .form = {"Order", setting_group::messages}},
     setting_row{.number = setting::priorities, .name = "priorities", .type = setting_type::count,
                 .field = &queue_rules::priorities, .range = {1, limits::priorities_max}, .default_value = 1,
+                .unset_means = "10, or 1 with groups or partitions",
                 .description = "Number of priority levels. Messages with a higher priority are taken first.",
                 .form = {"Priority levels", setting_group::messages}},
     setting_row{.number = setting::partitions, .name = "partitions", .type = setting_type::count,

@@ -85,7 +85,7 @@ inline constexpr std::uint16_t version_0_7 = 10;
 inline constexpr std::uint16_t version_0_8 = 11;
 /// The version of 0.9.0.
 inline constexpr std::uint16_t version_0_9 = 12;
-/// The version of 0.10.0, which is not released yet and may still change.
+/// The version of 0.10.0, which is not released yet and may still change. A queue without settings discards nothing.
 inline constexpr std::uint16_t version_0_10 = 13;
 /// That of the previous release, to which nodes can go back until the upgrade is finalized. Log entries of all earlier
 /// versions are still applied, but a node raises such a directory when it starts (node/server/old_directory.hpp).

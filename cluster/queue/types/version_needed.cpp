@@ -7,6 +7,22 @@ namespace burrow::queue {
 // Only what is newer than version_oldest_served needs a case here, and no command has such a part yet.
 std::uint16_t version_needed(const action& /*command*/) { return version_first; }
 
+void remove_optional_parts(action& command) {
+  std::visit(
+      [](auto& one) {
+        if constexpr (requires { one.fallback.is_ttl_unset; }) one.fallback.is_ttl_unset = false;
+      },
+      command);
+  if (auto* const insertion = std::get_if<insert>(&command)) {
+    insertion->waits_for_receipt = false;
+    insertion->untraced_hash.reset();
+  } else if (auto* const claim = std::get_if<take>(&command)) {
+    claim->omits_receipts = false;
+  } else if (auto* const outcomes = std::get_if<settle>(&command)) {
+    outcomes->dead_letter_shard.reset();
+  }
+}
+
 error upgrade_required(std::uint16_t version) {
   return {errc::unavailable,
           "This request needs version " + std::to_string(version) +

@@ -9,5 +9,7 @@
 namespace burrow::queue {
 
 [[nodiscard]] std::uint16_t version_needed(const action& command);
+/// Removes the parts of version_0_10 that no client has asked for. The command then has its result of 0.9.0.
+void remove_optional_parts(action& command);
 
 } // namespace burrow::queue

@@ -73,6 +73,7 @@ void replica::impl::propose(proposal what) {
   if (auto* const outcomes = std::get_if<queue::settle>(&what.what.what);
       outcomes != nullptr && outcomes->has_results() && (disk_is_low || reports.most_are_low()))
     omit_results_for_low_disk(*outcomes);
+  if (std::max(version.in_force, version.known) < queue::version_0_10) queue::remove_optional_parts(what.what.what);
   if (auto fine = check(what); !fine) return refuse(fine.error());
   if (const auto needed = queue::version_needed(command); needed > std::max(version.in_force, version.known))
     // Which one is in force is found out in a moment, and then whoever was refused has tried again.

@@ -37,10 +37,16 @@ void fanout_checker::take_insert(const state_hashes::told& t, const queue::inser
   const auto& results = std::get<queue::insert_reply>(t.reply).items;
   for (std::size_t i = 0; i < results.size(); ++i) {
     if (results[i].status == queue::insert_status::failed) continue;
-    for (const auto& [id, one] : sources_[t.command.queue.queue]) {
+    const std::string& source = t.command.queue.queue;
+    if (results[i].status == queue::insert_status::replaced)
+      for (auto& [body, one] : owed_)
+        if (one.source == source && one.original == results[i].place && one.due > t.at) one.may_be_lost = true;
+    for (const auto& [id, one] : sources_[source]) {
       const bool expires = one.expires != no_instant;
+      const bool is_for_url = one.destination == queue::delivery_queue_name(source, id);
+      const instant due = is_for_url ? t.at + what.items[i].hide.value_or(duration{0}) : no_instant;
       if (!expires || one.expires > t.at)
-        owed_.emplace(what.items[i].body_hash, copy{t.command.queue.queue, id, one, t.at, expires});
+        owed_.emplace(what.items[i].body_hash, copy{source, id, one, t.at, expires, results[i].place, due});
     }
   }
 }

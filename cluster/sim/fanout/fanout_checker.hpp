@@ -30,7 +30,9 @@ class fanout_checker {
     std::string source, id;
     subscription to;
     instant made;
-    bool may_be_lost = false; ///< its subscription was deleted, and with it the backlog
+    bool may_be_lost = false; ///< its subscription was deleted with the backlog, or its delayed original replaced
+    place original{};
+    instant due{}; ///< of a delayed copy for a URL
   };
   void take_subscribe(const std::string& source, const queue::subscribe& what, const queue::subscription_reply& reply);
   void take_insert(const state_hashes::told& t, const queue::insert& what);

@@ -21,7 +21,10 @@ const char* oldest_release_for(std::uint16_t version) {
 }
 
 /// What is off until the upgrade to this release is finalized. Each release begins an empty list.
-constexpr std::array<std::string_view, 0> waiting_features{};
+constexpr auto waiting_features = std::to_array<std::string_view>(
+    {"messages without a default ttl", "dead letters without a rule", "waiting for a claim by default",
+     "the order of new *.fifo queues", "priorities without a setting", "cancelling the copies for webhooks",
+     "the ttl of a topic's copies", "errors for claims that ran out", "idempotency keys across traces"});
 static_assert(queue::version_supported == 13);
 
 template <class T>

@@ -71,7 +71,7 @@ struct settings {
   std::uint64_t passivate = 30;
   bool leaders_follow = true;
 
-  std::uint64_t default_ttl = limits::default_ttl_s;
+  std::uint64_t default_ttl = 0;
   std::uint64_t default_hide = 0;
   std::uint64_t max_body = limits::body_default_max;
   std::uint64_t max_claimed = limits::claimed_default_max;

@@ -194,8 +194,8 @@ const setting_row setting_rows[] = {
      "attracts leaders. Use the same value on every node."},
 
     {"limits.default_ttl", unit::seconds, &own::default_ttl, 0, limits::ttl_s_max, true,
-     "Time to live of a message that is inserted without a ttl. 0 means that it never expires. The 2011 service used "
-     "600."},
+     "Time to live of a message that is inserted without a ttl. 0 means that it never expires. While this is not "
+     "set, the originals in a queue that only feeds subscriptions expire after four days. The 2011 service used 600."},
     {"limits.default_hide", unit::seconds, &own::default_hide, 0, limits::hide_s_max, true,
      "Time that a message stays hidden if it is inserted without a hide. 0 makes it visible immediately."},
     {"limits.max_body", unit::bytes, &own::max_body, 1, limits::body_bytes_max, true,

@@ -17,8 +17,9 @@ schedule_service::schedule_service(caf::actor_system& system, const caf::actor& 
   options.dispatcher.forward = gateway.forward;
   options.dispatcher.partitions = gateway.partitions;
   options.registry = gateway.registry;
-  options.terms_of = [defaults = gateway.defaults, known = std::move(identities)](const tenant_id& account) {
-    schedules::account_terms terms{defaults};
+  options.terms_of = [defaults = gateway.defaults, version = gateway.partitions.version,
+                      known = std::move(identities)](const tenant_id& account) {
+    schedules::account_terms terms{queue::defaults_under(version->in_force(), defaults)};
     if (const auto owner = known->read([&](const identity::table& all) { return all.named(account); })) {
       apply_bounds(*owner, terms.defaults);
       terms.is_suspended = owner->suspended || owner->deleted;

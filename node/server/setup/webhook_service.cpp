@@ -50,6 +50,7 @@ webhook_service::webhook_service(caf::actor_system& system, const settings& with
     , ca_file_(with.webhooks_ca)
     , proxy_(with.webhooks_proxy)
     , memory_bytes_(with.memory)
+    , default_ttl_(std::chrono::seconds(with.default_ttl))
     , listeners_(listeners ? std::move(listeners) : std::make_shared<listener_table>())
     , sns_keys_(std::make_shared<sns_key_loader>(system, std::move(metadata), identities->keys()))
     , running_client_(std::make_shared<client_slot>()) {
@@ -77,14 +78,14 @@ webhook_tester webhook_service::tester() const {
 }
 
 result<void> webhook_service::start(const caf::actor& supervisor, const std::vector<std::uint16_t>& own_ports,
-                                    std::shared_ptr<prometheus::Registry> registry) {
+                                    std::shared_ptr<prometheus::Registry> registry, const placement::routing& routing) {
   listeners_->set_own_ports(own_ports);
   auto started = webhooks::client::start(
       {rules_, ca_file_, read_clocks, std::move(registry), webhooks::budget_limits_for(memory_bytes_), proxy_});
   if (!started) return started.error();
   client_ = std::move(*started);
   running_client_->store(client_);
-  directory_ = webhooks::spawn_directory(system_, {supervisor, rules_, read_clocks});
+  directory_ = webhooks::spawn_directory(system_, {supervisor, rules_, read_clocks, routing, default_ttl_});
   // Without it no webhook would be sent, and nothing would show why.
   directory_->attach_functor([](const caf::error& reason) {
     if (reason && reason != caf::exit_reason::normal && reason != caf::exit_reason::kill)

@@ -3,6 +3,7 @@
 
 #include "actors/gateway/api/node_hooks.hpp"
 #include "actors/webhooks/rules/policy.hpp"
+#include "cluster/placement/route.hpp"
 #include "node/base/settings/settings.hpp"
 #include "node/server/setup/listener_table.hpp"
 #include "node/server/setup/sns_key_loader.hpp"
@@ -38,7 +39,7 @@ class webhook_service {
   [[nodiscard]] webhook_tester tester() const;
   /// `own_ports` are those of the gateway. Errors: unavailable.
   [[nodiscard]] result<void> start(const caf::actor& supervisor, const std::vector<std::uint16_t>& own_ports,
-                                   std::shared_ptr<prometheus::Registry> registry);
+                                   std::shared_ptr<prometheus::Registry> registry, const placement::routing& routing);
 
  private:
   class client_slot;
@@ -46,6 +47,7 @@ class webhook_service {
   caf::actor_system& system_;
   const std::string ca_file_, proxy_;
   const std::uint64_t memory_bytes_;
+  const duration default_ttl_;
   const std::shared_ptr<listener_table> listeners_;
   const std::shared_ptr<sns_key_loader> sns_keys_;
   std::shared_ptr<const webhooks::policy> rules_;

@@ -28,12 +28,17 @@ bool read_rule_fields(std::string_view text, queue::dead_letter_rule& rule) {
   });
 }
 
+/// Whether the native API gives a rule this fallback ttl, or did so before the upgrade.
+bool is_native_ttl(duration ttl, const queue::defaults& server) {
+  return ttl == server.ttl || ttl == queue::defaults_under(queue::version_0_9, server).ttl;
+}
+
 } // namespace
 
-std::string dialect_data_json(const queue::settings& own, std::int64_t native_ttl_s) {
+std::string dialect_data_json(const queue::settings& own, const queue::defaults& server) {
   const auto& rule = own.rules.dead_letter;
-  const bool has_foreign_rule =
-      rule && (!rule->resets_claims || !rule->resets_ttl || rule->fallback_ttl_s != native_ttl_s);
+  const bool has_foreign_rule = rule && (!rule->resets_claims || !rule->resets_ttl ||
+                                         !is_native_ttl(std::chrono::seconds(rule->fallback_ttl_s), server));
   if (own.properties.empty() && !has_foreign_rule) return {};
   json_writer json;
   json.begin_object();

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/gateway/api/problem.hpp"
+#include "cluster/queue/types/defaults.hpp"
 #include "cluster/queue/types/settings.hpp"
 
 #include <optional>
@@ -11,9 +12,8 @@
 
 namespace burrow {
 
-/// A JSON object, or an empty string if there is no such data. `native_ttl_s` is the fallback ttl that a dead-letter
-/// rule would get from this API.
-[[nodiscard]] std::string dialect_data_json(const queue::settings& own, std::int64_t native_ttl_s);
+/// A JSON object, or an empty string if there is no such data. `server` has the defaults of the native API.
+[[nodiscard]] std::string dialect_data_json(const queue::settings& own, const queue::defaults& server);
 
 /// Adds the field to a change that replaces the settings, so that the queue's own properties are replaced too.
 /// Error: invalid_settings.

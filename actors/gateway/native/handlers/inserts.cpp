@@ -33,6 +33,7 @@ step submit_insert(request& r, std::shared_ptr<operation> command, Then then) {
   auto& insert = std::get<queue::insert>(command->what);
   insert.skips_copies = !r.query.copies;
   insert.waits_for_claim = r.query.waits_if_claimed;
+  insert.waits_for_receipt = !r.query.waits_if_claimed && !r.query.replaces_if_claimed;
   insert.fallback = r.with.options.defaults;
   const auto has_sequence = [](const queue::insert_item& item) { return item.sequence > 0; };
   if (!insert.idempotency_key.empty() || std::ranges::any_of(insert.items, has_sequence))
@@ -42,6 +43,17 @@ step submit_insert(request& r, std::shared_ptr<operation> command, Then then) {
   step next = perform<queue::insert_reply>(std::move(command), std::move(then));
   next.options.mergeable = !r.query.publish;
   return next;
+}
+
+/// A retry usually comes from a new span. Only the body of a batch, and metadata, bring a trace into the request's
+/// hash.
+void exclude_trace_from_key(const request& r, bool is_batch, queue::insert& insert) {
+  const auto has_trace = [is_batch](const queue::insert_item& item) {
+    return (is_batch && !item.attributes.traceparent.empty()) || item.attributes.meta.contains("traceparent");
+  };
+  if (insert.idempotency_key.empty() || std::ranges::none_of(insert.items, has_trace)) return;
+  insert.untraced_hash =
+      untraced_request_hash(r.http, is_batch ? hash_of(without_traces(r.http.body)) : insert.items.front().body_hash);
 }
 
 problem item_refusal(const request& r, errc code) {
@@ -244,6 +256,7 @@ step post_message(request& r) {
   auto& item = insert.items.emplace_back();
   if (auto invalid = read_single_item(r, item)) return *invalid;
   if (auto invalid = read_key(r.http, item.body_hash, insert)) return *invalid;
+  exclude_trace_from_key(r, false, insert);
   keep_content_encoding(r, item.attributes);
   command->bodies.emplace_back(std::move(r.http.body));
   return submit_insert(r, std::move(command),
@@ -272,6 +285,7 @@ step post_messages(request& r) {
   const std::size_t valid_entries = command->bodies.size();
   if (batch.atomic && valid_entries < results.size()) return atomic_batch_refusal(results);
   if (valid_entries == 0) return respond_to_batch(r, std::move(results), {});
+  exclude_trace_from_key(r, true, insert);
   warn_of_ignored_field(r, batch.ignored);
   return submit_insert(r, std::move(command), [&r, checked = std::move(results)](const queue::insert_reply& reply) {
     return respond_to_batch(r, checked, reply);

@@ -224,6 +224,7 @@ step take_page(const request& r, queue::take_action action) {
     if (!take.idempotency_key.empty()) take.bounds = r.with.options.dedupe;
     if (r.prefers("one-per-group")) take.batching = queue::group_batching::one_per_group;
     take.outlives_ttl = r.prefers("outlive-ttl");
+    take.omits_receipts = r.detail() != detail_level::full;
     if (const auto name = r.http.field("burrow-worker"); queue::is_worker_name(name)) take.worker = name;
   }
 

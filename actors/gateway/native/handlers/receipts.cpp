@@ -105,7 +105,8 @@ checked_receipts check_ack_outcomes(request& r, receipt_batch& batch) {
     if (entry.unknown.empty() && keeps_message(entry)) entry.unknown = entry.report.read_into(target);
     return read_entry_guard(r, entry, target.guard);
   };
-  return check_entries(r, queue::settle{}, batch.entries, read_target);
+  return check_entries(r, queue::settle{.targets = {}, .fallback = r.with.options.defaults}, batch.entries,
+                       read_target);
 }
 
 receipts_or_problem read_ack_body(request& r) {

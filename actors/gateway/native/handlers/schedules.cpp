@@ -63,7 +63,7 @@ step check_schedule_priority(const queue_ref& queue, std::uint8_t priority, cons
   const auto respond = [priority, response](const queue::settings_answer& settings) {
     http_response out = response;
     const queue::queue_rules& rules = settings.value.rules;
-    if (priority > rules.priority_max() && !rules.is_topic()) // a topic passes any priority on
+    if (priority > rules.priority_max() && !rules.is_topic() && !rules.accepts_any_priority())
       add_warning(out, warning_code::priority_lowered,
                   "The priority will be lowered to the highest that the queue has; raise its setting priorities.");
     return out;

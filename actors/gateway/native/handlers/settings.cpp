@@ -95,7 +95,8 @@ problem invalid_together(const std::string& name, const queue::configure& change
             "A delivery queue accepts only a PATCH of default_ttl, paused.take, max_claimed and labels.",
             {}};
   const bool merges = change.action == queue::configure_action::merge;
-  const auto next = after_change(merges ? before : queue::settings{}, change.to);
+  auto next = after_change(merges ? before : queue::settings{}, change.to);
+  if (queue::keeps_fifo(name, before, change.to)) next.rules.groups = queue::group_mode::fifo;
   if (!next.rules.fit_together())
     return conflicting_setting("/groups", "Groups require order = fifo and priorities = 1.");
   const auto conflict = partition_conflict(name, change, before, next);
@@ -202,7 +203,7 @@ void add_settings(http_response& response, const request& r, const queue::settin
   response.fields.emplace_back("Content-Type", "application/json");
   response.fields.emplace_back("Cache-Control", "no-cache");
   response.body =
-      settings_json(values, server, is_full, is_full ? dialect_data_json(values, default_ttl_s(server)) : "");
+      settings_json(values, server, is_full, is_full ? dialect_data_json(values, server) : "", r.with.version);
 }
 
 /// A topic that is created again keeps what was sent to its name meanwhile.

@@ -26,7 +26,8 @@ constexpr named_bit parameter_rows[] = {
     {with_at, "at", R"({"type": "string", "format": "date-time"})",
      "When the message becomes visible and its ttl starts, at most 366 days ahead; instead of `hide`"},
     {with_if_claimed, "if_claimed", R"({"type": "string", "enum": ["replace", "wait"]})",
-     "`wait` lets the claim of a replaced message continue; the new message is delivered when it ends"},
+     "`wait` lets the claim of a replaced message continue; the new message is delivered when it ends. That is the "
+     "default if the claim returned receipts and the group stays"},
     {with_limit, "limit", R"({"type": "integer", "minimum": 1})",
      "Maximum number of items; a response lists at most 1000"},
     {with_marker, "marker", R"({"type": "string"})", "Match only items after this id; an unknown id is ignored"},

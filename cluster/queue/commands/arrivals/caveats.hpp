@@ -3,8 +3,6 @@
 
 #include "cluster/queue/records/records.hpp"
 
-#include <algorithm>
-
 namespace burrow::queue {
 
 [[nodiscard]] inline bool is_waiting_for_delay(const message& item, instant now) {
@@ -13,12 +11,6 @@ namespace burrow::queue {
 
 [[nodiscard]] inline bool expires_while_delayed(const message& item, instant now) {
   return is_waiting_for_delay(item, now) && item.expires != no_instant && item.expires <= item.hidden_until;
-}
-
-/// Copies are stored with the insert and have their own delay, so no later change of the message reaches them.
-[[nodiscard]] inline bool may_have_delayed_copies(const queue_record& queue, const message& item, instant now) {
-  return is_waiting_for_delay(item, now) &&
-         std::ranges::any_of(queue.fanout.subscribers, [now](const subscriber& one) { return !one.has_expired(now); });
 }
 
 } // namespace burrow::queue

@@ -1,11 +1,12 @@
 #include "cluster/queue/commands/arrivals/entry.hpp"
 
 #include "cluster/base/assert.hpp"
-#include "cluster/queue/commands/arrivals/caveats.hpp"
 #include "cluster/queue/commands/quota.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/size_limits.hpp"
 #include "cluster/queue/commands/subscriptions/copies.hpp"
+#include "cluster/queue/commands/subscriptions/delayed_copies.hpp"
+#include "cluster/queue/commands/subscriptions/originals.hpp"
 #include "cluster/queue/commands/subscriptions/upkeep.hpp"
 #include "cluster/queue/commands/takes/attempts.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
@@ -35,7 +36,7 @@ class queue_entry {
     const bool has_limits = queue_.record.has_settings() && audience() == nullptr;
     if (const errc problem = has_limits ? make_room() : errc::ok; problem != errc::ok) return problem;
     std::uint8_t& priority = in_.item.attributes.priority;
-    if (obeys(arrival_rule::priorities) && audience() == nullptr) priority = std::min(priority, rules().priority_max());
+    if (lowers_priority()) priority = std::min(priority, rules().priority_max());
     apply_delay();
     if (const topic_audience* const listed = audience()) {
       publish(txn_, queue_, recipients_, listed->subscriptions.size(), in_.item);
@@ -77,8 +78,17 @@ class queue_entry {
   /// Whether it replaces a message that stays with its worker. One that waits to move has none.
   [[nodiscard]] bool waits_for_claim() const {
     const held* const old = previous();
-    return old != nullptr && in_.request->command.waits_for_claim && old->item().claimed &&
-           old->item().hidden_until > txn_.now() && !old->now.lined;
+    if (old == nullptr || !old->item().claimed || old->item().hidden_until <= txn_.now() || old->now.lined)
+      return false;
+    const insert& command = in_.request->command;
+    if (command.waits_for_claim) return true;
+    // A worker without a receipt would delete the new body unprocessed.
+    return command.waits_for_receipt && txn_.version() >= version_0_10 && !old->item().notes.lacks_receipt &&
+           old->item().attributes.group == in_.request->item.attributes.group;
+  }
+  [[nodiscard]] bool lowers_priority() const {
+    if (!obeys(arrival_rule::priorities) || audience() != nullptr) return false;
+    return !rules().accepts_any_priority() || txn_.version() < version_0_10;
   }
 
   /// Whether a worker sends it in place of a job that has failed.
@@ -110,6 +120,8 @@ class queue_entry {
       return problem;
     if (waits_for_claim() && previous()->item().attributes.group != item.attributes.group)
       return errc::invalid_parameter;
+    if (const held* const old = previous(); old != nullptr && !replaced_copies_.find(txn_, queue_, old->item()))
+      return txn_.ok() ? errc::busy : errc::not_here;
     if (const errc problem = obeys(arrival_rule::account_limits) ? check_account(request) : errc::ok;
         problem != errc::ok)
       return problem;
@@ -174,8 +186,10 @@ class queue_entry {
 
   void apply_ttl() {
     if (!in_.fallback_ttl) return;
+    if (!delivery_queues_.empty() && in_.request != nullptr)
+      in_.fallback_ttl = default_ttl_of_original(txn_, queue_, in_.request->command.fallback);
     message& item = in_.item;
-    const duration ttl = retention_of(rules(), *in_.fallback_ttl);
+    const duration ttl = retention_of(rules(), in_.fallback_ttl.value());
     if (!in_.keeps_ttl_start) item.ttl_restarted = txn_.now();
     if (starts_ttl_late(ttl)) item.ttl_restarted = item.hidden_until;
     item.expires = not_yet_due(expiry_under(item, ttl), txn_.now());
@@ -188,8 +202,10 @@ class queue_entry {
   errc store() {
     out_.replaced = out_.stored.has_value();
     if (out_.stored) {
-      out_.leaves_copies = may_have_delayed_copies(queue_.record, out_.stored->item(), txn_.now());
+      out_.leaves_copies = replaced_copies_.has_others();
+      replaced_copies_.cancel(txn_);
       if (waits_for_claim()) in_.item.rerun_at = std::max(in_.item.hidden_until, txn_.now());
+      if (!delivery_queues_.empty()) note_next_copies(txn_, in_.item);
       replace_message(txn_, queue_, *out_.stored, std::move(in_.item));
       return errc::ok;
     }
@@ -204,6 +220,7 @@ class queue_entry {
   arrival_outcome& out_;
   std::vector<queue_state*> delivery_queues_;
   std::vector<topic_recipient> recipients_;
+  delayed_copies replaced_copies_;
 };
 
 } // namespace

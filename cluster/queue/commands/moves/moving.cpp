@@ -4,6 +4,7 @@
 #include "cluster/queue/commands/commands.hpp"
 #include "cluster/queue/commands/moves/receiving.hpp"
 #include "cluster/queue/commands/subscriptions/copies.hpp"
+#include "cluster/queue/commands/takes/attempts.hpp"
 #include "cluster/queue/indexes/message_iterator.hpp"
 #include "cluster/queue/records/endings.hpp"
 #include "cluster/queue/types/back_off.hpp"
@@ -19,6 +20,13 @@ namespace {
 constexpr std::size_t page_keys = 64;
 /// A message that follows the retention and has expired starts it again when it moves, or it would expire on arrival.
 constexpr std::uint16_t version_restarts_expired = 6;
+
+/// The queue's rule, or for a rejected message the one that stands in for it.
+std::optional<dead_letter_rule> rule_for(const queue_record& queue, const message& item) {
+  const rejection_target& target = queue.rejections;
+  if (queue.rules.dead_letter || !item.rejected || target.queue.empty()) return queue.rules.dead_letter;
+  return dead_letter_rule{.queue = target.queue, .shard = {target.shard}, .fallback_ttl_s = target.fallback_ttl_s};
+}
 
 bool moves_when_expired(const queue_record& q, const message& m) {
   return q.rules.dead_letter && q.rules.dead_letter->expired && may_be_dead_lettered(m);
@@ -133,7 +141,7 @@ moved_message as_dead_letter(work& w, const queue_state& q, const dead_letter_ru
 
 /// Where the queue's rule sends this message first. Check txn.ok().
 move_route route_of_dead_letter(work& txn, const queue_state& source, const message& item) {
-  const dead_letter_rule& rule = source.record.rules.dead_letter.value();
+  const dead_letter_rule rule = rule_for(source.record, item).value();
   return route_move(txn, {source.ref.tenant, rule.queue}, rule.shard, item, arrival_kind::dead_letter);
 }
 
@@ -160,7 +168,7 @@ bool advance_line(work& w, queue_state& q, std::size_t floor) {
       auto h = read(w, q, at);
       if (!w.ok()) return false;
       BURROW_ASSERT(h && h->now.lined);
-      if (rule && lacks_room(w, q, route_of_dead_letter(w, q, h->item()).shard)) return w.ok();
+      if (rule_for(q.record, h->item()) && lacks_room(w, q, route_of_dead_letter(w, q, h->item()).shard)) return w.ok();
       if (!w.ok()) return false;
       if (h->item().is_gone(w.now()))
         move_or_drop(w, q, *h);
@@ -184,7 +192,18 @@ bool leaves_when_released(work& w, const queue_record& q, const message& m) {
 }
 
 bool can_send_off(work& txn, const queue_state& queue, const message& item) {
-  return queue.record.rules.dead_letter && may_be_dead_lettered(item) && !lacks_target(txn, queue) && txn.ok();
+  return rule_for(queue.record, item) && may_be_dead_lettered(item) && !lacks_target(txn, queue) && txn.ok();
+}
+
+bool prepare_rejection(work& txn, queue_state& queue, const message& item, const settle& command) {
+  if (queue.record.rules.dead_letter) return can_send_off(txn, queue, item);
+  if (!command.dead_letter_shard || txn.version() < version_0_10 || !may_be_dead_lettered(item)) return false;
+  std::string name = default_dead_letter_queue(queue.ref.queue);
+  if (name.empty()) return false;
+  const auto ttl = std::chrono::duration_cast<std::chrono::seconds>(bounded_ttl({}, command.fallback.ttl));
+  queue.record.rejections = {std::move(name), command.dead_letter_shard->value,
+                             static_cast<std::uint32_t>(ttl.count())};
+  return true;
 }
 
 bool is_back_off_late(const queue_record& queue, const message& item) {
@@ -219,8 +238,8 @@ std::optional<move_key> move_on(work& txn, queue_state& source, const held& load
 }
 
 std::optional<move_key> send_off(work& w, queue_state& q, held& h, dead_letter_cause why) {
-  const dead_letter_rule rule = *q.record.rules.dead_letter;
   if (why == dead_letter_cause::rejected) h.item().rejected = true;
+  const dead_letter_rule rule = rule_for(q.record, h.item()).value();
   set_outlives_ttl(w, q, h, false);
   // Where messages are in order, one that goes does not overtake those that wait to.
   const bool waits = q.record.rules.grouping() == group_mode::fifo && q.record.moves.lined > 0 && !h.now.lined;
@@ -261,6 +280,7 @@ drain_result dead_letter_all(work& txn, queue_state& queue, std::size_t floor) {
 
 void expire(work& w, queue_state& q, held& h) {
   if (h.item().claimed && !h.now.lined) ++q.did.failed;
+  if (!h.now.lined && is_overdue_claim(w, h.item())) blame_expired_claim(w, q, h);
   if (!h.now.ended) move_or_drop(w, q, h);
 }
 

@@ -17,6 +17,8 @@ enum class dead_letter_cause : std::uint8_t { max_claims, expired, max_backlog, 
 [[nodiscard]] bool leaves_when_released(work& w, const queue_record& q, const message& m);
 /// Whether the queue has a rule that can move the message now. Check txn.ok() if not.
 [[nodiscard]] bool can_send_off(work& txn, const queue_state& queue, const message& item);
+/// Likewise for the outcome `reject`. Without a rule, it stores the default target in the queue's record.
+[[nodiscard]] bool prepare_rejection(work& txn, queue_state& queue, const message& item, const settle& command);
 /// Whether an SQS rule makes the next claim dead-letter it. Check w.ok().
 [[nodiscard]] bool is_spent(work& w, const queue_state& q, const held& h);
 

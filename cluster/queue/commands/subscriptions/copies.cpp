@@ -35,15 +35,27 @@ message copy_of(const work& txn, const message& original) {
   return copy;
 }
 
-/// Nothing unless txn.ok().
+/// What is left of the ttl that a stored copy has inherited from its publish.
+ttl_choice inherited_ttl(work& txn, const message& copy) {
+  if (copy.ttl_from != ttl_source::own || !copy.attributes.topic || txn.version() < version_0_10) return {};
+  if (copy.expires == no_instant) return duration{0};
+  return std::max(copy.expires - std::max(txn.now(), copy.hidden_until), duration{1});
+}
+
+/// `ttl` is inherited. Nothing unless txn.ok().
 std::optional<held> store_copy(work& txn, queue_state& queue, const message& original, std::int64_t fallback_ttl_s,
-                               bool is_arrival = false) {
+                               const ttl_choice& ttl, bool is_arrival = false) {
   // A new id can be refused where names look like ids, and a copy must not be.
   arrival in{.kind = arrival_kind::copy,
              .item = copy_of(txn, original),
              .keeps_id = queue.record.id_like > 0,
-             .fallback_ttl = std::chrono::seconds(fallback_ttl_s)};
+             .fallback_ttl = ttl.value_or(std::chrono::seconds(fallback_ttl_s))};
   const queue_fanout& fanout = queue.record.fanout;
+  if (ttl && fanout.is_delivery) { // it always has a default_ttl, which must not take precedence
+    in.fallback_ttl.reset();
+    in.item.ttl_from = ttl_source::own;
+    in.item.expires = ttl->count() == 0 ? no_instant : in.item.ttl_start() + *ttl;
+  }
   const bool names_original = fanout.is_delivery && !fanout.target && txn.version() >= version_webhook_controls;
   in.item.attributes.original_id = names_original ? original.shown_id() : std::string();
   if (is_arrival) ++in.item.attributes.copy_hops;
@@ -108,10 +120,10 @@ std::optional<move_route> route_of_copy(work& txn, const queue_state& delivery, 
   return has_room_for_copy(txn, delivery, route.shard) && txn.ok() ? std::optional(route) : std::nullopt;
 }
 
-void store_in_local_target(work& txn, const queue_state& delivery, const message& original) {
+void store_in_local_target(work& txn, const queue_state& delivery, const message& original, const ttl_choice& ttl) {
   const forward_target& target = delivery.record.fanout.target.value();
   queue_state& queue = txn.open({delivery.ref.tenant, target.queue});
-  if (txn.ok()) static_cast<void>(store_copy(txn, queue, original, target.fallback_ttl_s));
+  if (txn.ok()) static_cast<void>(store_copy(txn, queue, original, target.fallback_ttl_s, ttl));
 }
 
 /// `is_new`: this entry has created the copy.
@@ -120,14 +132,15 @@ void forward_copy(work& txn, queue_state& delivery, const held& copy, const move
   const message& item = copy.item();
   count_forwarded(txn, delivery);
   remove_message(txn, delivery, copy, removal_reason::moved);
-  if (route.shard == txn.shard()) return store_in_local_target(txn, delivery, item);
+  const ttl_choice ttl = inherited_ttl(txn, item);
+  if (route.shard == txn.shard()) return store_in_local_target(txn, delivery, item, ttl);
   moved_message moved;
   moved.to = {delivery.ref.tenant, target.queue};
   moved.what = copy_of(txn, item);
   moved.what.id = item.id;
   moved.delayed_until = moved.what.hidden_until;
   moved.keeps_ttl_start = moved.delayed_until != no_instant;
-  restart_ttl(moved, std::chrono::seconds(target.fallback_ttl_s));
+  restart_ttl(moved, ttl.value_or(std::chrono::seconds(target.fallback_ttl_s)));
   moved.needs_queue = moved.is_copy = target.skips_missing;
   const bool needs_original =
       txn.version() >= version_arrivals && (!is_new || item.id.number() != item.place.value || moved.needs_queue);
@@ -142,7 +155,7 @@ bool local_target_copies_arrivals(work& txn, const queue_state& delivery) {
 
 } // namespace
 
-void give_copy(work& txn, queue_state& delivery, const message& original) {
+void give_copy(work& txn, queue_state& delivery, const message& original, const ttl_choice& ttl) {
   std::optional<move_route> route;
   if (!delivery.exists()) { // it must not overtake a backlog
     check_local_target(txn, delivery);
@@ -157,9 +170,9 @@ void give_copy(work& txn, queue_state& delivery, const message& original) {
   if (route && route->shard == txn.shard()) {
     ++delivery.did.inserted;
     count_forwarded(txn, delivery);
-    return store_in_local_target(txn, delivery, original);
+    return store_in_local_target(txn, delivery, original, ttl);
   }
-  const auto copy = store_copy(txn, delivery, original, limits::default_ttl_s);
+  const auto copy = store_copy(txn, delivery, original, limits::default_ttl_s, ttl);
   if (route && copy) forward_copy(txn, delivery, *copy, *route, true);
   if (txn.ok()) trim_backlog(txn, delivery);
 }
@@ -192,7 +205,7 @@ void copy_arrival(work& txn, const std::vector<queue_state*>& delivery_queues, c
       continue;
     }
     add_holder(txn.state(), original.body);
-    if (txn.ok()) static_cast<void>(store_copy(txn, *delivery, original, limits::default_ttl_s, true));
+    if (txn.ok()) static_cast<void>(store_copy(txn, *delivery, original, limits::default_ttl_s, {}, true));
   }
 }
 

@@ -22,8 +22,9 @@ void copy_arrival(work& txn, const std::vector<queue_state*>& delivery_queues, c
 /// checked the work limit and the account's bytes.
 void make_copies(work& w, const std::vector<queue_state*>& delivery_queues, const message& original);
 
-/// Gives one of them a copy. The caller has counted it among the holders of the body.
-void give_copy(work& txn, queue_state& delivery, const message& original);
+/// Gives one of them a copy. The caller has counted it among the holders of the body. The copy gets `ttl`, if that is
+/// set, unless its target queue has a default_ttl.
+void give_copy(work& txn, queue_state& delivery, const message& original, const ttl_choice& ttl = {});
 
 /// Moves the backlog of a delivery queue to its target queue, oldest first, until the budget falls to `floor`. Returns
 /// false if it stopped for that reason.

@@ -317,7 +317,9 @@ subscription_reply create_subscription(work& w, queue_state& source, const subsc
   if (problem != errc::ok || !w.ok()) return {problem};
   stored_subscription x{.source = source.ref, .record = {.id = what.id, .created = w.now()}, .number = w.number()};
   apply_members(w, what, x);
-  q.record.rules.default_ttl_s = limits::default_ttl_s;
+  const bool keeps_copies =
+      x.record.options.format == delivery_format::raw && x.fallback_ttl_s == 0 && w.version() >= version_0_10;
+  q.record.rules.default_ttl_s = keeps_copies ? 0 : limits::default_ttl_s;
   // A target queue needs no groups here, because its copies leave in the order of their places.
   if (!x.record.options.url.empty() && source.record.rules.grouping() == group_mode::fifo)
     q.record.rules.groups = group_mode::fifo;

@@ -1,5 +1,7 @@
 #include "cluster/queue/commands/takes/attempts.hpp"
 
+#include "cluster/queue/indexes/backlog.hpp"
+
 namespace burrow::queue {
 namespace {
 
@@ -28,6 +30,21 @@ void note_failed(work& txn, queue_state& queue, const message& job) {
 void note_abandoned(work& txn, queue_state& queue, const message& job) {
   note_failed(txn, queue, job);
   if (is_first_attempt(job)) ++queue.did.abandoned;
+}
+
+void note_expired_claim(work& txn, queue_state& queue, held& loaded) {
+  note_abandoned(txn, queue, loaded.item());
+  blame_expired_claim(txn, queue, loaded);
+}
+
+void blame_expired_claim(work& txn, queue_state& queue, held& loaded) {
+  const message& job = loaded.item();
+  if (txn.version() < version_0_10 || queue.record.fanout.is_delivery || is_replaced(job)) return;
+  // Consumers without a name, such as those of SQS, let a claim run out in order to retry.
+  if (!job.notes.holder && !job.last_error && !job.notes.republished) return;
+  std::string text = "The claim ran out; its worker may have crashed or hung";
+  if (job.notes.holder) text += ": " + job.notes.holder->worker;
+  set_last_error(queue, loaded, {std::move(text), job.hidden_until});
 }
 
 void note_republished(queue_state& queue) {

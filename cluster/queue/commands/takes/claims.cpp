@@ -98,8 +98,8 @@ void discount_abandoned_claim(work& w, const queue_state& q, held& h) {
 void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide, const std::string& worker) {
   discount_abandoned_claim(w, q, h);
   message& m = h.item();
-  if (m.claimed && m.hidden_until <= w.now()) note_abandoned(w, q, m); // no sweep has ended the expired claim
-  if (is_replaced(m)) reset_claims(m);                                 // this is the first claim of the new body
+  if (m.claimed && m.hidden_until <= w.now()) note_expired_claim(w, q, h); // no sweep has ended it
+  if (is_replaced(m)) reset_claims(m);                                     // this is the first claim of the new body
   if (w.version() >= version_job_progress) {
     // Only a claim that has run out, or is taken over, leaves its number behind.
     if (m.claim.value != 0 && m.expired_claims < UINT8_MAX) ++m.expired_claims;

@@ -119,7 +119,8 @@ class claim_ending {
 
 } // namespace
 
-errc apply_outcome(work& txn, queue_state& queue, held& loaded, const settle_target& report, target_result& result) {
+errc apply_outcome(work& txn, queue_state& queue, held& loaded, const settle& command, const settle_target& report,
+                   target_result& result) {
   message& item = loaded.item();
   // The delay is about the group, so it applies in full even if this job is replaced, or expires sooner.
   if (report.outcome == job_outcome::release && report.after)
@@ -150,7 +151,7 @@ errc apply_outcome(work& txn, queue_state& queue, held& loaded, const settle_tar
     break;
   }
   case job_outcome::reject:
-    if (!can_send_off(txn, queue, item)) return errc::no_dead_letter;
+    if (!prepare_rejection(txn, queue, item, command)) return errc::no_dead_letter;
     claim_ending(txn, queue, loaded, result).fail(report, true);
     break;
   }
@@ -158,7 +159,7 @@ errc apply_outcome(work& txn, queue_state& queue, held& loaded, const settle_tar
 }
 
 void end_hide(work& txn, queue_state& queue, held& loaded) {
-  if (loaded.item().claimed) note_abandoned(txn, queue, loaded.item());
+  if (loaded.item().claimed) note_expired_claim(txn, queue, loaded);
   if (is_replaced(loaded.item())) return rerun(txn, queue, loaded);
   const instant claim_end = loaded.item().hidden_until, due = visible_from(queue.record, loaded.item());
   discount_abandoned_claim(txn, queue, loaded);

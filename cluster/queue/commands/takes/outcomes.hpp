@@ -7,8 +7,8 @@ namespace burrow::queue {
 
 /// Applies the outcome to a message whose receipt was checked, and sets `state`, `delay` and `move` of the result.
 /// Errors: no_dead_letter, which changes nothing. Check txn.ok().
-[[nodiscard]] errc apply_outcome(work& txn, queue_state& queue, held& loaded, const settle_target& report,
-                                 target_result& result);
+[[nodiscard]] errc apply_outcome(work& txn, queue_state& queue, held& loaded, const settle& command,
+                                 const settle_target& report, target_result& result);
 
 /// Processes the deadline of a claim or delay that has run out.
 void end_hide(work& txn, queue_state& queue, held& loaded);

@@ -1,6 +1,7 @@
 #include "cluster/queue/commands/moves/moving.hpp"
 #include "cluster/queue/commands/retries/claim_keys.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
+#include "cluster/queue/commands/subscriptions/originals.hpp"
 #include "cluster/queue/commands/sweep.hpp"
 #include "cluster/queue/commands/takes/taking.hpp"
 #include "cluster/queue/indexes/groups.hpp"
@@ -161,10 +162,13 @@ place_range range_of(work& w, queue_state& q, const position& at, bool lifo) {
   return {*start == place_end ? place_end : place{start->value + 1}, place_end, priority};
 }
 
-taking_order order_of(const queue_record& q, take_action what, take_order asked, const position& from) {
+taking_order order_of(work& w, const queue_record& q, take_action what, take_order asked, const position& from) {
   taking_order out;
   out.lifo = asked == take_order::queue_default ? q.rules.lifo.value_or(false) : asked == take_order::lifo;
   out.by_priority = q.by_priority();
+  // Such a queue goes by priority only while it holds a raised one, so a reader continues in the order of its cursor.
+  if (from.after && from.lifo && q.rules.accepts_any_priority() && w.version() >= version_0_10)
+    out.by_priority = from.priority.has_value();
   // A change of attributes is no taking, so a pause lets it pass.
   if (what != take_action::change && q.rules.pause_take.value_or(false)) out.problem = errc::queue_paused;
   else if (what != take_action::change && q.rules.is_topic())
@@ -217,7 +221,7 @@ take_reply take_now(work& w, queue_state& q, const take& what) {
   out.now = w.now();
   out.next_place = w.next_place();
   out.queue_exists = q.exists();
-  const taking_order order = order_of(q.record, what.action, what.order, what.from);
+  const taking_order order = order_of(w, q.record, what.action, what.order, what.from);
   out.lifo = order.lifo;
   out.by_priority = order.by_priority;
   out.problem = order.problem;
@@ -267,6 +271,8 @@ take_reply take_now(work& w, queue_state& q, const take& what) {
   if (t.allowed != no_rate_limit) spend_rate(q.record, out.count, w.now());
   if (t.claims) settle_diverted(out, t.awaits_move);
   if (t.named && !out.items.empty() && w.ok()) name_claim(w, q, out.items, bounded_hide(what.hide, {}));
+  const bool consumes = t.claims || (what.action == take_action::remove && !what.match_hidden && !what.returns_nothing);
+  if (consumes && out.count > 0 && w.ok()) note_take(w, q);
   out.queue_exists = q.exists();
   note_what_is_left(out, q.record, w.now());
   return out;

@@ -73,6 +73,7 @@ struct taking {
       if (const auto ttl = named ? ttl_with_grace(w, q.record, h.item(), hide, what.grace) : ttl_choice{})
         set_own_ttl(w, q, h, *ttl);
       grant(w, q, h, claim, hide, what.worker);
+      h.item().notes.lacks_receipt = what.omits_receipts && w.version() >= version_0_10;
       set_outlives_ttl(w, q, h, what.outlives_ttl);
       save(w, q, h);
     } else if (const auto move = change_attributes(w, q, h, what.ttl, what.hide)) {

@@ -83,7 +83,10 @@ void publish(work& txn, queue_state& topic, const std::vector<topic_recipient>& 
              message& item) {
   item.place = {txn.number()};
   item.id = message_id::make(txn.date().ms, txn.shard(), item.place.value, marks_ids(txn));
-  item.expires = no_instant; // each copy gets the ttl of its queue
+  ttl_choice ttl; // otherwise each copy gets that of its queue
+  if (item.ttl_from == ttl_source::own && txn.version() >= version_0_10)
+    ttl = item.expires == no_instant ? duration{0} : item.expires - item.ttl_start();
+  item.expires = no_instant;
   ++topic.did.inserted;
   ++topic.record.incarnation.topic.published;
   topic.record.incarnation.topic.filtered += audience - recipients.size();
@@ -99,7 +102,7 @@ void publish(work& txn, queue_state& topic, const std::vector<topic_recipient>& 
   for (const auto& [subscription, delivery] : recipients) {
     origin.subscription = subscription;
     origin.set(topic_flag::enveloped, must_wrap || (may_wrap && delivery->record.fanout.is_enveloped));
-    give_copy(txn, *delivery, item);
+    give_copy(txn, *delivery, item, ttl);
   }
 }
 

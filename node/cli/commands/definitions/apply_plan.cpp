@@ -366,6 +366,7 @@ void plan_queues(const definitions& current, const definitions& wanted, const ap
     if (exists && options.serves_zaqar) note_unmarked_zaqar_defaults(name, found->second, body, plan);
     auto detail = differences(exists ? without_holds(found->second) : apply_json::object(), body);
     if (exists && detail.empty()) continue;
+    if (name.ends_with(".fifo")) body.emplace("groups", nullptr); // otherwise the node would go by the name
     // Without this field a PUT would keep the old data.
     if (exists && found->second.contains("dialect_data")) body.emplace("dialect_data", apply_json::object());
     plan.steps.push_back(
