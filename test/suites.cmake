@@ -266,6 +266,7 @@ burrow_test(heavy_reads PART scenarios COST 240 ALONE ENVIRONMENT MALLOC_CONF=ju
   COMMAND test/python test/node/heavy_reads_test.py --full)
 burrow_test(heavy_reads PART timing COST 120 ALONE COMMAND test/python test/node/heavy_reads_test.py --timing
   many_searches takes_beside_searches)
+burrow_test(defaults PART scenarios COST 30 COMMAND test/node/defaults_test.py --full)
 burrow_test(references PART scenarios COST 30 COMMAND test/python test/node/references_test.py --full)
 burrow_test(apply_files PART scenarios COST 20 COMMAND test/python test/node/apply_files_test.py --full)
 burrow_test(cli_failures PART scenarios COST 70 COMMAND test/python test/node/cli_failures_test.py --full)

@@ -63,11 +63,9 @@ def tutorial(node, checks, scratch):
         return [(group['queue'], group['from'], group['reason'], group['count']) for group in groups]
 
     printed = session(node, checks, scratch, prepare + ''.join(failing), 'tutorial.md runs').stdout
-    # On a busy machine the retry can come before the third order.
-    checks.check('and print what it shows',
-                 printed.startswith(sent) and sorted(printed.splitlines()[-4:]) == sorted(failed.splitlines()), printed)
+    checks.check('and print what it shows', printed == sent + failed, printed)
     checks.check('the dashboard has its dead letter',
-                 eventually(lambda: dead_letters() == [('orders-dead', 'orders', 'max_claims', 1)], 20), dead_letters())
+                 eventually(lambda: dead_letters() == [('orders-dead', 'orders', 'rejected', 1)], 20), dead_letters())
     printed = session(node, checks, scratch, prepare + summary + redrive, 'it is listed and redriven').stdout
     checks.check('as it describes', 'cocoa' in printed and 'done: 1 moved, 0 skipped' in printed, printed)
     checks.check('and returns', eventually(lambda: node.client().call('GET', '/v1.0/cafe/orders/order-2').status == 200, 20))

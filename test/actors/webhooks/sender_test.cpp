@@ -285,6 +285,12 @@ TEST_CASE("webhook sender: a message that is given up is not removed together wi
   b.respond(204);
   CHECK_FALSE(b.pop<queue::remove>().second.gives_up);
   b.respond(500);
+  const auto [rejected, rejection] = b.pop<queue::settle>();
+  CHECK(rejection.targets.at(0).outcome == queue::job_outcome::reject);
+  queue::targets_reply refused; // as before the upgrade is finalized
+  refused.items.emplace_back().problem = errc::no_dead_letter;
+  b.core.replied({rejected, queue::reply{refused}, {}}, b.at);
+  b.run();
   const auto [number, removal] = b.pop<queue::remove>();
   CHECK(removal.gives_up);
   b.core.replied({number, queue::reply{queue::targets_reply{}}, {}}, b.at);

@@ -195,6 +195,38 @@ TEST_CASE_FIXTURE(jobs_fixture, "jobs: a rejected message that waits to move kee
   CHECK(moved.what.last_error.value().text == "bad");
 }
 
+TEST_CASE_FIXTURE(jobs_fixture, "jobs: without a rule, a rejected message also waits for room to move") {
+  const shard_id far{9};
+  const auto reject = [&](const std::vector<queue::message>& claimed) {
+    queue::settle command{{}, {}, far};
+    for (const auto& one : claimed) command.targets.push_back(report_of(one, job_outcome::reject).targets.front());
+    return run_one<queue::targets_reply>(command).items.at(0).problem;
+  };
+  put_many(limits::moves_open_max + 1);
+  const auto first = claim_one();
+  CHECK(reject({first}) == errc::no_dead_letter);
+  run({{{}, {}, queue::set_version{queue::version_0_10}}});
+  REQUIRE(reject({first}) == errc::ok);
+  for (std::size_t left = limits::moves_open_max; left > 0; left -= 256)
+    REQUIRE(reject(claim(256, 1s).items) == errc::ok);
+  REQUIRE(ask<queue::stats_answer>(queue::queue_stats{}).summary.claimed > 0);
+  pass(5s);
+  CHECK(claim(1, 1s).count == 0);
+  CHECK(check() == "");
+  std::size_t moved = 0;
+  for (int round = 0; round < 1000 && moved <= limits::moves_open_max; ++round) {
+    queue::left done{far, {}};
+    for (const auto& one : leaving(far)) {
+      REQUIRE(one.to.queue == ref.queue + "-dead");
+      done.numbers.push_back(one.number);
+    }
+    moved += done.numbers.size();
+    run({{{}, {}, done}});
+  }
+  CHECK(moved == limits::moves_open_max + 1);
+  CHECK(check() == "");
+}
+
 TEST_CASE_FIXTURE(jobs_fixture, "jobs: expired claims back off before the sweep reaches them") {
   rules.retry_delay_s = 100;
   store_rules();

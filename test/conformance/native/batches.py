@@ -23,7 +23,7 @@ def stores(t):
     eq((a['id'], a['body'], a['content_type']), ('a', 'first', 'text/plain; charset=utf-8'))
     eq((b['id'], b['body'], b['body_encoding'], b['content_type']), (result['results'][1]['id'], '/wA=', 'base64', 'image/x'))
     near(b['hide'], 30)
-    near(b['ttl'], 345600)
+    eq(b['ttl'], 0)
     eq((c['content_type'], c['meta']), ('application/json', {'region': 'north'}))
     eq(t.get(t.q + '/c?detail=body').body, b'{"n":3,"l":[1,2500.0,null,"\\u00e9"]}')
     eq((d['persistent'], d['priority']), (True, 0))

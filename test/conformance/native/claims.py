@@ -60,11 +60,11 @@ def release(t):
     eq((item['claims'], item['claims_total']), (2, 2))
 
 
-@check('a replacement ends the receipt and the counts')
+@check('if_claimed=replace ends the receipt and the counts')
 def replaced(t):
     t.put(t.q + '/m')
     receipt = t.claim()[0]['receipt']
-    t.put(t.q + '/m', b'new', 204)
+    t.put(t.q + '/m?if_claimed=replace', b'new', 204)
     want(t.delete(f'{t.q}/m?receipt={receipt}'), 412, 'receipt-stale')
     item = t.get(t.q + '/m?detail=full').json()
     eq((item['claims'], item['claims_total'], item['hide']), (0, 0, 0))

@@ -134,7 +134,7 @@ def attributes(t):
     eq(t.post(t.q + '?match_hidden=true&detail=id').json(), ['m'])
     near(t.get(t.q + '/m').json()['hide'], 9)
     want(t.call('PUT', t.q + '/m', b''), 204)
-    near(t.get(t.q + '/m').json()['ttl'], 345600)
+    eq(t.get(t.q + '/m').json()['ttl'], 0)
 
 
 @check('the ttl runs on while a message is hidden; it comes back to its place when the hide ends')

@@ -90,7 +90,7 @@ def by_time(t):
     eq((first['id'], m['id']), ('first', 'm'))
     eq((m['body'], m['content_type'], m['hide'], m['claims'], m['claims_total']), ('body', 'x/y', 0, 0, 3))
     eq(m['created'], created)
-    near(m['ttl'], 345600)
+    eq(m['ttl'], 0)
     origin = m['dead_letter']
     eq({k: origin[k] for k in origin if k != 'at'}, {'queue': 'q', 'id': 'm', 'reason': 'max_claims', 'claims': 3})
     that(origin['at'] > created and origin['at'].endswith('Z'), origin)
@@ -190,7 +190,7 @@ def expired(t):
     eq({i: (m['dead_letter']['claims'], m['claims'], m['hide']) for i, m in items.items()},
        {'a': (1, 0, 0), 'hidden': (0, 0, 0)})
     for m in items.values():
-        near(m['ttl'], 345600)
+        eq(m['ttl'], 0)
     eq(t.ids('&match_hidden=true'), ['stays'])
     t.until(lambda: t.ids('&match_hidden=true', t.a + '/r') == ['stays'], 7, 'expiry in the later queue')
     eq(full(t, 'dead2'), [])

@@ -26,6 +26,7 @@ def times(t, name):
 
 @check('a message is due at its time in any offset, and its ttl starts then')
 def inserts(t):
+    want(t.call('PATCH', t.q + '/~settings', {'default_ttl': 4 * DAY}), 200)
     for name, due, ttl in (('a', ahead(30 * DAY), None), ('b', ahead(600, 5.5), 60), ('c', ahead(365 * DAY, -8), 60)):
         want(t.call('PUT', f'{t.q}/{name}?{at(due)}' + (f'&ttl={ttl}' if ttl else ''), b''), 201)
         eq(times(t, name), (datetime.datetime.fromisoformat(due), ttl or 4 * DAY))
@@ -73,6 +74,7 @@ def invalid(t):
 
 @check('an entry with its own delay ignores that of the query')
 def batches(t):
+    want(t.call('PATCH', t.q + '/~settings', {'default_ttl': 4 * DAY}), 200)
     own, shared = ahead(DAY), ahead(2 * DAY)
     entries = [{'id': 'a', 'at': own}, {'id': 'b', 'hide': 0}, {'id': 'c'}]
     eq(t.post(f'{t.q}/~messages?{at(shared)}', {'messages': entries}).json()['failed'], 0)
@@ -95,6 +97,7 @@ def rescheduling(t):
 
 @check('a copy is due with its original')
 def copies(t):
+    want(t.call('PATCH', t.q + '/~settings', {'default_ttl': 4 * DAY}), 200)
     want(t.post(t.a + '/source/~subscriptions', {'queue': 'q'}), 201)
     due = ahead(100 * DAY)
     t.put(f'{t.a}/source/a?{at(due)}')

@@ -192,6 +192,7 @@ def decoded(t):
 
 @check('priorities are accepted; a queue with one level shows its highest')
 def priority(t):
+    want(t.call('PATCH', t.q + '/~settings', {'priorities': 1}), 200)
     t.put(t.q + '/m?priority=9')
     eq(t.get(t.q + '/m?detail=full').json()['priority'], 0)
 

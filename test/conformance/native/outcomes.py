@@ -81,14 +81,15 @@ def foreign_outcomes(t):
     eq([result['state'] for result in settle(t, *(entry(job, 'release') for job in failed))], ['visible'] * len(words))
 
 
-@check('reject needs a dead-letter rule, and the claim continues without one')
+@check('if a rejected job has no queue to go to, its claim continues')
 def no_rule(t):
+    t.q = f"{t.a}/{'q' * 255}"  # no suffix fits
     t.put_all('a')
     a, = t.claim()
     result, = settle(t, entry(a, 'reject', error='no'))
     eq((result['status'], result['problem']['type']), (409, '/problems/no-dead-letter'))
     SEEN.add('no-dead-letter')
-    that('last_error' not in full(t, 'q/a'), 'the error was stored')
+    that('last_error' not in full(t, 'q' * 255 + '/a'), 'the error was stored')
     eq(settle(t, entry(a, 'done'))[0]['state'], 'deleted')
 
 

@@ -132,7 +132,7 @@ def claims(t):
     eq([m['id'] for m in send().json()], ['c'])
     want(t.post(f'{t.q}/c?hide=90&receipt={c["receipt"]}'), 204)
     near(send().json()[0]['hide'], 90)
-    want(t.call('PUT', t.q + '/c', b'new'), 204)                       # replaced: likewise
+    want(t.call('PUT', t.q + '/c?if_claimed=replace', b'new'), 204)    # replaced: likewise
     gone = want(send(), 404, 'message-not-found')
     that(replayed(gone), 'finding nothing is a repeat too')
     eq(want(send(), 404).headers['burrow-count'], '0')

@@ -313,9 +313,10 @@ def directions(t):
 
 @check('priorities: higher ones are taken first, listed by place; more than the queue has counts as its highest')
 def priorities(t):
+    put(t, 201, priorities=1)
     t.put(t.q + '/one?priority=9')
     eq(t.get(t.q + '/one?detail=full').json()['priority'], 0)
-    put(t, 201, priorities=10)
+    put(t, 200, priorities=10)
     for n, p in enumerate((0, 9, 3, 9, 0, 3)):
         t.put(f'{t.q}/m{n}?priority={p}')
     names = ['one'] + [f'm{n}' for n in range(6)]

@@ -7,8 +7,8 @@ from conformance.native.harness import JSON, Case, check, near, want
 
 PATCH = {'Content-Type': 'application/merge-patch+json'}
 SHIPPED = {
-    'default_ttl': 345600, 'default_hide': 0, 'max_ttl': 0, 'max_body': 1048576, 'max_messages': 0, 'max_bytes': 0,
-    'max_claimed': 120000, 'overflow': 'reject', 'durability': 'quorum', 'order': 'fifo', 'priorities': 1, 'partitions': 1,
+    'default_ttl': 0, 'default_hide': 0, 'max_ttl': 0, 'max_body': 1048576, 'max_messages': 0, 'max_bytes': 0,
+    'max_claimed': 120000, 'overflow': 'reject', 'durability': 'quorum', 'order': 'fifo', 'priorities': None, 'partitions': 1,
     'require_receipt': False, 'dead_letter': None, 'dedupe_window': 600, 'zone': None,
     'groups': 'none', 'max_group_claimed': 0, 'topic': False,
     'retry_delay': 0, 'retry_delay_max': 3600, 'rate': 0, 'rate_period': 1, 'rate_burst': None,

@@ -63,13 +63,13 @@ def members(t):
     eq(t.get(t.q).json(), [{'id': 'm', 'ttl': 0, 'hide': 0, 'body': 'test'}])
 
 
-@check('without a ttl it is four days')
+@check('without a ttl it never expires')
 def default_ttl(t):
     answer = want(t.call('PUT', t.q + '/m', b''), 201)
-    eq(answer.headers['burrow-ttl'], '345600')
-    near(t.get(t.q + '/m').json()['ttl'], 345600)
+    eq(answer.headers['burrow-ttl'], '0')
+    eq(t.get(t.q + '/m').json()['ttl'], 0)
     identity = want(t.post(t.q + '/~messages', b'x', {'Content-Type': 'text/plain'}), 201).json()['id']
-    near(t.get(f'{t.q}/{identity}').json()['ttl'], 345600)
+    eq(t.get(f'{t.q}/{identity}').json()['ttl'], 0)
 
 
 @check('HEAD is GET without the body')

@@ -59,6 +59,7 @@ def attributes(t):
     make_topic(t)
     targets = [f'target{n}' for n in range(4)]  # on several shards
     for target in targets:
+        want(t.call('PATCH', f'{t.a}/{target}/~settings', {'default_ttl': 86400}), 200)
         subscribe(t, queue=target)
     publish(t, {'body': 'late', 'hide': 30 * 86400}, {'body': 'urgent', 'priority': 2})
     for target in targets:

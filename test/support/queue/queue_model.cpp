@@ -82,11 +82,13 @@ void queue_model::show(turn& t, entry& e) {
 namespace {
 
 /// What an insert says of a message, as its queue takes it.
-void fill(message& m, const insert_item& item, const defaults& d, const queue_rules& rules, const apply_meta& meta) {
+void fill(message& m, const insert_item& item, const defaults& d, const queue_rules& rules, const apply_meta& meta,
+          std::uint16_t version) {
   m.body = {meta.index, item.body, item.body_size, item.body_hash};
   m.attributes = item.attributes;
   if (!item.deduplication_id.empty()) m.attributes.producer = item.deduplication_id;
-  m.attributes.priority = std::min(item.attributes.priority, rules.priority_max());
+  if (version < 13 || !rules.accepts_any_priority())
+    m.attributes.priority = std::min(item.attributes.priority, rules.priority_max());
   m.created = meta.now;
   const auto own = [](const auto& s, duration otherwise) { return s ? duration(std::chrono::seconds(*s)) : otherwise; };
   duration ttl = item.ttl.value_or(own(rules.default_ttl_s, d.ttl));
@@ -176,7 +178,7 @@ errc queue_model::store_one(turn& t, const insert_item& item, const queue::inser
   message& m = e.m;
   const message before = m;
   e.changed = e.changed && waits;
-  fill(m, item, d, rules, t.meta);
+  fill(m, item, d, rules, t.meta, version);
   if (!item.ttl && !item.due && starts_ttl_late(m.hidden_until - t.now(), m.expires - t.now())) {
     m.expires = m.hidden_until + (m.expires - t.now());
     m.ttl_restarted = m.hidden_until;

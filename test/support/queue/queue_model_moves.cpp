@@ -161,6 +161,12 @@ void queue_model::settle_queue(const queue_ref& ref, instant now) {
   for (auto at = list.begin(); at != list.end();) {
     entry& e = *at;
     const bool gone = e.m.is_gone(now), due = e.m.hidden_until != no_instant && e.m.hidden_until <= now;
+    if (version >= 13 && due && e.m.claimed && e.m.last_error && e.m.rerun_at == no_instant &&
+        (!gone || ended_in_time(e.m))) {
+      const job_error ran_out{"The claim ran out; its worker may have crashed or hung", e.m.hidden_until};
+      e.surcharge += ran_out.text.size() - e.m.last_error->text.size();
+      e.m.last_error = ran_out;
+    }
     const bool moves = gone ? was_spent(e) || (rule && rule->expired && may_go_on(e.m))
                             : due && is_doomed(ref, e.m) && !sqs_rules{*this}.has_sqs_rule(ref);
     const bool gives_up = due && (!gone || ended_in_time(e.m)) && job_rules{*this}.lacks_time(ref, e.m);

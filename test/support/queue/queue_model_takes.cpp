@@ -124,7 +124,8 @@ take_reply queue_model::take(turn& t, const queue::take& what, const take_reply&
   out.now = t.now();
   const auto rules = rules_of(t.ref);
   out.lifo = what.order == take_order::lifo || (what.order == take_order::queue_default && rules.lifo == true);
-  const bool priorities = by_priority(rules, t.list);
+  const bool follows_cursor = version >= 13 && what.from.after && what.from.lifo && rules.accepts_any_priority();
+  const bool priorities = follows_cursor ? what.from.priority.has_value() : by_priority(rules, t.list);
   out.queue_exists = !t.list.empty();
   out.problem = refused(rules, what, out.lifo, priorities);
   if (out.problem != errc::ok) return out;

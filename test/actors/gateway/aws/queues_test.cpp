@@ -133,8 +133,8 @@ TEST_CASE("DeleteQueue fails while the queue's settings cannot be deleted") {
   sqs_client client;
   queue::settings_reply held;
   held.problem = errc::busy;
-  const auto response = client.ask(client.json("DeleteQueue", R"({"QueueUrl": "q"})"),
-                                   {settings_of_queue(), came(held)});
+  const auto response =
+      client.ask(client.json("DeleteQueue", R"({"QueueUrl": "q"})"), {settings_of_queue(), came(held)});
   CHECK(response.status == 503);
 }
 

@@ -167,7 +167,7 @@ TEST_CASE("each value says whether it is the queue's, the server's or as shipped
   CHECK(text.find(R"("default_ttl": {"value": 600, "from": "server"})") != std::string::npos);
   CHECK(text.find(R"("max_claimed": {"value": 5, "from": "queue"})") != std::string::npos);
   CHECK(text.find(R"("max_body": {"value": 1048576, "from": "shipped"})") != std::string::npos);
-  CHECK(settings_tag(server) != settings_tag(shipped()));
+  CHECK(settings_tag(server, queue::version_supported) != settings_tag(shipped(), queue::version_supported));
 }
 
 TEST_CASE("requests on settings become operations, and their answers JSON with an ETag") {
