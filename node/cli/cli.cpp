@@ -125,6 +125,20 @@ void apply_shared(cli_context& context, std::string_view name, const std::string
   }
 }
 
+/// An unset variable in a script gives an empty value, which would usually select or allow everything.
+void check_value(const cli_flag& flag, const std::string& value) {
+  if (!flag.value.empty() && value.empty() && (flag.traits & flag_may_be_empty) == 0)
+    throw cli_failure(exit_usage, "--{} must not be empty; give it a value, or omit it", flag.name);
+}
+
+/// Only a shared flag can be overridden by a later one, because aliases and wrappers set those.
+void add_own_flag(cli_context& context, const cli_flag& flag, const std::string& value) {
+  check_value(flag, value);
+  if (!flag.value.empty() && (flag.traits & flag_repeats) == 0 && context.has(flag.name))
+    throw cli_failure(exit_usage, "--{} takes one value; give it once, or repeat the command for each", flag.name);
+  context.options.emplace_back(flag.name, value);
+}
+
 void parse_flag(const cli_command& command, cli_context& context, const std::vector<std::string>& words,
                 std::size_t& at) {
   const std::string word = words[at].substr(2);
@@ -149,8 +163,9 @@ void parse_flag(const cli_command& command, cli_context& context, const std::vec
   } else if (equals != std::string::npos) {
     throw cli_failure(exit_usage, "--{} takes no value", name);
   }
-  if (own == nullptr) return apply_shared(context, name, value);
-  context.options.emplace_back(name, value);
+  if (own != nullptr) return add_own_flag(context, *own, value);
+  check_value(*flag, value);
+  apply_shared(context, name, value);
 }
 
 /// Returns no value if the words ask for help.
@@ -171,7 +186,7 @@ std::optional<cli_context> parse_words(const cli_command& command, const std::ve
       context.options.emplace_back("follow", "");
     } else if (flags && word == "-f" && find_flag(command.flags, "file") != nullptr) {
       if (++at == words.size()) throw cli_failure(exit_usage, "-f needs a value");
-      context.options.emplace_back("file", words[at]);
+      add_own_flag(context, *find_flag(command.flags, "file"), words[at]);
     } else if (flags && word.size() > 1 && word.front() == '-') {
       throw cli_failure(exit_usage, "unknown flag {}", word);
     } else {

@@ -128,7 +128,7 @@ def check_groups(checks, node, client, owner):
     expect('queue retry mail --group=', 2, 'must not be empty')
     expect('queue retry mail --group unknown', 0, 'was not held')
     expect('queue retry mial --group acme', 0, 'note: ')
-    expect('queue retry mail --group one --group two', 0, 'only the last --group')
+    expect('queue retry mail --group one --group two', 2, '--group takes one value')
     expect('queue retry mail --group a&b-3', 0, 'no longer held')
     checks.equal('its released job runs', Claim(client, 'shop/mail').id, 'job-3')
     expect('queue show mail', 0, '11 groups held')

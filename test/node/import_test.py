@@ -56,11 +56,13 @@ def formats(node):
 
 
 def fields(node):
-    line = json.dumps({'body': 'x', 'delay': 900, 'MessageGroupId': 'g', 'colour': 'red'})
+    line = json.dumps({'body': 'x', 'delay': 900, 'MessageGroupId': 'g', 'ReceiptHandle': 'r'})
+    done = import_file(node, 'shop/fields', as_lines([{'body': 'x'}, {'body': 'y', 'colour': 'red'}]))
+    checks.check('an unknown field is refused', done.returncode == 2 and 'line 2: unknown field "colour"' in done.stderr, done)
     done = cli(node, 'queue', 'import', 'shop/fields', '-', '--quiet', stdin=line)
     message, = stored(node.http, 'shop', 'fields', 'full')
     checks.check('delay and MessageGroupId are used', message['hide'] > 0 and message['group'] == 'g', message)
-    checks.check('another field is named', done.stderr == 'warning: these fields are not imported: colour (line 1)\n', done)
+    checks.check('a field of AWS is named', done.stderr == 'warning: these fields are not imported: ReceiptHandle (line 1)\n', done)
     done = import_file(node, 'shop/late', as_lines({'body': 'x', 'delay': '2h', 'ttl': ttl} for ttl in ('3h', '1h', 0)))
     checks.check('so is a ttl that ends before its delay', done.returncode == 0 and done.stderr.count('will expire') == 1, done)
 

@@ -231,19 +231,20 @@ def no_wider_selection(checks, node):
         wait(lambda: shop.size(queue) == 3, 'the other retries')
         checks.equal(f'redrive {flag}', (shop.output(f'redrive {queue} {flag} --to moved{number} --yes')['moved'], shop.found(queue)), (1, ['ab', 'b']))
         checks.equal(f'purge {flag}', (shop.output(f'purge {queue} {flag[:-1]}b --yes')['removed'], shop.found(queue)), (1, ['ab']))
-    checks.equal('repeated kinds must all hold', shop.found('jobs0 --kind ab --kind b'), [])
-    checks.check('and the CLI warns of that', 'a job has only one' in shop.queue('messages jobs0 --kind ab --kind b').stderr)
+    checks.equal('repeated kinds must all hold', shop.view('selection', 'jobs0', 'kind=ab&kind=b').json()['ids'], [])
+    checks.check('so the CLI takes one', 'takes one value' in shop.queue('messages jobs0 --kind ab --kind b').stderr)
     wider = ('kind=', 'kind', 'kind=ab&kind=', 'meta=a', 'where=a%3D', 'where=', 'knd=ab', 'text=a&knd=b', 'text=a&kind=', 'kind=ab&group=',
              'kind=ab&text=', 'kind=ab&customer=a', 'customer=a&kind=ab', 'where%5B%5D=a%3Db', 'meta%5Bx%5D=1', 'kind[0]=ab', 'kidn=ab',
              'emta=a%3Db', 'wheres=a%3Db', 'Kind=ab', '%6Bnd=ab', 'data=1&kind=ab')
     checks.equal('the API refuses empty and unknown criteria', [query for query in wider if shop.view('selection', 'jobs0', query).status != 400], [])
-    earlier = {'': '', '_=1': '', 'order=oldest&limit=5000': '', 'text=&after=': 'text must', 'id=': 'id must', 'group=': 'group must', 'customer=a': 'customer',
-               'state=&from=&reason=&error_group=': 'must not be empty', 'group=ab&ts=1': 'parameter ts', 'grop=ab': 'did you mean group?',
-               'data=1': 'parameter data', 'mode=1': 'parameter mode', 'when=1': 'parameter when', 'ids%5B%5D=1': 'parameter ids[]'}
-    for query, warning in earlier.items():
-        page = shop.view('selection', 'jobs0', query).json()
-        checks.check(f'but serves ?{query} as 0.7.0 did, and warns of what it ignores',
-                     page.get('ids') == ['ab'] and warning in page.get('warning', '') and ('warning' in page) == bool(warning), page)
+    for query in '', '_=1', 'order=oldest&limit=5000', 'after=':
+        checks.equal(f'but serves ?{query}', shop.view('selection', 'jobs0', query).json().get('ids'), ['ab'])
+    named = {'text=&after=': 'text must', 'id=': 'id must', 'group=': 'group must', 'customer=a': 'customer',
+             'state=&from=&reason=&error_group=': 'must not be empty', 'group=ab&ts=1': 'parameter ts', 'grop=ab': 'did you mean group?',
+             'data=1': 'parameter data', 'mode=1': 'parameter mode', 'when=1': 'parameter when', 'ids%5B%5D=1': 'parameter ids'}
+    for query, words in named.items():
+        response = shop.view('selection', 'jobs0', query)
+        checks.check(f'the error names the mistake in ?{query}', response.status == 400 and words in response.json()['detail'], response.body)
     checks.equal('an encoded name selects', shop.view('selection', 'jobs0', '%6Bind=other').json()['ids'], [])
     checks.equal('a list ignores an empty group', shop.view('messages', 'jobs0', 'group=').status, 200)
     criteria = {'kind': ['a b'], 'meta': ['x=1', 'y=2'], 'group': ['g']}

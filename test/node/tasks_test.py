@@ -136,8 +136,8 @@ def reports(shop):
     words = ('queue', 'redrive', 'shop/some', '--to', 'taken')
     forecast, real = cli(node, *words, '--dry-run'), cli(node, *words, '--wait')
     checks.check('a dry run knows which ids are in use', '2 would move, 2 would stay' in forecast.stdout, forecast)
-    checks.check('--wait warns if messages stay', (real.returncode, real.stdout) ==
-                 (0, 'done: 2 moved, 2 skipped, 0 failed\n') and 'still in the queue' in real.stderr, real)
+    checks.check('--wait exits with 8 if messages stay', (real.returncode, real.stdout) ==
+                 (8, 'done: 2 moved, 2 skipped, 0 failed\n') and 'still in the queue' in real.stderr, real)
     checks.check('or an id is unknown', 'did not exist' in cli(node, *words, '--id', 'none', '--wait').stderr)
 
     rule = {'url': f'http://127.0.0.1:{free_ports(1)[0]}/closed', 'max_attempts': 1, 'dead_letter': 'failed'}

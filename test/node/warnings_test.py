@@ -15,18 +15,14 @@ from support.matrix import Node
 from support.waiting import eventually, wait
 
 checks = Checks()
-FULL_METADATA = {f'Burrow-Meta-m{n}': 'x' for n in range(16)}
 URGENT_SCHEDULE = {'every': 3600, 'message': {'body': 'x', 'priority': 2}}
 # (code or None, method, path, body, headers), in this order
 REQUESTS: list[tuple[Any, ...]] = [
-    ('unknown-field', 'POST', 'plain/~messages', {'messages': [{'body': 1}, {'body': 2, 'delay': 5}]}),
-    ('unknown-field', 'POST', 'plain/~messages', {'messages': [{'id': 'a'}], '\r\nX: \u00e9' * 999: 1}),
-    ('unknown-field', 'POST', 'plain/~ack?take=true&hide=5', {'messages': [{'id': 'a', 'outcome': 'success'}]}),
     (None, 'POST', 'plain/~messages', {'messages': [{'body': 1, 'hide': 5, 'claims': 3, 'priority': 0}]}),
     ('ignored-parameter', 'PUT', 'plain/b?wait=5', b'x'),
     ('ignored-parameter', 'GET', 'plain?' + '%0D%0AX:%FF' * 99 + '=1'),
-    ('ignored-parameter', 'GET', 'plain/~schedules?limt=1'),
-    ('ignored-parameter', 'POST', 'plain/~ack?hide=5', {'messages': [{'id': 'b'}]}),
+    ('ignored-parameter', 'GET', 'plain/~schedules?colour=1'),
+    (None, 'POST', 'plain/~ack', {'messages': [{'id': 'b'}]}),
     (None, 'POST', 'plain/~ack?take=true&hide=5&limit=1', {'messages': []}),
     ('priority-lowered', 'PUT', 'plain/urgent?priority=1', b'x'),
     (None, 'PUT', 'ranked/~settings', {'priorities': 3}),
@@ -50,9 +46,9 @@ REQUESTS: list[tuple[Any, ...]] = [
     (None, 'PUT', 'source/due', b'x'),
     (None, 'POST', 'source?hide=600'),
     (None, 'DELETE', 'source/due'),
-    ('encoding-not-stored', 'PUT', 'plain/packed', b'x', {'Content-Encoding': 'gzip', **FULL_METADATA}),
     (None, 'PUT', 'plain/packed', b'x', {'Content-Encoding': 'gzip'}),
-    ('setting-without-effect', 'PUT', 'tuned/~settings', {'max_group_claimed': 1}),
+    (None, 'PUT', 'tuned/~settings', {'max_group_claimed': 1, 'groups': 'fair'}),
+    ('setting-without-effect', 'PATCH', 'tuned/~settings', {'groups': 'none'}),
     (None, 'PATCH', 'tuned/~settings', {'default_ttl': 60}),
     (None, 'PATCH', 'tuned/~settings', {'groups': 'fair'}),
     ('setting-without-effect', 'PATCH', 'tuned/~settings', {'rate_burst': 5}),
@@ -60,9 +56,7 @@ REQUESTS: list[tuple[Any, ...]] = [
     ('setting-without-effect', 'PATCH', 'tuned/~settings', {'keep_finished_bytes': 10**6}),
     ('setting-without-effect', 'PATCH', 'ungrouped/~settings', {'group_rate_period': 60}),
     ('setting-without-effect', 'PATCH', 'ungrouped/~settings', {'group_rate_burst': 5}),
-    ('setting-without-effect', 'PATCH', 'ungrouped/~settings', {'group_rate': 5}),
-    ('setting-without-effect', 'PATCH', 'ungrouped/~settings', {'release_holds_group': True}),
-    (None, 'PATCH', 'ungrouped/~settings', {'groups': 'fifo'}),
+    (None, 'PATCH', 'ungrouped/~settings', {'groups': 'fifo', 'group_rate': 5, 'release_holds_group': True}),
     ('setting-without-effect', 'PATCH', 'ungrouped/~settings', {'topic': True}),
 ]
 
@@ -78,13 +72,13 @@ def native(node: Node, account: str) -> None:
         expect(code, f'{method} {path}', node.client().call(method, f'/v1.0/{account}/{path}', *rest))
     page = Client(node.admin).call('GET', '/metrics').body.decode()
     checks.check('the metric counts them', 'burrow_http_warnings_total{code="copies-remain"} 3\n' in page)
-    done = cli(node, 'queue', 'settings', f'{account}/other', 'max_group_claimed=1', 'rate_burst=5')
+    done = cli(node, 'queue', 'settings', f'{account}/other', 'rate_period=60', 'rate_burst=5')
     checks.check('the CLI prints each', done.returncode == 0 and done.stderr.count('warning: ') == 2, done)
 
 
 def definitions(node: Node) -> None:
     document = {'burrow_definitions': 1,
-                'queues': [{'queue': f'shop/{name}', 'settings': {'max_group_claimed': 1}} for name in 'ab'],
+                'queues': [{'queue': f'shop/{name}', 'settings': {'rate_burst': 5}} for name in 'ab'],
                 'schedules': [{'queue': 'shop/a', 'name': 'hourly', **URGENT_SCHEDULE}]}
     done = cli(node, 'apply', '-f', '-', '--yes', stdin=json.dumps(document))
     subjects = [line.split(': ')[1] for line in done.stderr.splitlines() if line.startswith('warning: ')]

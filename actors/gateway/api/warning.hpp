@@ -1,5 +1,6 @@
 // Warnings about a request that has succeeded although a part of it had no effect, or has an unknown outcome
-// (deploy/manual/warnings.md). Refusing it would break programs that work with earlier releases, or lose messages.
+// (deploy/manual/warnings.md). Input that would be ignored is refused instead (unread_input.hpp), unless that would
+// lose the work of a job, or break a client that must keep working.
 #pragma once
 
 #include "actors/gateway/api/http.hpp"
@@ -16,11 +17,9 @@ struct operation_result;
 inline constexpr std::string_view warning_header = "Burrow-Warning";
 
 enum class warning_code : std::uint8_t {
-  unknown_field,
   priority_lowered,
   expires_before_due,
   copies_remain,
-  encoding_not_stored,
   setting_without_effect,
   policy_not_enforced,
   still_paused,
@@ -37,11 +36,9 @@ enum class warning_code : std::uint8_t {
 };
 /// In the order of warning_code. Clients may depend on them.
 inline constexpr auto warning_code_names = std::to_array<std::string_view>({
-    "unknown-field",
     "priority-lowered",
     "expires-before-due",
     "copies-remain",
-    "encoding-not-stored",
     "setting-without-effect",
     "policy-not-enforced",
     "still-paused",

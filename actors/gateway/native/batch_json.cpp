@@ -1,6 +1,7 @@
 #include "actors/gateway/native/batch_json.hpp"
 
 #include "actors/gateway/api/setting_advice.hpp"
+#include "actors/gateway/api/unread_input.hpp"
 #include "actors/text/base64.hpp"
 #include "actors/text/json_scan.hpp"
 #include "actors/text/timestamp.hpp"
@@ -78,6 +79,8 @@ constexpr std::array<std::string_view, 16> message_members = {
     "id",    "body",       "body_base64", "content_type", "ttl",      "hide",     "meta",         "priority",
     "group", "persistent", "traceparent", "tracestate",   "producer", "sequence", "dialect_data", "at"};
 constexpr std::array<std::string_view, 2> message_envelope = {"messages", "atomic"};
+constexpr std::string_view batch_envelope_remedy =
+    "a batch has only messages and atomic. To store a JSON document as one message, use ~raw.";
 constexpr std::array<std::string_view, 2> receipt_members = {"id", "receipt"};
 constexpr std::array<std::string_view, 2> receipt_envelope = {"messages", "hide"};
 
@@ -92,14 +95,25 @@ bool is_shown(std::string_view name) {
   return std::ranges::find(shown, name) != shown.end();
 }
 
-/// Empty: nothing like it is known. Clients may add members of their own, as they always could; a misspelt one would do
-/// what nobody meant.
-std::string unknown_member(std::string_view name, std::span<const std::string_view> known) {
+/// Why a field is refused. `otherwise` is the remedy if no field in `known` resembles it.
+std::string unknown_member(std::string_view name, std::span<const std::string_view> known, std::string_view otherwise) {
   std::vector<std::string> candidates(known.begin(), known.end());
-  std::erase(candidates, "at"); // too many short names resemble it, and earlier releases accepted them
-  // What lists show bodies with: ignored, it would have Base64 kept as it is.
-  const auto near = name == "body_encoding" ? std::optional<std::string>{"body_base64"} : nearest(name, candidates);
-  return near ? "Field " + std::string{name} + " is unknown; did you mean " + *near + "?" : std::string{};
+  std::erase(candidates, "at"); // too many short names resemble it
+  const auto near = nearest(name, candidates);
+  const auto remedy = near ? "did you mean " + *near + "?" : std::string{otherwise};
+  return refused_part(request_part::field, name, "is unknown; " + remedy).detail;
+}
+
+std::string unknown_message_member(std::string_view name) {
+  if (name == "body_encoding") return unknown_member(name, {}, "did you mean body_base64?");
+  if (begins_ignoring_case(name, "delay")) return unknown_member(name, {}, "to delay a message, use hide or at.");
+  return unknown_member(name, message_members, "the message belongs in body, and your own attributes in meta.");
+}
+
+std::string unknown_receipt_member(std::string_view name) {
+  if (name == "result" || name == "result_omitted" || name == "stack" || name == "reason")
+    return refused_part(request_part::field, name, "does not apply here; send the entry to ~settle.").detail;
+  return unknown_member(name, receipt_members, "remove it.");
 }
 
 /// The raw values of one entry; empty = absent or null.
@@ -110,7 +124,6 @@ struct raw_message {
   std::string_view default_ttl, deduplication_id;  ///< used only with from_export
 
   std::string unknown; ///< what is said of the first member that is none of these
-  std::string ignored; ///< the name of that member
 
   std::string_view* member(std::string_view name) {
     const auto found = std::ranges::find(message_members, name);
@@ -133,10 +146,8 @@ bool read_raw(field_scan& scan, raw_message& out) {
     if (name == "original_deduplication_id") out.deduplication_id = *value;
     if (auto* member = out.member(name))
       *member = *value == "null" && name != "body" ? std::string_view{} : *value;
-    else if (out.unknown.empty() && !is_shown(name)) {
-      out.unknown = unknown_member(name, message_members);
-      if (out.ignored.empty()) out.ignored = name;
-    }
+    else if (out.unknown.empty() && !is_shown(name))
+      out.unknown = unknown_message_member(name);
     return true;
   });
 }
@@ -231,6 +242,8 @@ std::optional<problem_type> interpret(const raw_message& raw, batch_message& out
   const auto seconds = [](std::int64_t most) {
     return " must be " + allowed_seconds(0, static_cast<std::uint64_t>(most)) + ".";
   };
+  if (!raw.unknown.empty()) return wrong(raw.unknown);
+  out.has_body = !raw.body.empty() || !raw.body_base64.empty();
   if (!string_of(raw.id, out.id)) return wrong("Field id must be a string.");
   if (!raw.id.empty()) out.why = name_problem(out.id);
   if (!out.why.empty()) return out.id.clear(), problem_type::invalid_name;
@@ -292,8 +305,7 @@ bool add_meta(queue::message_attributes& to, std::string_view name, std::string 
   return to.meta.size() <= limits::meta_count_max && bytes <= limits::meta_bytes_max;
 }
 
-std::variant<message_batch, problem> read_message_batch(std::string_view text, unknown_members others) {
-  const bool strict = others == unknown_members::refused;
+std::variant<message_batch, problem> read_message_batch(std::string_view text) {
   message_batch out;
   std::string unknown;
   bool too_long = false;
@@ -306,8 +318,7 @@ std::variant<message_batch, problem> read_message_batch(std::string_view text, u
       return true;
     }
     if (name != "messages") {
-      if (unknown.empty()) unknown = unknown_member(name, message_envelope);
-      if (out.ignored.empty()) out.ignored = name;
+      if (unknown.empty()) unknown = unknown_member(name, message_envelope, batch_envelope_remedy);
       return scan.value();
     }
     out.entries.clear();
@@ -322,26 +333,19 @@ std::variant<message_batch, problem> read_message_batch(std::string_view text, u
       entry.topic = raw.topic;
       entry.default_ttl = raw.default_ttl;
       entry.deduplication_id = raw.deduplication_id;
-      if (strict && !entry.refused && !raw.unknown.empty()) {
-        entry.refused = problem_type::invalid_parameter;
-        entry.why = std::move(raw.unknown);
-      }
-      if (!entry.refused && out.ignored.empty()) out.ignored = std::move(raw.ignored);
       return true;
     });
   });
   if (too_long) return too_many();
   if (scan.is_over_limit()) return too_many_fields();
   if (!ok) return bad_json("The body must be valid JSON of the form {\"messages\": [{...}, ...]}.");
-  if (strict && !unknown.empty()) return bad_json(std::move(unknown));
+  if (!unknown.empty()) return bad_json(std::move(unknown));
   if (out.entries.empty())
     return bad_json("A batch must have at least one entry. To store a JSON document as one message, use ~raw.");
   return out;
 }
 
-std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, unknown_members others,
-                                                        bool may_be_empty) {
-  const bool strict = others == unknown_members::refused;
+std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, bool may_be_empty) {
   receipt_batch out;
   std::string unknown;
   bool too_long = false;
@@ -354,8 +358,7 @@ std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, u
       return *value == "null" || seconds_of(*value, limits::hide_s_max, out.hide);
     }
     if (name != "messages") {
-      if (unknown.empty()) unknown = unknown_member(name, receipt_envelope);
-      if (out.ignored.empty()) out.ignored = name;
+      if (unknown.empty()) unknown = unknown_member(name, receipt_envelope, "remove it.");
       return scan.value();
     }
     out.entries.clear();
@@ -372,8 +375,7 @@ std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, u
         }
         if (member != "receipt") {
           const bool known = raw_message{}.member(member) != nullptr || is_shown(member) || member == "body_encoding";
-          if (strict && !known && entry.unknown.empty()) entry.unknown = unknown_member(member, receipt_members);
-          if (!known && entry.unknown.empty() && out.ignored.empty()) out.ignored = member;
+          if (!known && entry.unknown.empty()) entry.unknown = unknown_receipt_member(member);
           return true;
         }
         entry.receipt.reset();
@@ -388,7 +390,7 @@ std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, u
   if (too_long) return too_many();
   if (scan.is_over_limit()) return too_many_fields();
   if (!ok) return bad_json("The body must be valid JSON of the form {\"messages\": [{\"id\", \"receipt\"}, ...]}.");
-  if (strict && !unknown.empty()) return bad_json(std::move(unknown));
+  if (!unknown.empty()) return bad_json(std::move(unknown));
   if (out.entries.empty() && !may_be_empty) return bad_json("A batch must have at least one entry.");
   return out;
 }

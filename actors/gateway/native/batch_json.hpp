@@ -16,16 +16,13 @@
 
 namespace burrow {
 
-/// compat.unknown_parameters has them ignored.
-enum class unknown_members : std::uint8_t { refused, ignored };
-
 struct batch_message {
   std::string id; ///< empty = none
   std::string body;
   std::optional<std::int64_t> ttl, hide; ///< seconds, within their ranges
   std::optional<instant> at;             ///< the caller checks that it is not too far ahead
   queue::message_attributes attributes;
-  bool has_priority = false;
+  bool has_priority = false, has_body = false;
   std::uint64_t sequence = 0; ///< of the producer; 0 = none
   std::string_view dead_letter;                   ///< that field's JSON text, within the request; empty if it is absent
   std::string_view last_error, topic;             ///< likewise
@@ -36,11 +33,9 @@ struct batch_message {
 struct message_batch {
   std::vector<batch_message> entries;
   bool atomic = false;
-  std::string ignored; ///< the name of the first unknown field
 };
 /// Errors of the envelope as a whole: invalid_json, batch_too_large.
-[[nodiscard]] std::variant<message_batch, problem>
-read_message_batch(std::string_view text, unknown_members others = unknown_members::refused);
+[[nodiscard]] std::variant<message_batch, problem> read_message_batch(std::string_view text);
 
 struct receipt_entry {
   std::string id;
@@ -52,10 +47,8 @@ struct receipt_entry {
 struct receipt_batch {
   std::vector<receipt_entry> entries;
   std::optional<std::int64_t> hide;
-  std::string ignored; ///< as in message_batch
 };
-[[nodiscard]] std::variant<receipt_batch, problem>
-read_receipt_batch(std::string_view text, unknown_members others = unknown_members::refused, bool may_be_empty = false);
+[[nodiscard]] std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, bool may_be_empty = false);
 
 /// Whether a content type may be stored and given back in a header field.
 [[nodiscard]] bool is_content_type(std::string_view text);

@@ -44,7 +44,7 @@ step first_native_step(native::request& r, std::string_view& metric) {
   r.queue = std::move(target.queue);
   r.id = std::move(target.id);
   if (r.http.body.starts_with(utf8_bom) && has_json_document(r.http, *row)) r.http.body.erase(0, utf8_bom.size());
-  if (auto invalid = read_query(r, row->parameters)) return std::move(*invalid);
+  if (auto invalid = read_request(r, target.kind, *row)) return std::move(*invalid);
   if (may_match(r.http, target.kind)) return row->handle(r);
   // Any other mistake is reported before a failed precondition (RFC 9110 section 13.2.1).
   if (step first = row->handle(r); first.failure || first.refuse) return first;

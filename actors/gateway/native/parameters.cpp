@@ -2,14 +2,14 @@
 
 #include "actors/common/http_limits.hpp"
 #include "actors/gateway/api/setting_advice.hpp"
+#include "actors/gateway/api/unread_input.hpp"
 #include "actors/text/json_scan.hpp"
-#include "actors/text/json_write.hpp"
 #include "actors/text/timestamp.hpp"
 #include "actors/gateway/api/names.hpp"
 #include "cluster/base/nearest.hpp"
-#include "cluster/base/utf8.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <limits>
@@ -53,8 +53,6 @@ constexpr std::array known_names = {
     name_bit{"group", with_group},
     name_bit{"run_now", with_run_now},
 };
-/// No client shares a query between the routes that have these names and other requests, so there they are mistakes.
-constexpr parameter_set unshared_names = with_name | with_role | with_id | with_state | with_group | with_run_now;
 constexpr parameter_set repeatable_names = with_match_meta | with_id;
 
 /// Its place in `known_names`; their size: there is none.
@@ -203,27 +201,38 @@ std::string allowed(parameter_set bit, parameter_set known) {
   }
 }
 
-problem unknown(std::string_view name, parameter_set known) {
-  std::vector<std::string> here;
-  for (const auto& n : known_names) {
-    if ((known & n.bit) != 0) here.emplace_back(n.name);
-  }
+std::vector<std::string> parameter_names(parameter_set bits) {
+  std::vector<std::string> names;
+  for (const auto& one : known_names)
+    if ((bits & one.bit) != 0) names.emplace_back(one.name);
+  return names;
+}
+
+/// `bit` is that of the name, or 0 if no request has it.
+problem unread_parameter(std::string_view name, parameter_set bit, parameter_set known) {
+  const auto valid = parameter_names(known);
   std::string lower{name.substr(0, 64)};
   for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 32) : c;
-  if (const auto near = nearest(lower, here)) return bad_parameter(name, "is unknown; did you mean " + *near + "?");
-  std::string why = "is unknown; ";
-  for (const auto& one : here) why += (&one == here.data() ? "valid parameters are " : ", ") + one;
-  return bad_parameter(name, why + (here.empty() ? "this request takes no parameters." : "."));
+  if (const auto near = bit == 0 ? nearest(lower, valid) : std::nullopt)
+    return bad_parameter(name, "is unknown; did you mean " + *near + "?");
+  std::string why = bit == 0 ? "is unknown; " : "does not apply here; ";
+  if (known == with_take) return bad_parameter(name, why + "the parameters of a claim require take=true.");
+  for (const auto& one : valid) why += (&one == valid.data() ? "valid parameters are " : ", ") + one;
+  return bad_parameter(name, why + (valid.empty() ? "this request takes no parameters." : "."));
+}
+
+/// For a name that the request does not read.
+bool is_refused_name(std::string_view name, parameter_set bit, const parameter_rule& rule) {
+  if (rule.refused == strictness::none || (bit & rule.tolerated) != 0) return false;
+  if (rule.refused == strictness::all) return true;
+  const auto is_meant = [name](const std::string& valid) { return is_misspelling(name, valid); };
+  return bit == 0 && std::ranges::any_of(parameter_names(rule.known), is_meant);
 }
 
 } // namespace
 
 problem bad_parameter(std::string_view name, std::string_view why) {
-  problem p{problem_type::invalid_parameter, {}, {}};
-  const std::string shown{utf8_is_valid(name) ? utf8_prefix(name, 64) : "?"};
-  p.detail = "Parameter " + shown + " " + std::string{why};
-  p.members = json_object_with("parameter", shown);
-  return p;
+  return refused_part(request_part::parameter, name, why);
 }
 
 std::optional<std::int64_t> whole_number(std::string_view text, std::int64_t low, std::int64_t high) {
@@ -249,7 +258,7 @@ std::optional<problem> read_parameters(std::string_view query, const parameter_r
     const auto at = index_of(*name);
     const auto bit = at < known_names.size() ? known_names[at].bit : 0;
     if ((bit & rule.known) == 0) {
-      if (rule.strict && (bit & ~unshared_names) == 0) return unknown(*name, rule.known);
+      if (is_refused_name(*name, bit, rule)) return unread_parameter(*name, bit, rule.known);
       if (out.ignored.empty()) out.ignored = *name;
       continue;
     }

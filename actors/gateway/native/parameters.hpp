@@ -60,8 +60,8 @@ struct parameters {
   std::optional<std::int64_t> ttl, hide; ///< seconds
   std::optional<instant> at;
   std::optional<std::uint64_t> limit;
-  std::optional<std::string> marker, cursor, receipt, role, state, group;
-  std::string prefix, name;
+  std::optional<std::string> marker, cursor, receipt, role, state, group, prefix;
+  std::string name;
   bool match_hidden = false;
   std::optional<detail_level> detail;
   duration wait{0};
@@ -83,10 +83,18 @@ struct parameters {
   std::string ignored; ///< the first name in the query that was not read
 };
 
+/// The parameters of 2011. Its client may send any of them with any request.
+inline constexpr parameter_set classic_parameters =
+    with_ttl | with_hide | with_limit | with_marker | with_match_hidden | with_detail | with_wait;
+
+/// Which of the names that a request does not read are refused. The others are ignored.
+enum class strictness : std::uint8_t { none, misspelt, all };
+
 /// What a request may bring.
 struct parameter_rule {
   parameter_set known = 0; ///< with_* bits of what is read; of one that is given twice the last counts
-  bool strict = false;     ///< a name that no request has is refused with the nearest one of these; else it is ignored
+  strictness refused = strictness::none;
+  parameter_set tolerated = 0; ///< never refused
 };
 /// Reads the query into `out`.
 [[nodiscard]] std::optional<problem> read_parameters(std::string_view query, const parameter_rule& rule,
@@ -94,6 +102,15 @@ struct parameter_rule {
 /// What `at` must be, as the end of a sentence about it.
 inline constexpr std::string_view due_time_rule =
     "must be a time in RFC 3339 with an offset, such as 2030-01-31T08:00:00Z, and at most 366 days ahead.";
+/// The end of a sentence about an empty receipt.
+inline constexpr std::string_view empty_receipt_rule = "is empty; send the receipt that the claim returned.";
+/// Equal values are valid: Celery hides the parts of a chord for all of their ttl.
+[[nodiscard]] inline bool expires_unseen(std::optional<std::int64_t> hide, std::optional<std::int64_t> ttl) {
+  return hide && ttl && *ttl > 0 && *hide > *ttl;
+}
+/// Why that is refused, as the end of a sentence about `hide`.
+inline constexpr std::string_view hide_within_ttl_rule =
+    "exceeds ttl, so the message would expire before it is due; raise ttl, or use at, from which the ttl counts.";
 /// The problem with a parameter; `why` continues a sentence that starts with its name.
 [[nodiscard]] problem bad_parameter(std::string_view name, std::string_view why);
 /// Decimal digits only, within the range.

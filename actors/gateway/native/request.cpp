@@ -1,5 +1,6 @@
 #include "actors/gateway/native/request.hpp"
 
+#include "actors/gateway/api/unread_input.hpp"
 #include "actors/text/json_syntax.hpp"
 #include "actors/text/percent.hpp"
 #include "cluster/queue/types/retention.hpp"
@@ -16,33 +17,60 @@ http_response refusal_response(problem why, const http_request& http) {
 namespace burrow::native {
 namespace {
 
-/// A DELETE of many messages that ignored a selection would delete more than the client selected.
-std::optional<problem> ignored_selection(const http_request& http, parameter_set known) {
-  parameters ignored;
-  if (auto invalid = read_parameters(http.query, {(with_prefix | with_match_meta | with_receipt) & ~known}, ignored))
-    return invalid;
-  const char* detail = nullptr;
-  if (!ignored.prefix.empty())
-    detail = "`prefix` selects accounts and queues in their lists, and does not apply to this DELETE.";
-  else if (!ignored.match_meta.empty())
-    detail = "`match_meta` selects the messages of one queue, and does not apply to this DELETE.";
-  else if (ignored.receipt || !http.field("burrow-receipt").empty())
-    detail = "A receipt applies to one message. Add the id of that message to the path.";
-  if (detail == nullptr) return std::nullopt;
-  return problem{problem_type::invalid_parameter, detail, {}};
+/// The parameters that a request may have although it does not read them.
+parameter_set tolerated_parameters(const request& r, place_kind place) {
+  // Clients add one query to all their reads, and a read changes nothing.
+  if (is_safe(r.http.method))
+    return ~parameter_set{with_name | with_role | with_id | with_state | with_group | with_run_now};
+  if (r.query.take) return with_on_empty; // its response is always that of on_empty=200
+  const bool is_classic = place == place_kind::service || place == place_kind::account || place == place_kind::queue ||
+                          place == place_kind::message;
+  return is_classic ? classic_parameters : 0;
 }
 
-/// A change that ignored `at` or `if_claimed` would take or delete at once what the client meant for later.
-std::optional<problem> ignored_timing(const http_request& http, parameter_set known) {
-  const auto is_ignored = [&](parameter_set bit, std::string_view text) {
-    if ((known & bit) != 0 || http.query.find(text) == std::string_view::npos) return false;
-    parameters ignored;
-    return read_parameters(http.query, {bit}, ignored).has_value() || ignored.at || ignored.waits_if_claimed;
-  };
-  if (is_ignored(with_at, "at="))
-    return bad_parameter("at", "applies only to an insert, and to a POST on one message.");
-  if (is_ignored(with_if_claimed, "if_claimed=")) return bad_parameter("if_claimed", "applies only to an insert.");
+strictness strictness_of(const request& r) {
+  if (r.prefers("handling=strict")) return strictness::all;
+  if (r.with.options.unknown_parameters) return strictness::none;
+  // A change that ignored a misspelt limit would apply to everything.
+  return is_safe(r.http.method) ? strictness::misspelt : strictness::all;
+}
+
+std::optional<problem> read_query(request& r, place_kind place, parameter_set known) {
+  if ((known & with_take) != 0) {
+    if (auto invalid = read_parameters(r.http.query, {with_take}, r.query)) return invalid;
+    if (!r.query.take) known = with_take;
+  }
+  const parameter_rule rule{known, strictness_of(r), tolerated_parameters(r, place)};
+  if (auto invalid = read_parameters(r.http.query, rule, r.query)) return invalid;
+  if (r.query.at && queue::is_too_far_ahead(*r.query.at, r.http.received)) return bad_parameter("at", due_time_rule);
   return std::nullopt;
+}
+
+/// A change that ignored a receipt, or took an empty one for none, would affect messages that another worker holds.
+std::optional<problem> check_receipt(const request& r, const native_method& row) {
+  if (r.query.receipt == "") return bad_parameter("receipt", empty_receipt_rule);
+  const bool is_read = (row.fields & in_receipt) != 0 || row.body_form == media::bytes;
+  std::optional<problem> refused;
+  r.http.each_line("burrow-receipt", [&](std::string_view value) {
+    if (is_read && !value.empty()) return;
+    refused =
+        refused_part(request_part::header, "Burrow-Receipt",
+                     is_read ? empty_receipt_rule : "applies to one message; add the id of that message to the path.");
+  });
+  return refused;
+}
+
+/// What the sender of a body that is not read probably wants.
+std::string_view remedy_for_body(http_method method, place_kind place) {
+  if (place == place_kind::retry_jobs || place == place_kind::retry_group)
+    return "To retry chosen jobs, use /admin/v1/messages/retry.";
+  if (place == place_kind::queue && method == http_method::post)
+    return "To send a message, POST it to ~raw below the queue.";
+  if (place == place_kind::queue && method == http_method::delete_)
+    return "To delete messages by id, POST them to ~ack.";
+  if (place == place_kind::message && method == http_method::post)
+    return "To store a message, use PUT. Send ttl and hide as query parameters.";
+  return "Remove it, and send any options as query parameters.";
 }
 
 std::string_view media_type_of(std::string_view content_type) {
@@ -75,22 +103,11 @@ bool request::has_json_type() const {
   return http.method == http_method::patch && equal_ignoring_case(media_type_of(type), "application/merge-patch+json");
 }
 
-std::optional<problem> read_query(request& r, parameter_set known) {
-  if ((known & with_take) != 0) {
-    if (auto invalid = read_parameters(r.http.query, {with_take}, r.query)) return invalid;
-    if (!r.query.take) known = with_take; // the parameters of a claim are then ignored, whatever their values
-  }
-  const bool is_change = !is_safe(r.http.method);
-  // A change that ignored a misspelt limit would apply to everything.
-  const bool is_strict = (is_change && !r.with.options.unknown_parameters) || r.prefers("handling=strict");
-  const bool is_for_one_message = (known & with_receipt) != 0;
-  if (is_strict && r.http.method == http_method::delete_ && !is_for_one_message)
-    if (auto ignored = ignored_selection(r.http, known)) return ignored;
-  if (is_strict && is_change)
-    if (auto ignored = ignored_timing(r.http, known)) return ignored;
-  if (auto invalid = read_parameters(r.http.query, {known, is_strict}, r.query)) return invalid;
-  if (r.query.at && queue::is_too_far_ahead(*r.query.at, r.http.received)) return bad_parameter("at", due_time_rule);
-  return std::nullopt;
+std::optional<problem> read_request(request& r, place_kind place, const native_method& row) {
+  if (auto invalid = read_query(r, place, row.parameters)) return invalid;
+  if (row.body_form == media::none && !is_blank_body(r.http.body))
+    return invalid_request("This request takes no body. " + std::string{remedy_for_body(r.http.method, place)});
+  return is_safe(r.http.method) ? std::nullopt : check_receipt(r, row);
 }
 
 bool is_json(std::string_view content_type) {

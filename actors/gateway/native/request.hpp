@@ -6,6 +6,7 @@
 #include "actors/gateway/api/step.hpp"
 #include "actors/gateway/api/subscription_rules.hpp"
 #include "actors/gateway/api/warning.hpp"
+#include "actors/gateway/native/native_routes.hpp"
 #include "actors/gateway/native/parameters.hpp"
 #include "cluster/queue/types/version.hpp"
 
@@ -78,8 +79,8 @@ struct request final : step_context {
   event_source next_events; ///< as in plan
 };
 
-/// Fills in `r.query`. `known` has the parameters of the request's row in the route table.
-[[nodiscard]] std::optional<problem> read_query(request& r, parameter_set known);
+/// Fills in `r.query`, and refuses the parts of the request that its row in the route table would not read.
+[[nodiscard]] std::optional<problem> read_request(request& r, place_kind place, const native_method& row);
 
 /// Whether a Content-Type says application/json, with or without parameters.
 [[nodiscard]] bool is_json(std::string_view content_type);

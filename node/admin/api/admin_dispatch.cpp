@@ -1,6 +1,7 @@
 #include "node/admin/api/admin_dispatch.hpp"
 
 #include "actors/gateway/access/gate.hpp"
+#include "actors/gateway/api/unread_input.hpp"
 #include "actors/text/json_document.hpp"
 #include "actors/text/json_syntax.hpp"
 #include "node/admin/api/admin_context.hpp"
@@ -89,7 +90,10 @@ rejection read_command(const admin_context& admin, admin_call& call) {
   if (const auto name = first_name(request.query); is_strict && !name.empty())
     return unknown_name_error(request, name, "parameter", ": this request takes its arguments as JSON in the body.");
   if (auto rejected = check_body_limits(call)) return rejected;
-  if (call.route->body.empty()) return std::nullopt;
+  if (call.route->body.empty()) {
+    if (is_blank_body(request.body_text)) return std::nullopt;
+    return admin_error(request, problem_type::malformed, "This request takes no body. Remove it.");
+  }
   if (!says_json(call.content_type))
     return admin_error(request, problem_type::unsupported_media_type, "Set Content-Type to application/json.");
   request.body = parse_json(request.body_text, json_request_limits);
@@ -97,12 +101,25 @@ rejection read_command(const admin_context& admin, admin_call& call) {
   if (!request.body.is_object())
     return admin_error(request, problem_type::malformed,
                        with_syntax_error("The body must be a JSON object.", request.body_text));
-  return is_strict ? check_field_names(*call.route, request) : std::nullopt;
+  return check_field_names(*call.route, request);
+}
+
+/// A read that ignored a misspelt filter would show everything.
+rejection check_spelling(const admin_context& admin, const admin_call& call) {
+  if (admin.facts.with.values.unknown_parameters) return std::nullopt;
+  const auto& known = call.route->parameters;
+  for (const auto& name : query_names(call.request.query)) {
+    if (std::ranges::count(known, std::string_view{name}, &admin_parameter::name) > 0) continue;
+    for (const auto& parameter : known)
+      if (is_misspelling(name, parameter.name))
+        return unknown_name_error(call.request, name, "parameter", fmt::format("; did you mean {}?", parameter.name));
+  }
+  return std::nullopt;
 }
 
 http_response run_handler(admin_context& admin, admin_call& call) {
   try {
-    if (auto rejected = is_safe(call.route->method) ? std::nullopt : read_command(admin, call))
+    if (auto rejected = is_safe(call.route->method) ? check_spelling(admin, call) : read_command(admin, call))
       return std::move(*rejected);
     return call.route->handler(admin, call.request);
   } catch (const nlohmann::ordered_json::exception& failure) { // another node's reply or a file has an unexpected shape

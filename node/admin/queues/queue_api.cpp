@@ -174,50 +174,21 @@ message_choice read_message_choice(query_reader& read, const queue_api::viewer& 
   return choice;
 }
 
-/// Whether they differ at most by one added, missing or other character, or by a swap of two neighbours.
-bool is_within_one_edit(std::string_view a, std::string_view b) {
-  while (!a.empty() && !b.empty() && a.front() == b.front()) {
-    a.remove_prefix(1);
-    b.remove_prefix(1);
-  }
-  while (!a.empty() && !b.empty() && a.back() == b.back()) {
-    a.remove_suffix(1);
-    b.remove_suffix(1);
-  }
-  const bool is_swap = a.size() == 2 && b.size() == 2 && a[0] == b[1] && a[1] == b[0];
-  return is_swap || (a.size() <= 1 && b.size() <= 1);
-}
-
-/// The criterion of 0.8.0 that a name is or stands for. URL encoders write a list or a map as `where[]` or `meta[x]`.
-std::optional<std::string> newer_criterion_meant(std::string_view name) {
-  for (const std::string criterion : {"kind", "meta", "where"})
-    if (is_within_one_edit(name, criterion) || name.starts_with(criterion + '[')) return criterion;
-  return std::nullopt;
-}
-
-/// A selection leads to a deletion, and an empty criterion or an unknown parameter can widen it. Earlier releases
-/// served such requests, so this returns a warning. It refuses only those that use or misspell a newer criterion.
-std::string check_selection_query(std::string_view query, query_reader& read) {
+/// A selection leads to a deletion, and an empty criterion or an unknown parameter would widen it.
+void check_selection_query(std::string_view query, query_reader& read) {
   const std::vector<std::string> options{"account", "queue", "after", "limit", "samples", "order"};
   const std::vector<std::string> criteria{"state", "id",   "text", "from",  "reason", "error_group",
                                           "group", "kind", "meta", "where", "worker"};
-  std::string mistake;
-  bool uses_newer = false;
   for (const auto& name : query_names(query)) {
     if (name.starts_with('_') || std::ranges::count(options, name) > 0) continue; // `_` defeats caches
-    const bool is_criterion = std::ranges::count(criteria, name) > 0;
-    auto meant = newer_criterion_meant(name);
-    uses_newer |= meant.has_value();
-    if (!meant && name.size() > 2) meant = nearest(name, criteria);
-    if (!is_criterion)
-      mistake =
-          fmt::format("Unknown parameter {}{}", one_line(name, 64), meant ? "; did you mean " + *meant + "?" : ".");
-    else if (query_value(query, name).empty())
-      mistake = fmt::format("{} must not be empty.", name);
+    if (std::ranges::count(criteria, name) == 0) {
+      const auto meant = name.size() > 2 ? nearest(name, criteria) : std::nullopt;
+      read.wrong(
+          fmt::format("Unknown parameter {}{}", one_line(name, 64), meant ? "; did you mean " + *meant + "?" : "."));
+    } else if (query_value(query, name).empty()) {
+      read.wrong(fmt::format("{} must not be empty.", name));
+    }
   }
-  if (mistake.empty()) return {};
-  if (uses_newer) read.wrong(mistake);
-  return mistake + " It was ignored, and does not narrow the selection.";
 }
 
 /// A node ignores the parameters that it does not know, so a client compares these with its own before it deletes.
@@ -397,7 +368,7 @@ queue_api::answer queue_api::messages(std::string_view query, const viewer& of, 
 
 queue_api::answer queue_api::selection(std::string_view query, const viewer& of, search_meter& meter) {
   query_reader read(query, of);
-  const auto warning = check_selection_query(query, read);
+  check_selection_query(query, read);
   auto choice = read_message_choice(read, of, o_, meter);
   // Earlier releases ignored the limit, so a larger one gets a full page.
   choice.limit =
@@ -406,7 +377,6 @@ queue_api::answer queue_api::selection(std::string_view query, const viewer& of,
   choice.selection_bytes_max = json_request_limits.bytes - 4 * limits::kib; // a deletion must have room for the page
   if (const auto& mistake = read.mistake()) return *mistake;
   auto page = views_->selection(choice);
-  if (page && !warning.empty()) page->body["warning"] = warning;
   return metered_page(std::move(page), choice.criteria, meter);
 }
 

@@ -182,7 +182,7 @@ const setting_row setting_rows[] = {
     {"compat.content_length_on_204", unit::flag, &own::content_length_on_204, 0, 0, true,
      "Add Content-Length: 0 to 204 responses. HTTP forbids this, but one client from 2011 fails without it."},
     {"compat.unknown_parameters", unit::flag, &own::unknown_parameters, 0, 0, true,
-     "Ignore unknown query parameters on requests that change data, as the 2011 service did. A mistyped DELETE with "
+     "Ignore unknown and inapplicable query parameters, as the 2011 service did. A mistyped DELETE with "
      "?limt=1 then deletes all messages."},
     {"actors.threads", unit::count, &own::actor_threads, 1, 256, true,
      "Number of threads for long-running actor work, and for the work that busy HTTP threads hand over. With auto, it "

@@ -36,7 +36,7 @@ struct cli_context {
   double timeout_s = 30;
   bool has_timeout_flag = false;
   std::vector<std::string> words;                           ///< arguments that are no flags
-  std::vector<std::pair<std::string, std::string>> options; ///< own flags, without the dashes; last one wins
+  std::vector<std::pair<std::string, std::string>> options; ///< own flags, without the dashes
   named_queue target; ///< the account, queue or topic of the first argument, from resolve_target()
 
   [[nodiscard]] std::string option(std::string_view name, std::string_view otherwise = "") const;

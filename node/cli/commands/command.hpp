@@ -10,11 +10,15 @@
 
 namespace burrow {
 
+/// Exceptions to the rule that a flag has one value, which is not empty. Bits of a set.
+enum flag_trait : std::uint8_t { flag_repeats = 1, flag_may_be_empty = 2 };
+
 /// A flag and its help. The help of a flag with a value ends with its default, or says that it is required.
 struct cli_flag {
   std::string_view name;  ///< without the dashes
   std::string_view value; ///< placeholder such as `FILE`; empty if the flag takes no value
   std::string_view help;
+  unsigned traits = 0;
 };
 
 inline constexpr std::span<const cli_flag> no_flags;

@@ -166,7 +166,7 @@ def unknown_members(t):
     eq(t.ids(), ['a', 'd'])
 
 
-@check('compat.unknown_parameters: they are ignored everywhere, as in 2011', where='own')
+@check('compat.unknown_parameters: parameters are ignored everywhere, as in 2011, but fields are not', where='own')
 def compat(_):
     with Node(arguments=('--compat-unknown-parameters', 'true')) as node:
         node.start()
@@ -174,10 +174,12 @@ def compat(_):
         for name in 'ab':
             eq(client.call('PUT', f'/v1.0/a/q/{name}?colour=red', b'').status, 201)
         eq(client.call('POST', '/v1.0/a/q?limit=1&hid=60&detail=id').json(), ['a'])  # no claim: both are still visible
+        eq(client.call('GET', '/v1.0/a/q?limt=1').status, 200)
+        eq(client.call('DELETE', '/v1.0/a/q', {'ids': ['a']}).status, 400)
         eq(client.call('DELETE', '/v1.0/a/q?limt=1', None, {'Prefer': 'handling=strict'}).status, 400)
         eq(client.call('DELETE', '/v1.0/a/q?limt=1').headers['burrow-count'], '2')
-        eq(client.call('POST', '/v1.0/a/q/~messages', {'messages': [{'id': 'c', 'colour': 1}]}).json()['failed'], 0)
-        eq(client.call('POST', '/v1.0/a/q/~ack', {'messages': [{'id': 'c', 'colour': 1}]}).json()['failed'], 0)
+        eq(client.call('POST', '/v1.0/a/q/~messages', {'messages': [{'id': 'c', 'colour': 1}]}).json()['failed'], 1)
+        eq(client.call('POST', '/v1.0/a/q/~ack', {'messages': [{'id': 'c', 'colour': 1}]}).json()['failed'], 1)
 
 
 @check('parameters are decoded')

@@ -35,10 +35,10 @@ TEST_CASE("an import finds the messages in lines, arrays and envelopes") {
       {"[\n {\"body\": 1},\n {\"body\": 2},\n]\n[]", "2 body=1; 3 body=2; "},
       {"[{\"Messages\": [{\"Body\": \"a\"}], \"ResponseMetadata\": {}},\n{\"ResponseMetadata\": {}}]",
        "1 body=\"a\"; "},
-      {R"({"atomic": true, "messages": [{"body": 1}], "more": 2})",
-       "1 body=1; these fields are not imported: atomic (line 1), more (line 1)"},
+      {R"({"atomic": true, "messages": [{"body": 1}], "$metadata": {}})",
+       "1 body=1; these fields are not imported: atomic (line 1)"},
       {R"({"body": {"messages": [{"body": 1}]}, "messages": [1]})",
-       R"(1 body={"messages": [{"body": 1}]}; these fields are not imported: messages (line 1))"}};
+       R"(line 1: unknown field "messages"; remove it, or move it into body or meta)"}};
   for (const auto& one : cases) CHECK(import_outcome(one.first) == one.second);
 }
 
@@ -49,14 +49,13 @@ TEST_CASE("an import uses a field or names it") {
       {R"({"body": 1, "at": "2030-01-02T03:04:05+0000"})", R"(1 at="2030-01-02T03:04:05+00:00" body=1; )"},
       {R"({"body": 1, "at": "2030-01-02 03:04:05 -0330"})", R"(1 at="2030-01-02 03:04:05-03:30" body=1; )"},
       {R"({"body": 1, "at": "2030-01-02 03:04:05.5+02"})", R"(1 at="2030-01-02 03:04:05.5+02:00" body=1; )"},
-      {R"({"body": 1, "default_ttl": "x"})", "1 body=1; these fields are not imported: default_ttl (line 1)"},
+      {R"({"body": 1, "default_ttl": "x", "created": "2030-01-02T03:04:05Z"})",
+       "1 body=1; these fields are not imported: default_ttl (line 1)"},
       {R"({"body": "AA==", "body_encoding": "base64", "trace": {"traceparent": "t"}, "cursor": "c", "group": null})",
        R"(1 body_base64="AA==" traceparent="t"; )"},
-      {R"({"body": 1, "hide": 1, "delay": 2, "ts": 3, "dead_letter": {"why": 4}})",
-       "1 body=1 hide=1; these fields are not imported: dead_letter (line 1), delay (line 1), ts (line 1)"},
-      {R"({"MessageBody": "a", "Id": "1", "DelaySeconds": 5, "MessageDeduplicationId": "d", "sequence": 4})",
-       R"(1 body="a" hide=5 original_deduplication_id="d"; these fields are not imported: Id (line 1), )"
-       "sequence (line 1)"},
+      {R"({"body": 1, "hide": 90, "ttl": 60})", "1 body=1 hide=60 ttl=60; "},
+      {R"({"MessageBody": "a", "Id": "1", "DelaySeconds": 5, "MessageDeduplicationId": "d"})",
+       R"(1 body="a" hide=5 original_deduplication_id="d"; these fields are not imported: Id (line 1))"},
       {R"({"Body": "a", "MessageAttributes": {"colour": {"DataType": "String", "StringValue": "red"}}})",
        R"(1 body="a" meta={"colour":"red"}; )"}};
   for (const auto& one : cases) CHECK(import_outcome(one.first) == one.second);
@@ -74,6 +73,10 @@ TEST_CASE("an import refuses a mistake with its position") {
       {R"({"body": 1, "body": 2})", "line 1: \"body\" occurs twice"},
       {R"({"body": 1, "id": 1.5})", "id must be a string"},
       {R"({"body": 1, "at": "2030-01-02"})", "with an offset"},
+      {R"({"body": 1, "ts": 3})", R"(unknown field "ts")"},
+      {R"({"messages": [{"body": 1}], "more": 2})", R"(unknown field "more")"},
+      {R"({"body": 1, "hide": 1, "delay": 2})", "delay contradicts hide"},
+      {R"({"body": 1, "topic": "billing"})", "topic must be as an export writes it"},
       {R"({"body": 1, "gruop": "g"})", "did you mean group?"},
       {R"({"Body": "a", "MessageAttributes": {"n": {"DataType": "Number", "StringValue": "x"}}})", "decimal number"}};
   for (const auto& one : cases) {

@@ -1,5 +1,6 @@
 #include "actors/gateway/aws/sns/topic_attributes.hpp"
 
+#include "actors/gateway/aws/sqs/permissions.hpp"
 #include "actors/gateway/aws/sqs/fifo.hpp"
 #include "actors/gateway/aws/sns/delivery_policy.hpp"
 #include "actors/text/json_document.hpp"
@@ -102,6 +103,13 @@ std::string default_topic_policy(const std::string& arn, const std::string& acco
 }
 
 } // namespace
+
+std::optional<refusal> topic_view::set(std::string_view attribute, std::string_view value,
+                                       queue::settings_change& out) const {
+  if (attribute == "Policy" && r.with.authenticates && sqs::adds_deny_statement(value_of(attribute), value))
+    return invalid_parameter("Policy", sqs::deny_refusal_reason);
+  return set_topic_attribute(name, settings, attribute, value, out);
+}
 
 std::string topic_view::value_of(std::string_view attribute) const {
   if (attribute == "MaximumMessageSize") return std::to_string(settings.rules.max_body.value_or(message_bytes_default));

@@ -28,9 +28,7 @@ struct topic_view {
   /// What GetTopicAttributes returns, apart from the numbers of subscriptions.
   [[nodiscard]] sqs::pairs attributes() const;
   [[nodiscard]] std::optional<refusal> set(std::string_view attribute, std::string_view value,
-                                           queue::settings_change& out) const {
-    return set_topic_attribute(name, settings, attribute, value, out);
-  }
+                                           queue::settings_change& out) const;
 };
 
 } // namespace burrow::sns

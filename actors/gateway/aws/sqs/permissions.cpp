@@ -52,17 +52,33 @@ std::size_t index_of_label(const policy_json& statements, const std::string& lab
   return static_cast<std::size_t>(found - statements.begin());
 }
 
+/// Without the order of their fields, so that equal statements compare equal.
+std::vector<nlohmann::json> deny_statements(std::string_view policy) {
+  if (policy.empty()) return {};
+  const auto document = parse_json(policy);
+  if (!document.contains("Statement")) return {};
+  const auto& listed = document["Statement"];
+  std::vector<nlohmann::json> denying;
+  for (const auto& statement : listed.is_array() ? listed : policy_json::array({listed}))
+    if (statement.contains("Effect") && statement["Effect"] == "Deny") denying.emplace_back(statement);
+  return denying;
+}
+
+/// CDK adds such a statement for `enforceSSL`. Whether TLS is required depends on the listener.
+bool denies_only_plain_http(const nlohmann::json& statement) {
+  const nlohmann::json::json_pointer condition("/Condition/Bool/aws:SecureTransport");
+  return statement.contains(condition) && statement.at(condition) != "true" && statement.at(condition) != true;
+}
+
 } // namespace
 
-bool has_deny_statement(std::string_view policy) {
-  if (policy.empty()) return false;
-  const auto document = parse_json(policy);
-  if (!document.contains("Statement")) return false;
-  const auto denies = [](const policy_json& statement) {
-    return statement.contains("Effect") && statement["Effect"] == "Deny";
-  };
-  const auto& statements = document["Statement"];
-  return statements.is_array() ? std::any_of(statements.begin(), statements.end(), denies) : denies(statements);
+bool has_deny_statement(std::string_view policy) { return !deny_statements(policy).empty(); }
+
+bool adds_deny_statement(std::string_view stored, std::string_view policy) {
+  const auto kept = deny_statements(stored);
+  return std::ranges::any_of(deny_statements(policy), [&](const nlohmann::json& statement) {
+    return !denies_only_plain_http(statement) && std::find(kept.begin(), kept.end(), statement) == kept.end();
+  });
 }
 
 void warn_of_deny(http_response& response, std::string_view attribute, std::string_view value) {

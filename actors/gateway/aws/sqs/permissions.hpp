@@ -30,6 +30,11 @@ struct edited_policy {
 
 /// Policies are stored but not evaluated, so such a statement denies nothing.
 [[nodiscard]] bool has_deny_statement(std::string_view policy);
+/// With authentication, such a policy is refused, because its author would rely on it.
+[[nodiscard]] bool adds_deny_statement(std::string_view stored, std::string_view policy);
+inline constexpr const char* deny_refusal_reason =
+    "Policies are not evaluated, so a Deny statement would deny nothing. Remove it, and restrict the roles and queue "
+    "patterns of the keys instead";
 /// For an attribute that a request has set.
 void warn_of_deny(http_response& response, std::string_view attribute, std::string_view value);
 

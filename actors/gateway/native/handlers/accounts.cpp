@@ -63,7 +63,9 @@ http_response names_response(const request& r, const Page& page) {
 /// Completes `selection` from the query, and runs it as a `Command`: the list itself, or its deletion.
 template <class Command, class Page, class Selection>
 step on_selected_names(const request& r, Selection selection) {
-  selection.prefix = r.query.prefix;
+  if (r.query.prefix == "" && !is_safe(r.http.method))
+    return bad_parameter("prefix", "is empty, so everything would be deleted; omit it if you mean that.");
+  selection.prefix = r.query.prefix.value_or("");
   selection.after = r.query.marker.value_or("");
   if (r.query.cursor) {
     const auto last = r.with.seals.open_name(r.queue.tenant, *r.query.cursor);

@@ -1,15 +1,8 @@
 #include "actors/gateway/native/handlers/batch.hpp"
 
-#include "actors/text/percent.hpp"
-
 #include <algorithm>
 
 namespace burrow::native {
-namespace {
-
-constexpr std::size_t shown_field_bytes_max = 64;
-
-} // namespace
 
 void write_entry_result(json_writer& json, const entry_result& entry) {
   json.begin_object();
@@ -37,17 +30,6 @@ json_writer begin_batch_json(const std::vector<entry_result>& results) {
   for (const auto& entry : results) write_entry_result(json, entry);
   json.end_array();
   return json;
-}
-
-void warn_of_ignored_field(request& r, const std::string& name) {
-  if (name.empty()) return;
-  // Encoded, because clients split joined headers at commas.
-  std::string text = "Field " + percent_encoded(name.substr(0, shown_field_bytes_max)) + " is unknown, and was ignored";
-  text += begins_ignoring_case(name, "delay") ? "; to delay a message, use hide or at." : ".";
-  if (name == "outcome")
-    text = "Field outcome was ignored; only ~ack and ~settle read it, and only retry, reject or release keeps the "
-           "message.";
-  r.warnings.push_back({warning_code::unknown_field, std::move(text)});
 }
 
 } // namespace burrow::native

@@ -18,10 +18,4 @@ void write_entry_result(json_writer& json, const entry_result& entry);
 /// Begins the object of a response with `failed` and `results`. The caller ends it.
 [[nodiscard]] json_writer begin_batch_json(const std::vector<entry_result>& results);
 
-[[nodiscard]] inline unknown_members misspelt_fields(const request& r) {
-  return r.with.options.unknown_parameters ? unknown_members::ignored : unknown_members::refused;
-}
-/// Does nothing if `name` is empty.
-void warn_of_ignored_field(request& r, const std::string& name);
-
 } // namespace burrow::native

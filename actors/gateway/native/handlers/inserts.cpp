@@ -1,6 +1,7 @@
 // PUT of a message, ~raw and ~messages. Pipelined inserts may be merged, so no response reads its operation.
 #include "actors/gateway/api/names.hpp"
 #include "actors/gateway/api/trace_headers.hpp"
+#include "actors/gateway/api/unread_input.hpp"
 #include "actors/gateway/native/etags.hpp"
 #include "actors/gateway/native/export/import_options.hpp"
 #include "actors/gateway/native/export/topic_json.hpp"
@@ -9,6 +10,7 @@
 #include "actors/gateway/native/idempotency.hpp"
 #include "actors/gateway/native/message_json.hpp"
 #include "actors/text/json_scan.hpp"
+#include "actors/text/json_syntax.hpp"
 #include "actors/text/trace_context.hpp"
 #include "cluster/queue/types/retention.hpp"
 
@@ -62,6 +64,11 @@ problem item_refusal(const request& r, errc code) {
   return refusal(problem_of(code), insert_refusal_detail(code));
 }
 
+/// The ttl of a message for a topic counts from the end of its delay.
+bool would_expire_unseen(const request& r, std::optional<std::int64_t> hide, std::optional<std::int64_t> ttl) {
+  return !r.query.publish && expires_unseen(hide, ttl);
+}
+
 void add_insert_headers(http_response& response, const queue::insert_reply& reply) {
   if (reply.replayed) add_replayed(response);
   if (reply.dropped > 0) response.fields.emplace_back("Burrow-Dropped", std::to_string(reply.dropped));
@@ -91,18 +98,19 @@ std::optional<problem> read_attribute_headers(const http_request& http, queue::m
 }
 
 /// The body is stored as it is, so its readers need to know the encoding. The client's own metadata comes first.
-void keep_content_encoding(request& r, queue::message_attributes& attributes) {
+std::optional<problem> keep_content_encoding(const http_request& http, queue::message_attributes& attributes) {
   constexpr const char* name = "content-encoding";
-  const auto encoding = r.http.field(name);
-  if (encoding.empty() || equal_ignoring_case(encoding, "identity") || attributes.meta.contains(name)) return;
-  if (add_meta(attributes, name, std::string{encoding})) return;
-  attributes.meta.erase(name);
-  r.warnings.push_back({warning_code::encoding_not_stored,
-                        "Content-Encoding was not stored, because metadata is limited to 16 entries and 4096 "
-                        "bytes of text; readers will not know how to decode the body."});
+  const auto encoding = http.field(name);
+  if (encoding.empty() || equal_ignoring_case(encoding, "identity") || attributes.meta.contains(name))
+    return std::nullopt;
+  if (add_meta(attributes, name, std::string{encoding})) return std::nullopt;
+  return refused_part(request_part::header, "Content-Encoding",
+                      "is stored as metadata, and does not fit into its 16 entries and 4096 bytes of text; send less "
+                      "metadata.");
 }
 
 std::optional<problem> read_single_item(const request& r, queue::insert_item& item) {
+  if (would_expire_unseen(r, r.query.hide, r.query.ttl)) return bad_parameter("hide", hide_within_ttl_rule);
   item.name = r.id;
   item.body_size = static_cast<std::uint32_t>(r.http.body.size());
   item.body_hash = hash_of(r.http.body);
@@ -112,6 +120,7 @@ std::optional<problem> read_single_item(const request& r, queue::insert_item& it
   item.attributes.priority = r.query.priority;
   item.attributes.persistent = r.query.persistent;
   if (auto invalid = read_attribute_headers(r.http, item.attributes)) return invalid;
+  if (auto invalid = keep_content_encoding(r.http, item.attributes)) return invalid;
   if (auto invalid = read_message_guard(r, item.guard)) return invalid;
   if (auto invalid = read_producer(r.http, item)) return invalid;
   if (r.query.from_export) {
@@ -172,28 +181,26 @@ std::optional<problem> read_import_fields(const request& r, batch_message& entry
 }
 
 /// An entry's own `at` or `hide` replaces both parameters of the query.
-void set_entry_delay(batch_message& entry, const parameters& query, instant now, queue::insert_item& item) {
-  if (!entry.refused && entry.at && queue::is_too_far_ahead(*entry.at, now)) {
-    entry.refused = problem_type::invalid_parameter;
-    entry.why = "Field at " + std::string{due_time_rule};
-  }
-  if (entry.refused) return;
+std::optional<problem> read_entry_delay(const request& r, const batch_message& entry, queue::insert_item& item) {
+  if (entry.at && queue::is_too_far_ahead(*entry.at, r.http.received))
+    return refused_part(request_part::field, "at", due_time_rule);
   const bool has_own = entry.at || entry.hide;
-  item.due = has_own ? entry.at : query.at;
-  if (const auto hide = has_own ? entry.hide : query.hide) item.hide = std::chrono::seconds(*hide);
+  const auto hide = has_own ? entry.hide : r.query.hide;
+  if (would_expire_unseen(r, hide, entry.ttl ? entry.ttl : r.query.ttl))
+    return refused_part(has_own ? request_part::field : request_part::parameter, "hide", hide_within_ttl_rule);
+  item.due = has_own ? entry.at : r.query.at;
+  if (hide) item.hide = std::chrono::seconds(*hide);
+  return std::nullopt;
 }
 
 /// Adds an item to the insert, even for an entry that is refused. Returns the reason for that.
 std::optional<problem> add_batch_item(const request& r, batch_message& entry, operation& command) {
   auto& item = std::get<queue::insert>(command.what).items.emplace_back();
-  set_entry_delay(entry, r.query, r.http.received, item);
-  if (auto invalid = entry.refused ? std::nullopt : read_import_fields(r, entry, item)) {
-    entry.refused = invalid->type;
-    entry.why = std::move(invalid->detail);
-  }
-  if (entry.refused) {
-    item.refused = code_of(*entry.refused);
-    return refusal(*entry.refused, std::move(entry.why));
+  auto invalid = entry.refused ? refusal(*entry.refused, std::move(entry.why)) : read_entry_delay(r, entry, item);
+  if (!invalid) invalid = read_import_fields(r, entry, item);
+  if (invalid) {
+    item.refused = code_of(invalid->type);
+    return invalid;
   }
   item.name = std::move(entry.id);
   item.body = static_cast<std::uint32_t>(command.bodies.size());
@@ -206,6 +213,53 @@ std::optional<problem> add_batch_item(const request& r, batch_message& entry, op
   if (!entry.has_priority) item.attributes.priority = r.query.priority;
   command.bodies.emplace_back(std::move(entry.body));
   return std::nullopt;
+}
+
+/// For a header that describes one message: whether this entry has the same value in its own field. No value for any
+/// other header.
+std::optional<bool> repeats_header(const batch_message& entry, std::string_view name, std::string_view value) {
+  constexpr std::string_view meta_prefix = "burrow-meta-";
+  if (equal_ignoring_case(name, "burrow-group")) return entry.attributes.group == value;
+  if (equal_ignoring_case(name, "burrow-producer")) return entry.attributes.producer == value;
+  if (equal_ignoring_case(name, "burrow-sequence")) return sequence_of(value) == entry.sequence;
+  if (!begins_ignoring_case(name, meta_prefix)) return std::nullopt;
+  return std::ranges::any_of(entry.attributes.meta, [&](const auto& meta) {
+    return equal_ignoring_case(name.substr(meta_prefix.size()), meta.first) && meta.second == value;
+  });
+}
+
+/// A batch reads the attributes of its messages only from its entries, and has no conditions.
+std::optional<problem> check_batch_headers(const http_request& http, const message_batch& batch) {
+  for (const auto& [name, value] : http.fields) {
+    if (equal_ignoring_case(name, "if-none-match") || equal_ignoring_case(name, "burrow-receipt"))
+      return refused_part(request_part::header, name,
+                          "does not apply to a batch; PUT each message with its condition.");
+    for (const auto& entry : batch.entries) {
+      if (entry.refused) continue;
+      const auto is_repeated = repeats_header(entry, name, value);
+      if (!is_repeated) break;
+      if (!*is_repeated)
+        return refused_part(
+            request_part::header, name,
+            "does not apply to a batch; use the fields group, meta, producer and sequence of each entry.");
+    }
+  }
+  return std::nullopt;
+}
+
+/// Whether a body is a batch beyond doubt, as when `curl -d` sends one as a form.
+bool is_unmistakable_batch(std::string_view body) {
+  if (body.starts_with(utf8_bom)) body.remove_prefix(utf8_bom.size());
+  json_scan scan{body};
+  scan.space();
+  if (!scan.take('{')) return false;
+  // Other documents are not parsed, because this runs for every message.
+  const auto first = body.substr(static_cast<std::size_t>(scan.at() - body.data()));
+  if (!first.starts_with(R"("messages")") && !first.starts_with(R"("atomic")")) return false;
+  const auto parsed = read_message_batch(body);
+  const auto* const batch = std::get_if<message_batch>(&parsed);
+  return batch != nullptr &&
+         std::ranges::all_of(batch->entries, [](const batch_message& one) { return one.has_body && !one.refused; });
 }
 
 /// An atomic batch can be retried if each of its failures can.
@@ -257,7 +311,6 @@ step post_message(request& r) {
   if (auto invalid = read_single_item(r, item)) return *invalid;
   if (auto invalid = read_key(r.http, item.body_hash, insert)) return *invalid;
   exclude_trace_from_key(r, false, insert);
-  keep_content_encoding(r, item.attributes);
   command->bodies.emplace_back(std::move(r.http.body));
   return submit_insert(r, std::move(command),
                        [&r](const queue::insert_reply& reply) { return respond_to_insert(r, reply); });
@@ -270,10 +323,15 @@ step put_message(request& r) {
 }
 
 step post_messages(request& r) {
-  if (!is_json(r.http.field("content-type"))) return post_message(r);
-  auto parsed = read_message_batch(r.http.body, misspelt_fields(r));
+  if (!is_json(r.http.field("content-type"))) {
+    if (!is_unmistakable_batch(r.http.body)) return post_message(r);
+    return refused_part(request_part::header, "Content-Type",
+                        "must be application/json for a batch. To store this document as one message, use ~raw.");
+  }
+  auto parsed = read_message_batch(r.http.body);
   if (const auto* const invalid = std::get_if<problem>(&parsed)) return *invalid;
   auto& batch = std::get<message_batch>(parsed);
+  if (auto invalid = check_batch_headers(r.http, batch)) return *invalid;
   auto command = make_operation(r.queue, queue::insert{});
   auto& insert = std::get<queue::insert>(command->what);
   if (auto invalid = read_key(r.http, hash_of(r.http.body), insert)) return *invalid;
@@ -286,7 +344,6 @@ step post_messages(request& r) {
   if (batch.atomic && valid_entries < results.size()) return atomic_batch_refusal(results);
   if (valid_entries == 0) return respond_to_batch(r, std::move(results), {});
   exclude_trace_from_key(r, true, insert);
-  warn_of_ignored_field(r, batch.ignored);
   return submit_insert(r, std::move(command), [&r, checked = std::move(results)](const queue::insert_reply& reply) {
     return respond_to_batch(r, checked, reply);
   });

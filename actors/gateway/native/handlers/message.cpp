@@ -74,7 +74,7 @@ step leave_message_unchanged(const request& r) {
 
 std::optional<problem> read_message_guard(const request& r, queue::condition& guard) {
   const auto sealed = r.query.receipt ? std::string_view{*r.query.receipt} : r.http.field("burrow-receipt");
-  if (!sealed.empty() || r.query.receipt) {
+  if (!sealed.empty()) {
     const auto opened = r.with.seals.open_receipt(r.queue, sealed);
     if (!opened) return refusal(problem_type::receipt_stale, "The receipt was not issued by this queue.");
     opened->add_to(guard);
@@ -104,6 +104,9 @@ step change_message(request& r) {
   queue::target target{r.id, {}};
   if (auto invalid = read_message_guard(r, target.guard)) return *invalid;
   if (r.query.run_now && r.query.hide != 0) return bad_parameter("run_now", "requires hide=0.");
+  // With a receipt, `hide` is the length of a claim, which may outlast the message.
+  if (!target.guard.receipt && expires_unseen(r.query.hide, r.query.ttl))
+    return bad_parameter("hide", hide_within_ttl_rule);
   if (!r.query.ttl && !r.query.hide && !r.query.at && target.guard == queue::condition{})
     return leave_message_unchanged(r);
   queue::change change;

@@ -1,9 +1,9 @@
 // ~ack, ~settle and ~extend: batches of receipts. With take=true, the first two also claim the next messages.
+#include "actors/gateway/api/unread_input.hpp"
 #include "actors/gateway/native/handlers/batch.hpp"
 #include "actors/gateway/native/handlers/handlers.hpp"
 #include "actors/gateway/native/job_values.hpp"
 #include "actors/text/json_scan.hpp"
-#include "cluster/base/nearest.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 
 #include <algorithm>
@@ -16,37 +16,18 @@ namespace {
 struct checked_receipts {
   std::vector<entry_result> results;  ///< one per entry, with the failures so far
   std::shared_ptr<operation> command; ///< has a target for each of the others; null if there are none
-  std::string ignored_field;
 };
 using receipts_or_problem = std::variant<checked_receipts, problem>;
 
-/// Whether an entry of ~ack has an outcome other than the deletion that ~ack means, even a misspelt one.
-bool keeps_message(const receipt_entry& entry) {
-  constexpr std::size_t quoted_bytes_max = 16;
+/// Whether an entry of ~ack says more than the deletion that ~ack means.
+bool reports_outcome(const receipt_entry& entry) {
   const auto& report = entry.report;
-  if (const auto kind = report.kind()) return *kind != queue::job_outcome::done;
-  if (!report.outcome.starts_with('"') || report.outcome.size() > quoted_bytes_max) return false;
-  std::string name{report.outcome.substr(1, report.outcome.size() - 2)};
-  for (char& c : name) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 32) : c;
-  // Other queues report a failure with these words.
-  for (const char* failure : {"nack", "nak", "requeue", "fail", "failed", "failure", "error"})
-    if (name == failure) return true;
-  const std::vector<std::string> keeping{"retry", "reject", "release"};
-  return nearest(name, keeping).has_value();
-}
-
-/// The first field of the batch that has no effect; empty if there is none.
-std::string ignored_field(const receipt_batch& batch, bool extends) {
-  for (const auto& entry : batch.entries) {
-    if (!extends && keeps_message(entry)) continue;
-    if (!entry.report.outcome.empty() && (extends || !entry.report.kind())) return "outcome";
-    if (!entry.report.after.empty()) return "after";
-    if (!entry.report.error.empty()) return "error";
-  }
-  return batch.ignored;
+  const bool is_done = report.outcome.empty() || report.kind() == queue::job_outcome::done;
+  return !is_done || !report.after.empty() || !report.error.empty();
 }
 
 std::optional<problem> add_receipt(const request& r, std::string_view sealed, queue::condition& guard) {
+  if (sealed.empty()) return refused_part(request_part::field, "receipt", empty_receipt_rule);
   const auto opened = r.with.seals.open_receipt(r.queue, sealed);
   if (!opened) return refusal(problem_type::receipt_stale);
   opened->add_to(guard);
@@ -97,12 +78,12 @@ checked_receipts check_plain_entries(request& r, receipt_batch& batch) {
   });
 }
 
-/// For an ~ack in which some entry keeps its message.
+/// For an ~ack in which some entry reports an outcome.
 checked_receipts check_ack_outcomes(request& r, receipt_batch& batch) {
   const auto read_target = [&r](receipt_entry& entry, queue::settle_target& target) -> std::optional<problem> {
     target.id = std::move(entry.id);
     target.running = running_time_of(r, entry);
-    if (entry.unknown.empty() && keeps_message(entry)) entry.unknown = entry.report.read_into(target);
+    if (entry.unknown.empty() && reports_outcome(entry)) entry.unknown = entry.report.read_into(target);
     return read_entry_guard(r, entry, target.guard);
   };
   return check_entries(r, queue::settle{.targets = {}, .fallback = r.with.options.defaults}, batch.entries,
@@ -110,13 +91,11 @@ checked_receipts check_ack_outcomes(request& r, receipt_batch& batch) {
 }
 
 receipts_or_problem read_ack_body(request& r) {
-  auto parsed = read_receipt_batch(r.http.body, misspelt_fields(r), r.query.take);
+  auto parsed = read_receipt_batch(r.http.body, r.query.take);
   if (const auto* const invalid = std::get_if<problem>(&parsed)) return *invalid;
   auto& batch = std::get<receipt_batch>(parsed);
-  const bool has_outcomes = std::ranges::any_of(batch.entries, keeps_message);
-  auto checked = has_outcomes ? check_ack_outcomes(r, batch) : check_plain_entries(r, batch);
-  checked.ignored_field = ignored_field(batch, false);
-  return checked;
+  const bool has_outcomes = std::ranges::any_of(batch.entries, reports_outcome);
+  return has_outcomes ? check_ack_outcomes(r, batch) : check_plain_entries(r, batch);
 }
 
 receipts_or_problem read_settle_body(request& r) {
@@ -190,10 +169,9 @@ http_response receipts_response(json_writer json, const std::optional<problem>& 
 }
 
 /// `take_error` says why a request with take=true claims nothing.
-step submit_receipts(request& r, checked_receipts checked, const std::optional<problem>& take_error = {}) {
+step submit_receipts(checked_receipts checked, const std::optional<problem>& take_error = {}) {
   auto command = checked.command;
   if (!command) return receipts_response(begin_batch_json(checked.results), take_error);
-  warn_of_ignored_field(r, checked.ignored_field);
   auto respond = [batch = std::move(checked), take_error](const queue::targets_reply& reply) {
     return receipts_response(begin_receipts_json(batch, reply.items), take_error);
   };
@@ -203,8 +181,7 @@ step submit_receipts(request& r, checked_receipts checked, const std::optional<p
 }
 
 /// Submits the batch together with `claim`, and puts the results of both into one response.
-step submit_before_claim(request& r, checked_receipts checked, step claim) {
-  warn_of_ignored_field(r, checked.ignored_field);
+step submit_before_claim(checked_receipts checked, step claim) {
   if (checked.command) {
     claim.preceding = std::make_shared<preceding_operation>();
     claim.preceding->operation = checked.command;
@@ -239,15 +216,15 @@ step finish_messages(request& r, receipts_or_problem (*read_body)(request&)) {
   auto parsed = read_body(r);
   if (const auto* const invalid = std::get_if<problem>(&parsed)) return *invalid;
   auto& batch = std::get<checked_receipts>(parsed);
-  if (!query.take) return submit_receipts(r, std::move(batch));
+  if (!query.take) return submit_receipts(std::move(batch));
   // By default the messages have receipts, and the next request can acknowledge all of them.
   query.detail = query.detail.value_or(detail_level::full);
   query.limit = query.limit.value_or(limits::batch_entries_max);
   query.empty_is_ok = true;
   step claim = take_messages(r);
   if (!claim.operation) return claim;
-  if (!r.http.is_over_rate) return submit_before_claim(r, std::move(batch), std::move(claim));
-  return submit_receipts(r, std::move(batch),
+  if (!r.http.is_over_rate) return submit_before_claim(std::move(batch), std::move(claim));
+  return submit_receipts(std::move(batch),
                          refusal(problem_type::rate_limited, "The account is over a rate, so nothing was claimed."));
 }
 
@@ -259,19 +236,21 @@ step settle_messages(request& r) { return finish_messages(r, read_settle_body); 
 
 step extend_claims(request& r) {
   drop_invalid_progress(r);
-  auto parsed = read_receipt_batch(r.http.body, misspelt_fields(r));
+  auto parsed = read_receipt_batch(r.http.body);
   if (const auto* const invalid = std::get_if<problem>(&parsed)) return *invalid;
   auto& batch = std::get<receipt_batch>(parsed);
   if (!batch.hide) return invalid_request("~extend requires `hide`.");
-  const auto read_target = [&r](receipt_entry& entry, queue::target& target) {
+  const auto read_target = [&r](receipt_entry& entry, queue::target& target) -> std::optional<problem> {
     target.id = std::move(entry.id);
+    for (const char* const name : {"outcome", "after", "error"})
+      if (!entry.report.field(name)->empty())
+        return refused_part(request_part::field, name, "does not apply to ~extend; send the entry to ~settle.");
     target.running = running_time_of(r, entry);
     target.progress = storable_progress(r, entry);
     return read_entry_guard(r, entry, target.guard);
   };
   auto checked = check_entries(r, queue::change{{}, {}, std::chrono::seconds{*batch.hide}}, batch.entries, read_target);
-  checked.ignored_field = ignored_field(batch, true);
-  return submit_receipts(r, std::move(checked));
+  return submit_receipts(std::move(checked));
 }
 
 } // namespace burrow::native

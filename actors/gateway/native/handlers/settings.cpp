@@ -1,4 +1,5 @@
 // ~settings (native.md section 11).
+#include "actors/gateway/api/idle_settings.hpp"
 #include "actors/gateway/api/references.hpp"
 #include "actors/gateway/api/registration.hpp"
 #include "actors/gateway/native/etags.hpp"
@@ -120,7 +121,8 @@ void warn_of_held_pauses(http_response& out, const queue::configure& change, con
                       " to false.");
 }
 
-/// Only about settings that the change names. `rules` are those after it.
+/// For those that were not refused: stored values, and bursts or periods that wait for their rate. Only about settings
+/// that the change names. `rules` are those after it.
 void warn_of_idle_settings(http_response& response, const queue::configure& change, const queue::queue_rules& rules) {
   using queue::setting;
   const auto warn = [&](setting idle, setting cause, const std::string& text) {
@@ -280,6 +282,22 @@ step submit_settings(const request& r, const queue::configure& change) {
   return next;
 }
 
+/// Continues with `store`, unless the change brings a setting that could not take effect.
+step unless_idle(const request& r, const queue::configure& change, const step& store) {
+  if (!has_dependent_setting(change.to.values.rules)) return store;
+  const auto check = [&r, change, store](const queue::settings_answer& stored) -> step {
+    const bool merges = change.action == queue::configure_action::merge;
+    const auto next = after_change(merges ? stored.value : queue::settings{}, change.to);
+    const auto idle = new_idle_settings(r.queue.queue, stored.value.rules, next.rules);
+    if (idle.empty()) return store;
+    const std::string why = idle.front().name + ' ' + idle.front().why;
+    auto refused = conflicting_setting('/' + idle.front().name, why);
+    refused.detail = why;
+    return refused;
+  };
+  return perform<queue::settings_answer>(r.queue, queue::get_settings{}, check);
+}
+
 step store_settings(const request& r, queue::configure_action action) {
   if (!r.has_json_type()) return refusal(problem_type::unsupported_media_type);
   auto parsed = read_settings(r.http.body, action == queue::configure_action::merge);
@@ -295,9 +313,10 @@ step store_settings(const request& r, queue::configure_action action) {
   next.options.rule_kept = body.rule_kept;
   if (action == queue::configure_action::merge && change.to.values.rules.dead_letter)
     next.options.rule_kept |= rule_behavior;
-  return on_failure(std::move(next), [omitted = body.rule_kept](const error& why) {
+  next = on_failure(std::move(next), [omitted = body.rule_kept](const error& why) {
     return why.code == errc::invalid_settings && omitted != 0 ? incomplete_rule(omitted) : problem_from(why);
   });
+  return unless_idle(r, change, next);
 }
 
 } // namespace

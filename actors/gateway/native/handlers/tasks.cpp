@@ -15,14 +15,6 @@ problem bad_target(std::string detail) {
   return {problem_type::invalid_parameter, std::move(detail), json_object_with("parameter", "to")};
 }
 
-/// A client may expect that a retry reads a selection, as a redrive does. Earlier releases accept any body.
-void warn_of_ignored_body(request& r) {
-  if (r.http.body.find_first_not_of("{} \t\r\n") == std::string::npos) return;
-  r.warnings.push_back(
-      {warning_code::ignored_parameter,
-       "The body was ignored, and selects nothing. To retry chosen jobs, use /admin/v1/messages/retry."});
-}
-
 problem task_refusal(const queue::task_reply& reply) {
   if (reply.problem == errc::invalid_parameter)
     return bad_target("No such message exists, or none of those selected came from another queue. "
@@ -105,13 +97,11 @@ step cancel_task(request& r) {
 }
 
 step retry_messages(request& r) {
-  warn_of_ignored_body(r);
   return perform<queue::done_reply>(r.queue, queue::retry_jobs{},
                                     [](const queue::done_reply&) { return with_durability(empty_response(202)); });
 }
 
 step retry_group(request& r) {
-  warn_of_ignored_body(r);
   const std::string group = r.query.group.value_or("");
   // SQS allows names of groups that a native insert does not.
   if (!queue::is_name(group) || !utf8_is_valid(group)) return bad_parameter("group", "must be the name of a group.");

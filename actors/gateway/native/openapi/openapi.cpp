@@ -18,7 +18,7 @@ struct named_bit {
 
 constexpr named_bit parameter_rows[] = {
     {with_take, "take", R"({"type": "boolean"})",
-     "Also claim messages; requires `hide`. Without it, the other parameters are ignored"},
+     "Also claim messages; requires `hide`. The other parameters require it"},
     {with_ttl, "ttl", R"({"type": "integer", "minimum": 0, "maximum": 315360000})",
      "Seconds until the message expires; 0 means never"},
     {with_hide, "hide", R"({"type": "integer", "minimum": 0, "maximum": 1209600})",
@@ -344,8 +344,10 @@ std::string openapi_document(const openapi_options& options) {
   json_writer out;
   out.begin_object().member("openapi", "3.1.0");
   out.begin_object("info").member("title", "Burrow native HTTP API").member("version", "1.0");
-  std::string text = "Multi-tenant message queues. Unknown parameters are ignored";
-  if (!options.unknown_parameters) text += " by GET and rejected by requests that change data";
+  std::string text = "Multi-tenant message queues. Unknown fields, and a body that is not read, are rejected. Unknown "
+                     "parameters are ignored";
+  if (!options.unknown_parameters)
+    text += " by GET unless they are misspelt, and rejected by requests that change data";
   text += ". Errors follow RFC 9457. Browsers display responses, but do not run scripts or load resources from them.";
   out.member("description", text);
   out.end_object().begin_object("paths");

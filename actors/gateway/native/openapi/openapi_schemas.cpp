@@ -118,7 +118,7 @@ constexpr openapi_schema schemas[] = {
     "progress": {"description": "For ~extend: any JSON of at most 1024 bytes"}}})"},
     {"Acknowledge", R"({"type": "object", "required": ["messages"], "additionalProperties": false,
     "properties": {"hide": {"type": ["integer", "null"]}, "messages": {"type": "array", "maxItems": 100,
-      "description": "May be empty only with take=true",
+      "description": "May be empty only with take=true. Fields result, stack and reason require ~settle",
       "items": {"anyOf": [{"$ref": "#/components/schemas/Receipt"}, {"$ref": "#/components/schemas/Outcome"}]}}}})"},
     {"Extend", R"({"type": "object", "required": ["messages", "hide"], "additionalProperties": false, "properties": {
     "hide": {"type": "integer", "minimum": 0, "maximum": 1209600}, "messages": {"type": "array",

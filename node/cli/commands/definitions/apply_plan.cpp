@@ -363,6 +363,7 @@ void plan_queues(const definitions& current, const definitions& wanted, const ap
       body.emplace("groups", "fifo");
     if (name.ends_with(".fifo") && !body.contains("groups"))
       plan.notes.push_back(fmt::format("queue {} is not ordered; to make it a FIFO queue of SQS, add sqs: {{}}", name));
+    correct_idle_settings(name, exists ? found->second : apply_json::object(), body, plan);
     if (exists && options.serves_zaqar) note_unmarked_zaqar_defaults(name, found->second, body, plan);
     auto detail = differences(exists ? without_holds(found->second) : apply_json::object(), body);
     if (exists && detail.empty()) continue;

@@ -1,5 +1,6 @@
 #include "node/cli/commands/definitions/kept_settings.hpp"
 
+#include "actors/gateway/api/idle_settings.hpp"
 #include "cluster/queue/types/settings_table.hpp"
 #include "node/cli/commands/definitions/creation_pauses.hpp"
 #include "node/server/dialects.hpp"
@@ -135,6 +136,21 @@ definitions::json with_kept_fields(const kept_json& current, kept_json wanted) {
   if (current.at("format") == "zaqar") keep({"headers", "expires"});
   if (current.at("format") == "sns") keep({"filter", "filter_scope", "envelope", "dead_letter", "dialect_data"});
   return wanted;
+}
+
+void correct_idle_settings(const std::string& name, const kept_json& current, kept_json& wanted, apply_plan& plan) {
+  const auto next = parse_queue_settings(wanted.dump());
+  if (!next || !has_dependent_setting(next->values.rules)) return; // the check of the plan reports invalid settings
+  const auto stored = parse_queue_settings(current.dump());
+  for (const auto& idle :
+       new_idle_settings(name, stored ? stored->values.rules : queue::queue_rules{}, next->values.rules)) {
+    plan.warnings.push_back(fmt::format("queue {}: {} is {}, because it {}", name, idle.name,
+                                        idle.effective ? "lowered" : "left out", idle.why));
+    if (idle.effective)
+      wanted[idle.name] = *idle.effective;
+    else
+      wanted.erase(idle.name);
+  }
 }
 
 void note_unmarked_zaqar_defaults(const std::string& name, const kept_json& current, const kept_json& wanted,

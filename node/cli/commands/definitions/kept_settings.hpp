@@ -31,6 +31,11 @@ void keep_holds(const definitions& file, const std::string& name, const definiti
 /// Without the properties that mark a pause as an operator's.
 [[nodiscard]] definitions::json without_holds(definitions::json settings);
 
+/// Drops or caps the settings that a node would refuse because they could not take effect, with a warning for each.
+/// Exports contain them. Those that the queue already has stay.
+void correct_idle_settings(const std::string& name, const definitions::json& current, definitions::json& wanted,
+                           apply_plan& plan);
+
 /// Before 0.4.0, Zaqar stored a default ttl or delay exactly as the native API does. Adds a note if `wanted` resets one
 /// that could have come from there.
 void note_unmarked_zaqar_defaults(const std::string& name, const definitions::json& current,

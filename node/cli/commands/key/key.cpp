@@ -260,7 +260,8 @@ constexpr cli_flag key_role{
     "reader, producer, consumer, worker or owner for a tenant; operator or monitor for the cluster. Default: owner."};
 constexpr cli_flag key_queue{
     "queue", "PATTERN",
-    "Restrict the key to a queue (orders) or a prefix (orders*). Repeat for up to 16 patterns. Default: all queues."};
+    "Restrict the key to a queue (orders) or a prefix (orders*). Repeat for up to 16 patterns. Default: all queues.",
+    flag_repeats};
 constexpr cli_flag key_label{"label", "TEXT", "Description shown by burrow key list. Default: none."};
 constexpr cli_flag key_expires{"expires", "DURATION", "Lifetime, such as 90d or 24h. Default: the key never expires."};
 constexpr cli_flag key_out{"out", "FILE", "Write the new key to a private file. Default: print it."};
@@ -278,7 +279,8 @@ constexpr cli_flag key_create_flags[] = {
      "Default: generate a secret."},
     {"claim", "NAME=VALUE",
      "A claim that the token must have. NAME may be a JSON Pointer. Repeat for up to 8 claims, which "
-     "must all match. Required with --issuer."}};
+     "must all match. Required with --issuer.",
+     flag_repeats}};
 constexpr cli_flag key_enable_flags[] = {
     {"restored", "",
      "Enable all keys that a restore disabled. Keys that were disabled before the backup stay disabled."}};

@@ -63,8 +63,6 @@ bool scan_ending_page(std::string_view text, ending_list& list) {
 ending_list read_endings(const cli_context& context) {
   constexpr std::uint64_t page_jobs_max = 100;
   const auto limit = context.number("limit", 50, 1, 10'000);
-  for (const char* const flag : {"state", "after"})
-    if (context.has(flag) && context.option(flag).empty()) throw cli_failure(exit_usage, "--{} is empty", flag);
   cli_client client(context);
   client.retry(retry_policy::all);
   ending_list list;

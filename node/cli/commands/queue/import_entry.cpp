@@ -43,8 +43,6 @@ constexpr std::array native_entry_fields = {"id"sv,
                                             "topic"sv,
                                             "default_ttl"sv,
                                             "original_deduplication_id"sv};
-/// The last ones. A name that resembles them is no error, because files that 0.2.0 imported may have it.
-constexpr std::ptrdiff_t fields_since_0_3 = 5;
 constexpr std::array<std::pair<std::string_view, std::string_view>, 7> entry_field_aliases = {
     {{"delay", "hide"},
      {"DelaySeconds", "hide"},
@@ -55,6 +53,23 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 7> entry_fie
      {"Body", "body"}}};
 /// An export has these for its reader, for --resume, and for keep_due_time().
 constexpr std::array export_only_fields = {"created"sv, "claims"sv, "sender"sv, "cursor"sv, "due"sv};
+/// The other fields of a native list and of AWS's output. They describe the old message or its delivery.
+constexpr std::array unimported_fields = {"expires"sv,
+                                          "claims_total"sv,
+                                          "receipt"sv,
+                                          "producer"sv,
+                                          "etag"sv,
+                                          "replacement_hide"sv,
+                                          "expired_claims"sv,
+                                          "run_now"sv,
+                                          "progress"sv,
+                                          "Id"sv,
+                                          "ReceiptHandle"sv,
+                                          "MD5OfBody"sv,
+                                          "MD5OfMessageAttributes"sv,
+                                          "MD5OfMessageSystemAttributes"sv};
+/// What the AWS SDKs add to every response.
+constexpr std::array response_metadata_fields = {"ResponseMetadata"sv, "ResultMetadata"sv, "$metadata"sv};
 /// Almost any shorter name is within two letters of `id`, `ttl` or `meta`.
 constexpr std::size_t misspelt_bytes_min = 5;
 
@@ -114,11 +129,11 @@ class entry_converter {
     if (mistake_.empty()) mistake_ = std::move(reason);
   }
 
-  /// Native fields come first, and take precedence.
   void set(std::string_view name, std::string_view encoded, std::string_view source_name) {
     if (encoded.empty()) return;
     const auto [field, is_new] = entry_.fields.emplace(name, encoded);
-    if (!is_new && field->second != encoded) ignored_.add(source_name, line_);
+    if (!is_new && field->second != encoded)
+      fail(fmt::format("{} contradicts {}; remove one of them", source_name, name));
   }
 
   void convert_native() {
@@ -158,7 +173,7 @@ class entry_converter {
     }
     auto trace = nested_fields("trace");
     for (const auto* const name : {"traceparent", "tracestate"}) set(name, extract_field(trace, name), "trace");
-    for (const auto& field : trace) ignored_.add("trace." + field.first, line_);
+    for (const auto& field : trace) reject_unknown("trace." + field.first);
   }
 
   /// Empty if the field is no object. It then stays in `source_`, to be reported.
@@ -219,12 +234,16 @@ class entry_converter {
     set("dead_letter", json.end_object().take(), "DeadLetterQueueSourceArn");
   }
 
+  void reject_unknown(const std::string& name) {
+    static const std::vector<std::string> known(native_entry_fields.begin(), native_entry_fields.end());
+    const auto near = name.size() < misspelt_bytes_min ? std::nullopt : nearest(name, known);
+    fail(fmt::format("unknown field \"{}\"; {}", one_line(name, 60),
+                     near ? "did you mean " + *near + "?" : "remove it, or move it into body or meta"));
+  }
+
   void reject_or_ignore(const std::string& name) {
     if (std::ranges::count(export_only_fields, name) > 0 || source_.at(name) == "null") return;
-    static const std::vector<std::string> known(native_entry_fields.begin(),
-                                                native_entry_fields.end() - fields_since_0_3);
-    if (const auto near = name.size() < misspelt_bytes_min ? std::nullopt : nearest(name, known))
-      return fail(fmt::format("unknown field \"{}\"; did you mean {}?", one_line(name, 60), *near));
+    if (std::ranges::count(unimported_fields, name) == 0) return reject_unknown(name);
     ignored_.add(name, line_);
   }
 
@@ -242,6 +261,7 @@ class entry_converter {
       field->second = std::to_string(*number);
     }
     keep_due_time();
+    keep_delay_within_ttl();
   }
 
   /// Shortens the delay by the time that has passed since the export. Unlike `at`, a delay works with every release.
@@ -254,10 +274,18 @@ class entry_converter {
     entry_.fields["hide"] = std::to_string(std::clamp<std::int64_t>(left, 0, delay));
   }
 
-  /// Earlier releases ignored the field, whatever it held.
-  void ignore_unless(std::string_view name, bool (*is_usable)(std::string_view)) {
+  /// Earlier releases stored and exported messages that expire before they are due, but a node refuses them.
+  void keep_delay_within_ttl() {
+    const std::int64_t ttl = json_natural(entry_.text("ttl")).value_or(0);
+    if (ttl > 0 && json_natural(entry_.text("hide")).value_or(0) > ttl) entry_.fields["hide"] = std::to_string(ttl);
+  }
+
+  /// A field of a message's history must not keep an export from being imported, whatever release wrote it.
+  void check_history(std::string_view name, bool (*is_usable)(std::string_view)) {
     const auto field = entry_.fields.find(name);
     if (field == entry_.fields.end() || is_usable(field->second)) return;
+    if (!source_.contains("created"))
+      return fail(fmt::format("{} must be as an export writes it; remove it, or move it into body or meta", name));
     ignored_.add(name, line_);
     entry_.fields.erase(field);
   }
@@ -275,11 +303,11 @@ class entry_converter {
     }
     if (entry_.has("at") && !parse_rfc3339(entry_.text("at"))) fail("at must be a time in RFC 3339 with an offset");
     if (entry_.has("at") && entry_.has("hide")) fail("at cannot be combined with hide or delay");
-    ignore_unless("dead_letter", is_dead_letter_origin);
-    ignore_unless("last_error", is_last_error);
-    ignore_unless("topic", is_topic_origin);
-    ignore_unless("default_ttl", is_default_ttl);
-    ignore_unless("original_deduplication_id", is_deduplication_id);
+    check_history("dead_letter", is_dead_letter_origin);
+    check_history("last_error", is_last_error);
+    check_history("topic", is_topic_origin);
+    check_history("default_ttl", is_default_ttl);
+    check_history("original_deduplication_id", is_deduplication_id);
     if (!entry_.has("meta")) return;
     const auto meta = fields_of(entry_.fields.at("meta"), "meta");
     if (!meta) return fail(meta.error().context);
@@ -372,9 +400,15 @@ result<std::optional<import_entry>> import_entry_of(const message_record& record
   auto fields = fields_of(record.json, "a message");
   if (!fields) return in_line(fields.error());
   // An AWS SDK returns an envelope without a list if the queue is empty.
-  if (record.is_envelope || (fields->size() == 1 && fields->contains("ResponseMetadata"))) {
-    for (const auto& [name, value] : *fields)
-      if (value != "[]" && name != "ResponseMetadata") ignored.add(name, record.line);
+  const auto is_metadata = [](std::string_view name) { return std::ranges::count(response_metadata_fields, name) > 0; };
+  if (record.is_envelope || (fields->size() == 1 && is_metadata(fields->begin()->first))) {
+    for (const auto& [name, value] : *fields) {
+      if (value == "[]" || is_metadata(name)) continue;
+      if (name != "QueueUrl" && name != "atomic")
+        return in_line(entry_error(
+            fmt::format("unknown field \"{}\" beside the list of messages; remove it", one_line(name, 60))));
+      ignored.add(name, record.line);
+    }
     return std::optional<import_entry>{};
   }
   auto entry = entry_converter{std::move(*fields), record.line, ignored}.convert();

@@ -69,7 +69,7 @@ int messages(const cli_context& context) {
   message_search search(context, client, "messages",
                         {{"state", context.option("state")},
                          {"id", context.option("id")},
-                         {"from", search_option(context, "from")},
+                         {"from", context.option("from")},
                          {"order", context.has("newest") ? "newest" : ""}});
   auto list = cli_json::array();
   cli_json page;

@@ -4,7 +4,6 @@
 #include "actors/gateway/api/http.hpp"
 #include "actors/text/json_scan.hpp"
 #include "actors/text/trace_context.hpp"
-#include "actors/text/base64.hpp"
 #include "actors/text/uuid.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
 #include "node/base/text.hpp"
@@ -55,11 +54,11 @@ void retry_fields(const cli_context& context, http_client::fields& out) {
   out.emplace_back("Burrow-Sequence", sequence);
 }
 
-/// The flags that are header fields of a single insert, and fields of a batch entry.
+/// The flags that are header fields of an insert.
 constexpr std::pair<const char*, const char*> put_headers[] = {
     {"group", "Burrow-Group"}, {"traceparent", "traceparent"}, {"tracestate", "tracestate"}};
 
-/// Those flags and --meta, as the fields of a batch entry.
+/// The values of those flags and of --meta.
 cli_json put_attributes(const cli_context& context) {
   // A header field would lose the spaces, and a line break would end it.
   const auto fits_header = [](std::string_view text) {
@@ -72,7 +71,7 @@ cli_json put_attributes(const cli_context& context) {
     if (!is_header && flag != "meta") continue;
     const auto equals = is_header ? std::string::npos : value.find('=');
     const auto text = value.substr(equals + 1);
-    if (value.empty() || !fits_header(text))
+    if (!fits_header(text))
       throw cli_failure(exit_usage, "--{} must be text without control characters or surrounding spaces", flag);
     const auto name = lower_case(value.substr(0, equals));
     const bool is_meta_name =
@@ -86,8 +85,6 @@ cli_json put_attributes(const cli_context& context) {
     throw cli_failure(exit_usage, "--traceparent must have the form 00-TRACE_ID-PARENT_ID-FLAGS of W3C Trace Context");
   if (context.has("tracestate") && (!context.has("traceparent") || !is_tracestate(context.option("tracestate"))))
     throw cli_failure(exit_usage, "--tracestate must be a list of KEY=VALUE, and requires --traceparent");
-  for (const char* const flag : {"at", "priority", "persistent", "if-claimed"})
-    if (context.has(flag) && context.option(flag).empty()) throw cli_failure(exit_usage, "--{} is empty", flag);
   for (const char* const flag : {"if-claimed", "if-absent"})
     if (context.has(flag) && context.option("id").empty()) throw cli_failure(exit_usage, "--{} requires --id", flag);
   return attributes;
@@ -112,28 +109,9 @@ http_reply send_put(const cli_context& context, cli_client& client, const std::s
                                      {"if_claimed", context.option("if-claimed")}});
   fields.emplace_back("Content-Type", type);
   if (context.has("if-absent")) fields.emplace_back("If-None-Match", "*");
-  const auto media_type = std::string_view{type}.substr(std::min(type.find_first_not_of(" \t"), type.size()));
-  if (!id.empty() || !begins_ignoring_case(media_type, "application/json")) {
-    add_attribute_headers(attributes, fields);
-    const auto target = id.empty() ? path + "/~messages" : path + "/" + url_segment(id);
-    return client.send(id.empty() ? "POST" : "PUT", target + query, {.body = body, .headers = fields});
-  }
-  // ~messages would read a JSON body as a batch, so send a batch of one.
-  cli_json entry{{"content_type", type}};
-  entry.update(attributes);
-  if (utf8_is_valid(body)) {
-    entry["body"] = body;
-  } else {
-    std::string encoded;
-    base64_append(encoded, body);
-    entry["body_base64"] = std::move(encoded);
-  }
-  if (const auto sequence = parse_number(context.option("sequence"))) {
-    entry["producer"] = context.option("producer");
-    entry["sequence"] = *sequence;
-  }
-  const cli_json batch{{"messages", cli_json::array({entry})}};
-  return client.send("POST", path + "/~messages" + query, {.json = batch, .headers = fields});
+  add_attribute_headers(attributes, fields);
+  const auto target = id.empty() ? path + "/~raw" : path + "/" + url_segment(id);
+  return client.send(id.empty() ? "POST" : "PUT", target + query, {.body = body, .headers = fields});
 }
 
 int put(const cli_context& context) {
@@ -320,7 +298,7 @@ constexpr cli_flag put_flags[] = {
     {"type", "T", "Content type. Default: text/plain; charset=utf-8."},
     {"group", "NAME", "Group of the message. Default: none."},
     {"priority", "N", "Priority from 0 to 9; 9 is taken first. Default: 0."},
-    {"meta", "NAME=VALUE", "Metadata. Repeat for up to 16 names. Default: none."},
+    {"meta", "NAME=VALUE", "Metadata. Repeat for up to 16 names. Default: none.", flag_repeats},
     {"persistent", "BOOL", "true refuses a queue with the durability memory. Default: unset."},
     {"traceparent", "T", "W3C trace context to store with the message. Default: none."},
     {"tracestate", "T", "Vendor data of that trace context. Default: none."},
@@ -354,7 +332,7 @@ constexpr cli_flag purge_flags[] = {
     search_kind_flag,
     search_meta_flag,
     search_where_flag,
-    {"id", "ID", "Delete only this message. Repeat for up to 1000. Default: all messages."},
+    {"id", "ID", "Delete only this message. Repeat for up to 1000. Default: all messages.", flag_repeats},
     {"dry-run", "", "With one of these flags, count the messages without deleting them."},
 };
 
@@ -372,16 +350,9 @@ put_request::put_request(const cli_context& context)
 cli_json put_request::send(cli_client& client) const {
   const auto reply = send_put(context_, client, context_.target.path(), body_, attributes_, retry_headers_);
   std::string shown = context_.option("id");
-  int status = reply.status;
-  if (shown.empty() && status != 204) {
-    const auto parsed = json_of(reply, parse_json(reply.body).contains("results") ? "results" : "id");
-    const auto& one = parsed.contains("results") ? parsed.at("results").at(0) : parsed;
-    status = one.value("status", 201);
-    if (status >= 400) throw cli_failure(exit_failed, one.dump());
-    shown = one.value("id", "");
-  }
-  const bool duplicate = status == 208 || !reply.field("burrow-duplicate").empty();
-  cli_json result{{"id", shown}, {"created", status == 201}};
+  if (shown.empty() && reply.status != 204) shown = text_of(json_of(reply, "id"), "id");
+  const bool duplicate = !reply.field("burrow-duplicate").empty();
+  cli_json result{{"id", shown}, {"created", reply.status == 201}};
   if (duplicate) result["duplicate"] = true;
   if (!reply.field("idempotency-replayed").empty()) result["replayed"] = true;
   return result;

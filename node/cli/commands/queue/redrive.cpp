@@ -111,7 +111,7 @@ int report_forecast(const cli_context& context, const cli_json& forecast) {
 }
 
 /// The exit code for a task in this state. Failures and skipped messages are explained on stderr.
-int report_outcome(const cli_json& task) {
+int report_outcome(const cli_json& task, bool has_waited) {
   const auto state = task.value("state", "");
   if (task.contains("error")) throw cli_failure(exit_failed, one_line(task.value("error", ""), 500));
   if (state == "cancelled" || state == "failed") return exit_failed;
@@ -126,7 +126,7 @@ int report_outcome(const cli_json& task) {
   if (missing > 0)
     fmt::print(stderr, "warning: {} of the ids did not exist in the queue, or now belong to other messages\n",
                human_count(missing));
-  return exit_done; // as in earlier releases: scripts read the counts
+  return has_waited && skipped > 0 ? exit_warnings : exit_done;
 }
 
 /// The origin of a subscription's dead letters is its delivery queue, so `--from SOURCE` does not select them.
@@ -197,7 +197,7 @@ int redrive_selected(const cli_context& context) {
   }
   if (!print_json_list(context, selected.with_unreadable(total)))
     fmt::print("{}: {}\n", text_of(total, "state"), summary(total));
-  const int outcome = report_outcome(total);
+  const int outcome = report_outcome(total, true);
   return outcome == exit_done ? selected.exit_code() : outcome;
 }
 
@@ -244,7 +244,7 @@ int redrive(const cli_context& context) {
   // Without --wait, this is the only chance to say that a chosen message will stay.
   if (count_of(task, "skipped") > 0 || (state == "running" && context.has("id")))
     explain_skipped(context, client, body);
-  const int outcome = report_outcome(task);
+  const int outcome = report_outcome(task, context.has("wait"));
   if (missing > 0 || count_of(task, "failed") > 0) note_task_ids(context, "redrive");
   return outcome;
 }
@@ -300,9 +300,9 @@ constexpr cli_flag redrive_flags[] = {
     search_where_flag,
     {"limit", "N", "Maximum number of messages to move. Default: 0, which means no limit."},
     {"rate", "N", "Maximum messages per second. Default: 100."},
-    {"id", "ID", "Move only this message. Repeat for several. Default: all messages."},
+    {"id", "ID", "Move only this message. Repeat for several. Default: all messages.", flag_repeats},
     {"dry-run", "", "Count the messages without moving them. Exits with 1 if the redrive would fail."},
-    {"wait", "", "Show progress until the task ends. Warns if messages were skipped or ids were not found."},
+    {"wait", "", "Show progress until the task ends. Exits with 8 if messages were skipped."},
     {"idempotency-key", "K", "A retry with the same key does not start a second task. Default: none."},
 };
 

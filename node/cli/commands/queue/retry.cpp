@@ -132,7 +132,7 @@ int retry_selected(const cli_context& context) {
 }
 
 int retry_one_group(const cli_context& context) {
-  const auto group = search_option(context, "group");
+  const auto group = context.option("group");
   const auto target = with_query(context.target.path() + "/~retry-group", {{"group", group}});
   cli_client client(context);
   client.retry(retry_policy::refusals); // the queue refuses while too many groups wait for their retry

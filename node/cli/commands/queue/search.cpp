@@ -27,19 +27,13 @@ constexpr std::string_view search_flag_names = "--text, --error-group, --kind, -
 http_client::fields exact_criteria_of(const cli_context& context) {
   http_client::fields criteria;
   for (const auto& [name, value] : context.options) {
-    if (name == "kind" && value.empty()) throw cli_failure(exit_usage, "--kind must not be empty");
     if ((name == "meta" || name == "where") && !named_value::parse(value))
       throw cli_failure(exit_usage, "--{} must be {}=VALUE, and neither part may be empty", name,
                         name == "meta" ? "NAME" : "PATH");
     if (name == "kind" || name == "meta" || name == "where") criteria.emplace_back(name, value);
   }
-  const auto is_other_kind = [&](const auto& one) {
-    return one.first == "kind" && one.second != context.option("kind");
-  };
-  if (std::ranges::any_of(criteria, is_other_kind))
-    fmt::print(stderr, "warning: every --kind must hold, but a job has only one; repeat the command for each\n");
   for (const char* const name : {"group", "worker"})
-    if (context.has(name)) criteria.emplace_back(name, search_option(context, name));
+    if (context.has(name)) criteria.emplace_back(name, context.option(name));
   return criteria;
 }
 
@@ -120,15 +114,6 @@ cli_json chosen_messages_body(const cli_context& context, const cli_json& page, 
   return body;
 }
 
-std::string search_option(const cli_context& context, std::string_view name) {
-  auto value = context.option(name);
-  if (context.has(name) && value.empty()) throw cli_failure(exit_usage, "--{} must not be empty", name);
-  const auto is_overridden = [&](const auto& option) { return option.first == name && option.second != value; };
-  if (std::ranges::any_of(context.options, is_overridden))
-    fmt::print(stderr, "warning: only the last --{} applies; repeat the command for the others\n", name);
-  return value;
-}
-
 bool has_search(const cli_context& context, std::string_view except) {
   return std::ranges::any_of(search_flags,
                              [&](const cli_flag* flag) { return flag->name != except && context.has(flag->name); });
@@ -159,8 +144,8 @@ message_search::message_search(const cli_context& context, cli_client& client, c
     , target_(with_query(with_query(with_query("/admin/v1/" + view, filters), exact_criteria_),
                          {{"account", context.target.account},
                           {"queue", context.target.name},
-                          {"text", search_option(context, "text")},
-                          {"error_group", search_option(context, "error-group")}}))
+                          {"text", context.option("text")},
+                          {"error_group", context.option("error-group")}}))
     , position_(context.option("after"))
     , progress_(std::in_place, "searching", is_search_ && !context.quiet, "messages") {
   if (is_search_) client.retry(retry_policy::refusals); // it can reach the account's rate
@@ -223,9 +208,8 @@ cli_json selected_messages::with_unreadable(cli_json counts) const {
 selected_messages select_messages(const cli_context& context, cli_client& client, std::uint64_t limit,
                                   const std::string& state) {
   if (context.has("id")) throw cli_failure(exit_usage, "--id cannot be combined with {}", search_flag_names);
-  message_search search(
-      context, client, "selection",
-      {{"from", search_option(context, "from")}, {"reason", search_option(context, "reason")}, {"state", state}});
+  message_search search(context, client, "selection",
+                        {{"from", context.option("from")}, {"reason", context.option("reason")}, {"state", state}});
   selected_messages selected;
   selection_digest digest;
   // A script passes --yes, and its log must not get the contents of messages.

@@ -21,11 +21,12 @@ inline constexpr cli_flag search_kind_flag{"kind", "KIND",
                                            "Only jobs of this kind, as queue kinds shows it. Default: all."};
 inline constexpr cli_flag search_group_flag{"group", "NAME", "Only messages of this message group. Default: all."};
 inline constexpr cli_flag search_meta_flag{
-    "meta", "NAME=VALUE", "Only messages with this metadata. Repeat to require several. Default: all."};
+    "meta", "NAME=VALUE", "Only messages with this metadata. Repeat to require several. Default: all.", flag_repeats};
 inline constexpr cli_flag search_where_flag{
     "where", "PATH=VALUE",
     "Only jobs with this value in their JSON body, such as customer.id=42. The arguments of Celery and Django are "
-    "kwargs.NAME and args.0, and a Celery task's name is headers.task. Repeat to require several. Default: all."};
+    "kwargs.NAME and args.0, and a Celery task's name is headers.task. Repeat to require several. Default: all.",
+    flag_repeats};
 
 inline constexpr cli_flag retry_worker_flag{
     "worker", "NAME",
@@ -34,8 +35,6 @@ inline constexpr cli_flag retry_worker_flag{
 
 /// Whether one of these flags is set, other than `except`. Without any, a purge or redrive takes all messages.
 [[nodiscard]] bool has_search(const cli_context& context, std::string_view except = {});
-/// A flag that selects messages. An empty value, as from an unset variable, is an error, because it would select all.
-[[nodiscard]] std::string search_option(const cli_context& context, std::string_view name);
 
 /// Reads the pages of /admin/v1/messages or /admin/v1/selection, and shows the progress on a terminal.
 class message_search {

@@ -95,7 +95,6 @@ int print_done(const std::vector<recovered_store>& done, cli_json& out) {
 
 int recover(const cli_context& context) {
   const auto reason = context.option("reason");
-  if (context.has("reason") && reason.empty()) throw cli_failure(exit_usage, "--reason must not be empty");
   auto opened = or_fail(recover_job::open(context.words), offline_failure);
   auto& job = *opened;
   auto out = plan_json(job);

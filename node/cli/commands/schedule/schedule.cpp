@@ -245,7 +245,7 @@ constexpr cli_flag scheduled_message_flags[] = {
     {"ttl", "DURATION", "Time to live of each message; 0 never expires. Default: the queue's setting."},
     {"group", "NAME", "Group of each message. Default: none."},
     {"priority", "N", "Priority from 0 to 9; 9 is taken first. Default: 0."},
-    {"meta", "NAME=VALUE", "Metadata. Repeat for up to 14 names. Default: none."},
+    {"meta", "NAME=VALUE", "Metadata. Repeat for up to 14 names. Default: none.", flag_repeats},
 };
 constexpr cli_flag schedule_pause_flags[] = {
     {"all", "", "Apply to all schedules of the queue, of the account, or of the cluster."}};

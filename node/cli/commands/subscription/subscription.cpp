@@ -339,7 +339,7 @@ constexpr cli_flag subscription_out_flag{"out", "FILE", "Write the secret to a p
 constexpr cli_flag subscription_create_flags[] = {
     {"url", "URL", "POST each message to this http:// or https:// URL. Required without --queue."},
     {"queue", "QUEUE", "Copy each message to this queue of the same account. Required without --url."},
-    {"header", "HEADER", "Add 'NAME: VALUE' to each request. Repeat for more headers. Default: none."},
+    {"header", "HEADER", "Add 'NAME: VALUE' to each request. Repeat for more headers. Default: none.", flag_repeats},
     {"dead-letter", "QUEUE", "Move a message here after its last failed attempt. Default: drop the message."},
     {"max-attempts", "N", "Attempts per message, 1 to 1000. Default: 30."},
     {"filter", "POLICY", "On a topic, copy only messages that match this JSON policy, or that in @FILE. Default: all."},
@@ -352,11 +352,11 @@ constexpr cli_flag subscription_create_flags[] = {
 constexpr cli_flag subscription_set_flags[] = {
     {"url", "URL", "New URL of a webhook. Default: unchanged."},
     {"queue", "QUEUE", "New target of a subscription that copies to a queue. Default: unchanged."},
-    {"header", "HEADER",
-     "Replace all headers with 'NAME: VALUE'. Repeat for more; '' removes all. Default: unchanged."},
-    {"dead-letter", "QUEUE", "Queue for failed messages; '' drops them. Default: unchanged."},
+    {"header", "HEADER", "Replace all headers with 'NAME: VALUE'. Repeat for more; '' removes all. Default: unchanged.",
+     flag_repeats | flag_may_be_empty},
+    {"dead-letter", "QUEUE", "Queue for failed messages; '' drops them. Default: unchanged.", flag_may_be_empty},
     {"max-attempts", "N", "Attempts per message, 1 to 1000. Default: unchanged."},
-    {"filter", "POLICY", "New JSON policy, or @FILE; '' removes the filter. Default: unchanged."},
+    {"filter", "POLICY", "New JSON policy, or @FILE; '' removes the filter. Default: unchanged.", flag_may_be_empty},
     {"filter-scope", "SCOPE", "What the filter looks at: attributes or body. Default: unchanged."},
     {"ttl", "DURATION", "Time from now until the subscription is deleted; 0 means never. Default: unchanged."},
 };

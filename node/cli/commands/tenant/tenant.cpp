@@ -238,7 +238,7 @@ constexpr cli_flag tenant_limit_flags[] = {
     {"requests", "N", "Maximum requests per second, across all nodes. Default: 0, which uses limits.requests."},
     {"bytes", "SIZE", "Maximum bytes per second, across all nodes. Default: 0, which uses limits.bytes."},
     {"weight", "N", "Share of a busy node relative to other tenants, 1 to 100. Default: 1."},
-    {"label", "TEXT", "Description shown by burrow tenant list. Default: none."},
+    {"label", "TEXT", "Description shown by burrow tenant list. Default: none.", flag_may_be_empty},
 };
 constexpr cli_flag tenant_delete_flags[] = {{"no-wait", "", "Return without waiting for the data to be deleted."}};
 constexpr cli_flag tenant_prune_flags[] = {{"dry-run", "", "Only list the tenants."}};

@@ -166,7 +166,7 @@ constexpr cli_flag topic_create_flags[] = {
 constexpr cli_flag topic_publish_flags[] = {
     {"file", "F", "Read the body from a file; - is standard input. Default: BODY."},
     {"type", "T", "Content type. Default: text/plain; charset=utf-8."},
-    {"meta", "NAME=VALUE", "An attribute for filters. Repeat for up to 16 names. Default: none."},
+    {"meta", "NAME=VALUE", "An attribute for filters. Repeat for up to 16 names. Default: none.", flag_repeats},
     {"group", "NAME", "Group of the message. Default: none."},
     {"idempotency-key", "K", "Deduplicate retries that use the same key. Default: none."},
     sns_topic_flag,

@@ -67,7 +67,8 @@ constexpr cli_flag work_flags[] = {
     {"job-timeout", "SECONDS", "Cancel and retry a job that takes longer. Default: no limit."},
     {"max-jobs", "N", "Exit after N jobs, whatever their outcomes. Default: no limit."},
     {"exit-when-empty", "", "Exit when no job is running and no message can be claimed."},
-    {"worker-name", "NAME", "Name in the lists of workers, or '' for none. Default: HOST:PID:RANDOM."},
+    {"worker-name", "NAME", "Name in the lists of workers, or '' for none. Default: HOST:PID:RANDOM.",
+     flag_may_be_empty},
 };
 
 } // namespace

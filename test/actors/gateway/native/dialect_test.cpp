@@ -133,7 +133,7 @@ TEST_CASE("what may change something refuses a name that no request has, and say
   }
 }
 
-TEST_CASE("a parameter of other requests is ignored by a change, whatever its value") {
+TEST_CASE("a parameter of 2011 is ignored by a change on a route of 2011, whatever its value") {
   const std::pair<const char*, const char*> all[] = {
       {"DELETE", "/v1.0/a/q?hide=60&ttl=x"},
       {"DELETE", "/v1.0/a?wait=5&hide=%zz"},
@@ -141,16 +141,13 @@ TEST_CASE("a parameter of other requests is ignored by a change, whatever its va
       {"PUT", "/v1.0/a/q/m?match_hidden=true&wait=x&limit=0"},
       {"POST", "/v1.0/a/q/m?match_hidden=true&wait=x"},
       {"DELETE", "/v1.0/a/q/m?match_hidden=true&hide=x"},
-      {"POST", "/v1.0/a/q/~ack?hide=0"},
-      {"POST", "/v1.0/a/q/~redrive?limit=x"},
-      {"DELETE", "/v1.0/a/q/~settings?detail=x"},
   };
   native n;
   for (const auto& [method, target] : all) {
     const std::string shown = std::string{method} + " " + target;
     CAPTURE(shown);
     for (const char* handling : {"handling=lenient", "handling=strict"}) {
-      const auto plan = n.begin(method, target, {{"Prefer", handling}}, "{\"to\": null}");
+      const auto plan = n.begin(method, target, {{"Prefer", handling}});
       CHECK((!plan.response || plan.response->body.find("/problems/invalid-parameter") == std::string::npos));
     }
   }

@@ -193,22 +193,18 @@ TEST_CASE("every time format agrees with strftime") {
   }
 }
 
-TEST_CASE("an entry with a misspelt member is refused, and told which was meant; others are ignored") {
+TEST_CASE("an entry with an unknown member is refused, and told which was meant") {
   const char* text = R"({"messages": [{"body": "x", "ttll": 60}, {"body": "y", "colour": {"a": [1]}}, {"body": "z"}]})";
   const auto batch = batch_of(text);
   CHECK(batch.entries[0].refused == problem_type::invalid_parameter);
   CHECK(batch.entries[0].why == "Field ttll is unknown; did you mean ttl?");
-  CHECK_FALSE(batch.entries[1].refused.has_value());
+  CHECK(batch.entries[1].why.starts_with("Field colour is unknown; the message belongs in body"));
   CHECK_FALSE(batch.entries[2].refused.has_value());
-  const auto old = std::get<message_batch>(read_message_batch(text, unknown_members::ignored));
-  CHECK_FALSE(old.entries[0].refused.has_value());
-  CHECK(old.entries[1].body == "y");
 
   text = R"({"messages": [{"id": "a", "receit": "r1.x"}, {"id": "b"}]})";
   const auto receipts = std::get<receipt_batch>(read_receipt_batch(text));
   CHECK(receipts.entries[0].unknown == "Field receit is unknown; did you mean receipt?");
   CHECK(receipts.entries[1].unknown.empty());
-  CHECK(std::get<receipt_batch>(read_receipt_batch(text, unknown_members::ignored)).entries[0].unknown.empty());
 }
 
 TEST_CASE("what a list has returned may be sent back") {
@@ -232,7 +228,6 @@ TEST_CASE("so is an envelope") {
   auto read = read_message_batch(text);
   REQUIRE(std::holds_alternative<problem>(read));
   CHECK(std::get<problem>(read).detail == "Field atomc is unknown; did you mean atomic?");
-  CHECK(std::holds_alternative<message_batch>(read_message_batch(text, unknown_members::ignored)));
   CHECK(std::holds_alternative<problem>(read_receipt_batch(R"({"messages": [{"id": "a"}], "hid": 60})")));
 }
 

@@ -110,6 +110,11 @@ std::optional<refusal> edit_values(const request& r, const queue::settings& curr
   if (r.in.what == action::tag_queue && r.in.tags.empty()) return parameter_missing("Tags");
   if (r.in.what == action::set_queue_attributes && r.in.attributes.empty() && !r.with.is_lenient)
     return parameter_missing("Attributes");
+  for (const auto& [name, value] : r.in.attributes)
+    if (name == "Policy" && r.with.authenticates &&
+        adds_deny_statement(value_of(name, current, r.by.names).value_or(""), value))
+      return refusal{fault::invalid_attribute_value,
+                     std::string{"Invalid value for the parameter Policy. "} + deny_refusal_reason + '.'};
   // CreateQueue never adds its tags to those of an existing queue.
   if (auto why = add_tags(r.in.tags, r.in.what == action::create_queue ? queue::settings{} : current, change))
     return why;
