@@ -67,7 +67,7 @@ def use_queues(member: Member, account: str) -> None:
     """Leaves groups, claims, retries, schedules and filtered copies in the state, but nothing that is due soon."""
     for n, queue in enumerate(QUEUES):
         path = f'{account}/{queue}'
-        call(member, 'PUT', path + '/~settings', {'groups': ('none', 'fair', 'fifo')[n % 3], 'rate': 1000, 'retry_delay': 7200})
+        call(member, 'PUT', path + '/~settings', {'groups': ('none', 'fair', 'fifo')[n % 3], 'rate': 1000, 'retry_delay': 3600})
         call(member, 'POST', path + '/~messages', {'messages': [
             {'body': text * size, 'group': f'g{size}', 'meta': {'text': text}} for text in TEXTS for size in (1, 50, 5000)]})
         failed, finished, _ = call(member, 'POST', path + '?hide=7200&limit=3&detail=full').json()

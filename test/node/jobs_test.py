@@ -87,10 +87,13 @@ def settling(node):
 
 
 def settings_with_units(node):
-    done = cli(node, 'queue', 'settings', 'units/q', 'retry_delay=2h', 'default_ttl=7d', 'max_bytes=2GiB', 'zone=5m')
+    done = cli(node, 'queue', 'settings', 'units/q', 'retry_delay=2h')
+    check('a retry_delay above its maximum is refused', done.returncode == 2 and 'every back-off to 3600 s' in done.stderr, done)
+    done = cli(node, 'queue', 'settings', 'units/q', 'retry_delay=2h', 'retry_delay_max=2h', 'default_ttl=7d', 'max_bytes=2GiB', 'zone=5m')
     stored = node.client().call('GET', '/v1.0/units/q/~settings').json()
     check('queue settings reads units only in durations and sizes',
           [stored[name] for name in ('retry_delay', 'default_ttl', 'max_bytes', 'zone')] == [7200, 7 * DAY, 2 << 30, '5m'], done)
+    done = cli(node, 'queue', 'settings', 'units/q', 'retry_delay_max=1h')
     check('it warns if retry_delay_max cuts the first delay', 'limits every back-off to 3600 s' in done.stderr, done)
     done = cli(node, 'queue', 'settings', 'units/q', 'retry_delay_max=2h')
     check('and not otherwise', (done.returncode, done.stderr) == (0, ''), done)

@@ -263,8 +263,8 @@ def retries(checks, node):
     checks.check('--group alone says why it has none', alone.returncode == 2 and "the group's hold" in alone.stderr, alone)
     for action in '~retry', '~retry-group?group=a':
         responses = [shop.client.call('POST', f'/v1.0/retries/other/{action}', body) for body in ({'kind': 'mail'}, {}, None)]
-        checks.equal(f'{action} warns of a body that it ignores', [(one.status, 'burrow-warning' in one.headers) for one in responses],
-                     [(202, True), (202, False), (202, False)])
+        checks.equal(f'{action} refuses a body that it would ignore', [(one.status, 'burrow-warning' in one.headers) for one in responses],
+                     [(400, False), (202, False), (202, False)])
     request = {'queue': 'jobs', 'ids': ['mail-0', 'mail-2', 'later-0', 'none']}
     checks.equal('running and delayed jobs stay', shop.call('POST', '/admin/v1/messages/retry', request), {'retried': 1, 'refused': 0, 'skipped': 3})
     shop.configure('jobs', require_receipt=True)

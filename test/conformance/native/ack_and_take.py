@@ -40,10 +40,12 @@ def default_limit(t):
     eq(summary(round_of(t, first)), ([204] * 100, names[100:]))
 
 
-@check('without take=true the parameters of a claim are ignored')
-def ignored(t):
+@check('without take=true the parameters of a claim are refused')
+def without_take(t):
     t.put_all('abc')
-    for name, query in (('a', '?hide=60&limit=x&wait=20'), ('b', '?take=false&hide=60')):
+    for query in ('?hide=60&limit=x&wait=20', '?take=false&hide=60'):
+        want(t.post(f'{t.q}/~ack{query}', {'messages': [{'id': 'c'}]}), 400, 'invalid-parameter')
+    for name, query in (('a', ''), ('b', '?take=false')):
         eq(want(t.post(f'{t.q}/~ack{query}', {'messages': [{'id': name}]}), 200).json().keys(), {'failed', 'results'})
     eq(t.ids(), ['c'])
     want(t.post(t.q + '/~ack', {'messages': []}), 400, 'invalid-json')

@@ -125,9 +125,9 @@ def hidden(t):
 
 @check('ttl and hide read back, are reset by 0, and POST shows the new ones; neither given: nothing changes')
 def attributes(t):
-    t.put(t.q + '/m?ttl=100&hide=200')
+    t.put(t.q + '/m?ttl=200&hide=100')
     item = t.get(t.q + '/m').json()
-    near(item['ttl'], 100), near(item['hide'], 200)
+    near(item['ttl'], 200), near(item['hide'], 100)
     want(t.post(t.q + '/m?ttl=0&hide=0'), 204)
     eq(t.get(t.q + '/m').json(), shown('m', ''))
     eq(t.post(t.q + '?ttl=7&hide=9&detail=attributes').json(), [{'id': 'm', 'ttl': 7, 'hide': 9}])

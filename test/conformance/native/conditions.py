@@ -38,7 +38,7 @@ def if_match(t):
     old = t.put(t.q + '/m', b'1').headers['etag']
     new = t.put(t.q + '/m', b'2', 204, {'If-Match': old}).headers['etag']
     for method in ('PUT', 'POST', 'DELETE'):
-        want(t.call(method, t.q + '/m', b'3', {'If-Match': old}), 412, 'etag-mismatch')
+        want(t.call(method, t.q + '/m', b'3' if method == 'PUT' else None, {'If-Match': old}), 412, 'etag-mismatch')
     eq(t.get(t.q + '/m').json(), {'id': 'm', 'ttl': 0, 'hide': 0, 'body': '2'})
     want(t.call('POST', t.q + '/m?hide=9', None, {'If-Match': new}), 204)
     want(t.call('DELETE', t.q + '/m', None, {'If-Match': new}), 412, 'etag-mismatch')
@@ -52,7 +52,7 @@ def unless(t):
     new = t.put(t.q + '/m', b'2', 204).headers['etag']
     for tags in (new, f'"x", {new}', 'W/' + new):
         for method in ('PUT', 'POST', 'DELETE'):
-            want(t.call(method, t.q + '/m', b'3', {'If-None-Match': tags}), 412, 'already-exists')
+            want(t.call(method, t.q + '/m', b'3' if method == 'PUT' else None, {'If-None-Match': tags}), 412, 'already-exists')
     eq(t.get(t.q + '/m?detail=body').body, b'2')
     t.put(t.q + '/n', headers={'If-None-Match': new})
     t.put(t.q + '/m', b'4', 204, {'If-None-Match': old})

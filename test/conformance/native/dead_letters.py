@@ -181,7 +181,8 @@ def expired(t):
     rule(t, 'r', 'dead2')
     for queue in (t.q, t.a + '/r'):
         t.put(queue + '/a?ttl=4')
-        t.put(queue + '/hidden?ttl=4&hide=60')
+        t.put(queue + '/hidden?ttl=4')
+        want(t.post(queue + '/hidden?hide=60'), 204)
         t.put(queue + '/stays?ttl=60')
     eq([m['id'] for m in claim(t, more='&hide=60&limit=1')], ['a'])
     t.until(lambda: len(full(t)) == 2, 7, 'expired ones')

@@ -152,26 +152,27 @@ def binary(t):
 
 @check('ttl and hide read back, and both are reset')
 def attributes(t):
-    t.put(t.q + '/m?ttl=100&hide=200')
+    t.put(t.q + '/m?ttl=200&hide=100')
     item = t.get(t.q + '/m').json()
-    near(item['ttl'], 100)
-    near(item['hide'], 200)
+    near(item['ttl'], 200)
+    near(item['hide'], 100)
     want(t.post(t.q + '/m?ttl=0&hide=0'), 204)
     item = t.get(t.q + '/m').json()
     eq((item['ttl'], item['hide']), (0, 0))
-    eq(t.post(t.q + '/m?ttl=7&hide=9&detail=attributes').json(), {'id': 'm', 'ttl': 7, 'hide': 9})
+    eq(t.post(t.q + '/m?ttl=9&hide=7&detail=attributes').json(), {'id': 'm', 'ttl': 9, 'hide': 7})
     eq(t.post(t.q + '?match_hidden=true&ttl=70&hide=0&detail=attributes').json(), [{'id': 'm', 'ttl': 70, 'hide': 0}])
     want(t.post(t.q + '?hide=30'), 204)
     near(t.get(t.q + '/m').json()['ttl'], 70)
 
 
-@check('POST with neither ttl nor hide changes nothing; its body is ignored')
+@check('POST with neither ttl nor hide changes nothing; a form as its body is refused')
 def no_attributes(t):
     t.put(t.q + '/m', b'x')
     etag = t.get(t.q + '/m').headers['etag']
-    want(t.post(t.q, b'hide=60', {'Content-Type': 'application/x-www-form-urlencoded'}), 204)
+    want(t.post(t.q, b'hide=60', {'Content-Type': 'application/x-www-form-urlencoded'}), 400)
+    want(t.post(t.q), 204)
     eq(t.post(t.q + '?detail=id').json(), ['m'])
-    eq(t.post(t.q + '/m?detail=attributes', b'hide=60').json(), {'id': 'm', 'ttl': 0, 'hide': 0})
+    eq(t.post(t.q + '/m?detail=attributes').json(), {'id': 'm', 'ttl': 0, 'hide': 0})
     eq(t.get(t.q + '/m').headers['etag'], etag)
     eq(t.get(t.q + '/m?detail=full').json()['claims'], 0)
 

@@ -14,6 +14,7 @@ from conformance.native.harness import KNOWN, Case, check, want
 # The packaged schema of OpenAPI 3.0. What 3.1 changed of the envelope (webhooks, paths that may be left out, new members
 # of info) is not used here; schemas became JSON Schema 2020-12, which they are checked against by themselves.
 ENVELOPE = '/usr/share/openapi-specification/schemas/v3.0/schema.yaml'
+CLASSIC_NAMES = ('ttl', 'hide', 'limit', 'marker', 'match_hidden', 'detail', 'wait')
 NAMES = ('ttl hide limit marker match_hidden detail wait persistent order priority cursor on_empty receipt prefix '
          'include_empty match_meta take purge copies keep_origin publish at if_claimed from_export').split()
 
@@ -114,15 +115,15 @@ def both_ways(t):
         known = NAMES + unshared.get(template.rpartition('/')[2], [])
         known += ['run_now'] if method == 'post' and template.endswith('{queue}/{message}') else []
         eq(names - set(known), set(), f'{method} {template}')
-        # A value that is broken is refused where it is read, and only there.
+        # A value that is broken is refused where it is read.
         enabling = ''.join(f'{name}=true&' for name in ('take', 'name', 'id', 'group') if name in names)
         for name in known:
             answer = t.call(method.upper(), f'{path_in(t, template)}?{enabling}{name}=%zz', b'')
             said = answer.status == 400 and (method == 'head' or answer.json().get('parameter') == name)
-            # A DELETE of many messages also reads the selections that it cannot apply, in order to refuse them.
-            # So does every change with `at` and `if_claimed`.
-            refuses = method == 'delete' and not template.endswith('{queue}/{message}') and name in ('receipt', 'prefix', 'match_meta')
-            refuses = refuses or (method not in ('get', 'head', 'options') and name in ('at', 'if_claimed'))
+            # A change refuses the parameters that it does not read, unless a client of 2011 or a worker may send them.
+            is_classic = template.startswith('/v1.0') and '~' not in template
+            is_tolerated = name in CLASSIC_NAMES if is_classic else name == 'on_empty' and 'take' in names
+            refuses = method not in ('get', 'head', 'options') and not is_tolerated
             eq(said, name in names or refuses, f'{method} {template} reads {name}')
 
 

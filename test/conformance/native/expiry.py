@@ -48,7 +48,8 @@ def rounding(t):
 
 @check('a replacement sets ttl and hide anew')
 def replaced(t):
-    t.put(t.q + '/m?ttl=1&hide=60')
+    t.put(t.q + '/m?ttl=1')
+    want(t.post(t.q + '/m?hide=60'), 204)
     t.put(t.q + '/m?ttl=60', b'', 204)
     time.sleep(1.6)
     eq(t.ids(), ['m'])

@@ -69,12 +69,12 @@ def mistakes(t):
     eq(t.get(t.q + '/~stats').json()['claimed'], 2)
 
 
-@check('~ack refuses an outcome that reports a failure in other words, and keeps the job')
+@check('~ack refuses an outcome in other words, and keeps the job')
 def foreign_outcomes(t):
-    words = ('nack', 'nak', 'requeue', 'fail', 'failed', 'failure', 'error', 'NACK', 'retyr')
+    words = ('nack', 'nak', 'requeue', 'fail', 'failed', 'failure', 'error', 'NACK', 'retyr', 'dead', 'success')
     t.fill(len(words) + 1)
     *failed, finished = t.claim()
-    entries = [*map(entry, failed, words), entry(finished, 'success')]
+    entries = [*map(entry, failed, words), entry(finished, 'done')]
     results = want(t.post(t.q + '/~ack', {'messages': entries}), 200).json()['results']
     eq([result['status'] for result in results], [400] * len(words) + [204])
     eq({result['problem']['detail'] for result in results[:-1]}, {'Field outcome must be done, retry, reject or release.'})

@@ -15,7 +15,7 @@ SHIPPED = {
     'paused': {'insert': False, 'take': False}, 'labels': {}}
 OTHER = {
     'retry_delay': 3, 'retry_delay_max': 9, 'rate': 1000, 'rate_period': 2, 'rate_burst': 500, 'expected_wait': 5400,
-    'group_rate': 10, 'group_rate_burst': 4, 'group_rate_period': 60, 'release_holds_group': True, 'keep_finished': 60, 'keep_finished_bytes': 10**10,
+    'group_rate_burst': 4, 'group_rate_period': 60, 'keep_finished': 60, 'keep_finished_bytes': 10**10,
     'default_ttl': 60, 'default_hide': 5, 'max_ttl': 3600, 'max_body': 2000, 'max_messages': 100, 'max_bytes': 10**17,
     'max_claimed': 7, 'overflow': 'drop_oldest', 'durability': 'local', 'order': 'lifo', 'priorities': 10,
     'require_receipt': True, 'dead_letter': {'queue': 'déad', 'max_claims': 1000, 'expired': True}, 'dedupe_window': 0, 'zone': 'b', 'paused': {'insert': True, 'take': True},
@@ -58,6 +58,8 @@ def methods(t):
     eq(answer.json(), {**SHIPPED, **OTHER})
     eq(answer.headers['burrow-durability'], 'quorum')
     eq(settings(t), {**SHIPPED, **OTHER})
+    grouped = {'groups': 'fair', 'group_rate': 10, 'release_holds_group': True}  # these exclude OTHER's order
+    eq(put(t, **grouped).json(), {**SHIPPED, **grouped})
     eq(put(t, max_messages=3).json(), {**SHIPPED, 'max_messages': 3}, 'a member left out')
     eq(patch(t, max_ttl=9, order='lifo').json(), {**SHIPPED, 'max_messages': 3, 'max_ttl': 9, 'order': 'lifo'})
     eq(patch(t, max_ttl=None).json(), {**SHIPPED, 'max_messages': 3, 'order': 'lifo'}, 'null')
