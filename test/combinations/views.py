@@ -15,7 +15,7 @@ def _select(scenario: Any, queue: str, text: str) -> list[str]:
     ids: list[str] = []
     after = ''
     for _ in range(scenario.ledger.offered() + 1):
-        page = _read_view(scenario, 'selection', queue=queue, text=text, after=after)
+        page = _read_view(scenario, 'selection', queue=queue, after=after, **({'text': text} if text else {}))
         ids += page['ids']
         if not (after := page['next']):
             break

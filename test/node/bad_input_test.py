@@ -148,7 +148,7 @@ def accepted_json(t):
     client, path = t.node.client(), '/v1.0/odd/q'
     bodies = [b'1e400', b'-0', b'9' * 400, b'1.' + b'0' * 300, b'[' * 100 + b']' * 100, b'"\\ud83d\\ude00"', b'"\\u0000"',
               b'{"a":1,"a":2}', b'"\\/\\b\\f\\n\\r\\t\\"\\\\"', b'{"":{}}', b'"\xef\xbf\xbf\xf4\x8f\xbf\xbf"']
-    text = b'{"messages":[' + b','.join(b'{"id":"m%d","body":%s}' % p for p in enumerate(bodies)) + b'],"unknown":[1e999]}'
+    text = b'{"messages":[' + b','.join(b'{"id":"m%d","body":%s,"claims":[1e999]}' % p for p in enumerate(bodies)) + b']}'
     answer = client.call('POST', path + '/~messages', text, JSON)
     t.checks.check('odd JSON is stored', answer.status == 200 and answer.json()['failed'] == 0, answer.body[:200])
     listed = client.call('GET', path)

@@ -52,7 +52,8 @@ def settings(checks):
         for name, value, advice in ('rate', '5/min', 'messages per '), ('rate_period', '2d', '(1 day)'):
             fields = {'queue': 'copies', name: value}
             refuses('POST', '~subscriptions', fields, advice)
-            expect_output(checks, node, f'subscription create shop/jobs --queue copies --rate 5 --{name.replace("_", "-")} {value}', 2, advice)
+            flags = ' '.join(f'--{flag.replace("_", "-")} {text}' for flag, text in {'rate': 5, name: value}.items())
+            expect_output(checks, node, f'subscription create shop/jobs --queue copies {flags}', 2, advice)
             expect_output(checks, node, 'apply -f -', 2, advice, stdin=definitions(subscriptions=[{'source': 'shop/jobs', **fields}]))
 
         prepare(node, 'queue create shop/jobs require_receipt=True paused.take=yes labels.urgent=yes dead_letter.expired=ON --dead-letter no')

@@ -275,9 +275,9 @@ def redrives(checks, node, call):
     checks.check('tasks as JSON', [(t['task'], t['state'], t['moved']) for t in shown] == [(task, 'done', 2)], repr(shown))
     keyed = ('queue', 'redrive', 'dl/41', '--limit', '1', '--idempotency-key', 'once')
     done = want('redrive with a key', 0, 't-', *keyed)
-    want('again: the same task, to its end', 0, done.out.strip() if done else '?', *keyed, '--wait', '--output', 'json')
+    want('again: the same task, to its end', 8, done.out.strip() if done else '?', *keyed, '--wait', '--output', 'json')
     want('tasks as a table', 0, 'REMAINING', 'queue', 'tasks', 'dl/41')
-    want('redrive --wait says what came of it', 0, 'done: 2 moved', 'queue', 'redrive', 'dl/41', '--limit', '2', '--wait')
+    want('redrive --wait says what came of it', 8, 'done: 2 moved', 'queue', 'redrive', 'dl/41', '--limit', '2', '--wait')
     shown = on_terminal('queue', 'redrive', 'dl/41', '--limit', '4', '--rate', '8', '--wait', '--endpoint',
                         f'http://127.0.0.1:{node.admin}')
     checks.check('on a terminal --wait draws a bar', '\r[' in shown and '########] 4 moved' in shown, repr(shown)[-300:])
@@ -286,7 +286,7 @@ def redrives(checks, node, call):
     task = json.loads(done.out)['task'] if done else 'none'
     want('cancel', 0, 'cancelled: ', 'queue', 'cancel', 'dl/41', task)
     want('cancel of what is not there', 3, 'No such task', 'queue', 'cancel', 'dl/41', 't-ffffff')
-    done = want('--wait as JSON lines', 0, '', 'queue', 'redrive', 'dl/41', '--rate', '1000', '--wait', '--output', 'jsonl')
+    done = want('--wait as JSON lines', 8, '', 'queue', 'redrive', 'dl/41', '--rate', '1000', '--wait', '--output', 'jsonl')
     result = json.loads(done.out) if done else {}
     checks.check('what was put in directly is skipped', result.get('state') == 'done' and result.get('skipped') == 1,
                  repr(result))

@@ -27,7 +27,7 @@ def bodies(node):
     node.client().call('POST', '/v1.0/demo/jobs/~raw', DOCUMENT.encode('cp1252'), JSON)
     lines = Client(node.admin).call('GET', '/metrics').body.decode().splitlines()
     counts = [float(line.split()[-1]) for line in lines if 'route="raw"' in line]
-    checks.check('~raw has its own route in the metrics', sum(counts) == 1, counts)
+    checks.check('~raw has its own route in the metrics', sum(counts) == len(cases) + 2, counts)
 
 
 def arguments(node):

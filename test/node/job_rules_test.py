@@ -74,7 +74,8 @@ def older_handles(shop: Shop) -> None:
         shop.send('slow', 'a')
         handles += [shop.receive('slow', VisibilityTimeout=0)[0]['ReceiptHandle'] for _ in range(2)]
     checks.equal('a message counts its expired claims', shop.messages('slow')['a'].get('expired_claims'), 1)
-    checks.equal('an older native receipt is stale', shop.call('DELETE', f'slow/a?receipt={handles[2].rpartition(".")[0]}').status, 412)
+    receipt = bytes.fromhex(handles[2]).decode().rpartition('.')[0]
+    checks.equal('an older native receipt is stale', shop.call('DELETE', f'slow/a?receipt={receipt}').status, 412)
     shop.sqs('DeleteMessage', 'slow', ReceiptHandle=handles[0])
     checks.check('an older handle spares a replacement', shop.messages('slow'))
     shop.sqs('DeleteMessage', 'slow', ReceiptHandle=handles[2])

@@ -57,7 +57,8 @@ def native_routes(node):
     checks.check('a message body may have any number of fields', stored.json()['results'][0]['status'] == 201)
     own = {f'custom_{n}': n for n in range(50)}
     full = post('~messages', json.dumps({'messages': [{'body': 'x', **own}] * 100})).json()['results']
-    checks.check('a full batch may have fields of its own', [one['status'] for one in full] == [201] * 100)
+    checks.check('a full batch with unknown fields is within the limit, and each entry is refused',
+                 [one['status'] for one in full] == [400] * 100)
 
 
 def sqs_routes(port):

@@ -45,6 +45,7 @@ def admin_api(checks: Checks) -> None:
         jobs = 'account=shop&queue=jobs'
         for status, method, target, body in ((400, 'GET', f'selection?{jobs}&text=', None),
                                              (400, 'GET', f'selection?{jobs}&colour=red', None),
+                                             (400, 'GET', f'selection?{jobs}&text=a&text=b', None),
                                              (200, 'GET', f'selection?{jobs}&_=1&after=', None),
                                              (400, 'GET', f'messages?{jobs}&txet=a', None),
                                              (200, 'GET', f'messages?{jobs}&colour=red', None),

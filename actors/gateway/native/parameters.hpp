@@ -104,9 +104,11 @@ inline constexpr std::string_view due_time_rule =
     "must be a time in RFC 3339 with an offset, such as 2030-01-31T08:00:00Z, and at most 366 days ahead.";
 /// The end of a sentence about an empty receipt.
 inline constexpr std::string_view empty_receipt_rule = "is empty; send the receipt that the claim returned.";
-/// Equal values are valid: Celery hides the parts of a chord for all of their ttl.
+/// Celery hides some records for all of their life: the parts of a chord with a `hide` that equals the ttl, and the
+/// states of unfinished tasks with one of 365 days.
 [[nodiscard]] inline bool expires_unseen(std::optional<std::int64_t> hide, std::optional<std::int64_t> ttl) {
-  return hide && ttl && *ttl > 0 && *hide > *ttl;
+  constexpr std::int64_t hidden_for_life_s = 31'536'000;
+  return hide && ttl && *ttl > 0 && *hide > *ttl && *hide != hidden_for_life_s;
 }
 /// Why that is refused, as the end of a sentence about `hide`.
 inline constexpr std::string_view hide_within_ttl_rule =

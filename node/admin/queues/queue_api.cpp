@@ -174,7 +174,7 @@ message_choice read_message_choice(query_reader& read, const queue_api::viewer& 
   return choice;
 }
 
-/// A selection leads to a deletion, and an empty criterion or an unknown parameter would widen it.
+/// A selection leads to a deletion, and a criterion that is empty, unknown or overridden would widen it.
 void check_selection_query(std::string_view query, query_reader& read) {
   const std::vector<std::string> options{"account", "queue", "after", "limit", "samples", "order"};
   const std::vector<std::string> criteria{"state", "id",   "text", "from",  "reason", "error_group",
@@ -187,6 +187,8 @@ void check_selection_query(std::string_view query, query_reader& read) {
           fmt::format("Unknown parameter {}{}", one_line(name, 64), meant ? "; did you mean " + *meant + "?" : "."));
     } else if (query_value(query, name).empty()) {
       read.wrong(fmt::format("{} must not be empty.", name));
+    } else if (name != "kind" && name != "meta" && name != "where" && query_values(query, name).size() > 1) {
+      read.wrong(fmt::format("{} may be given only once.", name));
     }
   }
 }

@@ -110,6 +110,7 @@ def delay_within_ttl(t: Any) -> None:
     refuses_entry(t, 'exceeds ttl', '~messages?ttl=60', {'body': 'x', 'hide': 61})
     eq(t.ids('&match_hidden=true'), [])
     t.put(t.q + '/a?hide=60&ttl=60')
+    t.put(t.q + '/state?hide=31536000&ttl=86400')  # as Celery stores the state of an unfinished task
     t.put(t.q + '/b?hide=60&ttl=0')
     refuses(t, 'exceeds ttl', 'POST', t.q + '/b?hide=61&ttl=60')
     eq(t.get(t.q + '/b').json()['ttl'], 0)

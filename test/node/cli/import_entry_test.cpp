@@ -44,7 +44,8 @@ TEST_CASE("an import finds the messages in lines, arrays and envelopes") {
 
 TEST_CASE("an import uses a field or names it") {
   const std::pair<const char*, const char*> cases[] = {
-      {R"({"body": 1, "delay": "2m", "MessageGroupId": "g", "ttl": "30"})", R"(1 body=1 group="g" hide=120 ttl=30; )"},
+      {R"({"body": 1, "delay": "2m", "MessageGroupId": "g", "ttl": "300"})",
+       R"(1 body=1 group="g" hide=120 ttl=300; )"},
       {R"({"body": 1, "id": 17, "group": 98765432109876543210})", R"(1 body=1 group="98765432109876543210" id="17"; )"},
       {R"({"body": 1, "at": "2030-01-02T03:04:05+0000"})", R"(1 at="2030-01-02T03:04:05+00:00" body=1; )"},
       {R"({"body": 1, "at": "2030-01-02 03:04:05 -0330"})", R"(1 at="2030-01-02 03:04:05-03:30" body=1; )"},

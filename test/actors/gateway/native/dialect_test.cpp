@@ -128,7 +128,7 @@ TEST_CASE("what may change something refuses a name that no request has, and say
     CHECK(plan.response->body.find("/problems/invalid-parameter") != std::string::npos);
     CHECK(plan.response->body.find(expected) != std::string::npos);
     const auto old = of_2011.begin(n.request(method, target, {}, "{\"to\": null}"));
-    CHECK((!old.response || old.response->body.find("is unknown") == std::string::npos));
+    CHECK((!old.response || old.response->body.find("Parameter ") == std::string::npos));
     CHECK(of_2011.begin(n.request(method, target, {{"Prefer", "handling=strict"}})).response->status == 400);
   }
 }
@@ -319,11 +319,12 @@ TEST_CASE("a receipt comes by parameter or field, and a bad one is stale") {
     CHECK(guard.receipt_claims == 2);
     CHECK(guard.receipt_place == burrow::place{9});
   }
-  for (const char* bad : {"r1.x", "", "zzz"}) {
+  for (const char* bad : {"r1.x", "zzz"}) {
     const auto plan = n.begin("DELETE", std::string{"/v1.0/a/q/m?receipt="} + bad);
     CHECK(plan.response->status == 412);
     CHECK(plan.response->body.find("/problems/receipt-stale") != std::string::npos);
   }
+  CHECK(n.begin("DELETE", "/v1.0/a/q/m?receipt=").response.value().status == 400);
   CHECK(n.begin("DELETE", "/v1.0/b/q/m?receipt=" + text).response->status == 412);
 }
 
