@@ -91,7 +91,8 @@ class World:
                 for method, operation in item.items():
                     yield client, method, path, operation
                     if 'x-burrow-account-roles' in operation and self.is_open(method, path):
-                        yield self.public, method, path + (VIEWED if method in ('get', 'head') else ''), {'of_account': operation}
+                        query = VIEWED.partition('&id=')[0] if path.endswith('/dead') else VIEWED  # there, `id` is a misspelt `ids`
+                        yield self.public, method, path + (query if method in ('get', 'head') else ''), {'of_account': operation}
 
     def unserved(self):
         """Operations of administration that the public listener does not have."""
