@@ -66,6 +66,30 @@ def cold_shutdown(checks):
             check_cold_shutdown(checks, pool, way, reactions, options)
 
 
+def cold_shutdown_with_early_acknowledgement(checks):
+    """With Burrow as the result backend, a cancelled task's state is stored from the signal handler."""
+    for pool in ('eventlet', 'gevent'):
+        for settings in ({}, {'result_backend': 'cache+memory://'}):
+            with CeleryDeployment() as site:
+                site.configure(**settings)
+                names = ['first', 'second', 'third', 'fourth']
+                for name in names:
+                    finish.apply_async([name, 'stop'], task_id=name)
+                worker = site.worker(pool)
+                worker.wait_for_output('[third] received')
+                wait(lambda: len(site.messages('celery')) == 2, 'two acknowledgements')
+                worker.process.send_signal(signal.SIGQUIT)
+                time.sleep(CANCEL_TIME)
+                site.open_gate('stop')
+                worker.exit_code()
+                checks.equal(f'{pool}, {settings}: the prefetched tasks return without having started',
+                             ([each['meta']['task-id'] for each in site.messages('celery')], set(names[2:]) & set(site.runs())), (names[2:], set()))
+                checks.check('the backend does not fail', 'burrow/celery/backend.py' not in worker.output(), worker.output())
+                if not settings:
+                    checks.equal('each running task has finished or is marked as cancelled', [site.app.AsyncResult(name).state for name in names[:2]],
+                                 ['SUCCESS' if f'{name}-finished' in site.runs() else 'RETRY' for name in names[:2]])
+
+
 def killing_pools():
     return ('prefork', 'eventlet', 'gevent') if celery.VERSION >= (5, 3) else ('prefork', 'eventlet')
 

@@ -2,11 +2,14 @@
 from __future__ import annotations
 
 import _thread
+import atexit
 import socket
 import ssl
+import sys
 import threading
 import types
 from collections.abc import Callable
+from typing import Any
 
 PATCHING_PACKAGES = ('gevent.', 'eventlet.')
 
@@ -26,6 +29,37 @@ def call_in_own_greenlet(function: Callable[[], object]) -> None:
         _thread.start_new_thread(function, ())  # `Thread.start` would wait
     else:
         function()
+
+
+def is_in_hub() -> bool:
+    """A signal handler usually runs there, where waiting is an error."""
+    if not threads_are_greenlets():
+        return False
+    hubs = sys.modules['eventlet.hubs' if socket.socket.__module__.startswith('eventlet.') else 'gevent']
+    hub = hubs.get_hub()
+    return sys.modules['greenlet'].getcurrent() is getattr(hub, 'greenlet', hub)
+
+
+def call_before_exit(function: Callable[[], object], timeout: float) -> None:
+    """Calls it in its own greenlet, for which the process waits when it exits."""
+    def call() -> None:
+        try:
+            function()
+        finally:
+            ended.set()
+
+    ended = threading.Event()
+    atexit.register(ended.wait, timeout)
+    call_in_own_greenlet(call)
+
+
+def wait_for_slot(pool: Any) -> None:
+    """Returns when a pool of gevent or eventlet can start a greenlet without waiting."""
+    if hasattr(pool, 'wait_available'):
+        pool.wait_available()
+    elif hasattr(pool, 'sem'):
+        pool.sem.acquire()
+        pool.sem.release()
 
 
 def shut_down(connection: socket.socket) -> None:

@@ -25,6 +25,7 @@ from ..clock import real_time
 from ..frameworks.account import MAX_DELAY, AccountQueue
 from ..frameworks.records import Record, Records, record_name
 from ..frameworks.urls import http_scheme_of
+from ..greenlets import call_before_exit, is_in_hub
 from ..messages import Message
 from ..transport import MIN_ATTEMPT_TIME
 from . import context
@@ -113,6 +114,11 @@ class Backend(BaseBackend):  # type: ignore[misc]
                         yield waiting.pop(name), meta
                     if not waiting or (has_ended and name in waiting):
                         break
+
+    def mark_as_retry(self, *args: Any, **kwargs: Any) -> Any:
+        """A cold shutdown calls this from its signal handler, for each task that it cancels."""
+        store = functools.partial(super().mark_as_retry, *args, **kwargs)
+        return call_before_exit(store, self._service.options.deadline) if is_in_hub() else store()
 
     @celery_errors()
     def apply_chord(self, header_result_args: tuple[str, Iterable[Any]], body: Any, **kwargs: Any) -> None:

@@ -28,6 +28,7 @@ from kombu.exceptions import OperationalError
 from ..claim_protocol import RELEASE
 from ..frameworks.advice import warn_once
 from ..frameworks.urls import http_scheme_of
+from ..greenlets import wait_for_slot
 from . import context, failures
 from .backend import Backend, skipped_in_outage
 from .channel import Delivery
@@ -123,11 +124,11 @@ class WorkerPatches:
             self._unreleased = 0
 
     def _start_greenlet(self, start: Method, request: Any) -> None:
-        """Celery's loop blocks while gevent's pool is full. By then, the task may have to return to its queue."""
+        """Celery's loop blocks while the pool is full. By then, the task may have to return to its queue."""
         consumer = self._consumer
-        if wait_for_slot := getattr(getattr(consumer.pool, '_pool', None), 'wait_available', None):
-            wait_for_slot()
-        is_stopping = state.should_stop is not None and state.should_stop is not False  # otherwise it is an exit code
+        wait_for_slot(getattr(consumer.pool, '_pool', None))
+        flags = (state.should_stop, state.should_terminate)  # which hold an exit code, possibly 0
+        is_stopping = any(flag is not None and flag is not False for flag in flags)
         if not is_stopping and consumer.connection and not consumer.connection.transport.inbox.has_failed:
             _start(start, request)
 
