@@ -62,6 +62,8 @@ def entry_point(checks):
         'registering the schemes imports neither Celery nor the client':
             f'{first_line}; import sys, kombu.transport as t; assert "burrows" in t.TRANSPORT_ALIASES and not {{"celery", "burrow"}} & set(sys.modules)',
         'it does not fail with an unknown kombu': 'import kombu.transport as t; del t.TRANSPORT_ALIASES; import burrow_kombu',
+        'a copy of the directory `burrow` is enough':
+            'import sys, kombu; sys.modules["burrow_kombu"] = None; import burrow.celery; kombu.Connection("burrow://localhost/v1.0/a").transport',
         'plain kombu needs one import': 'import burrow.celery, kombu; assert kombu.Connection("burrow://localhost/v1.0/a").transport.driver_name == "burrow"',
     }
     with CeleryDeployment() as site:

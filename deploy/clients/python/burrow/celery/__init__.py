@@ -16,8 +16,7 @@ from __future__ import annotations
 
 from celery import signals
 from celery.app.backends import BACKEND_ALIASES
-
-import burrow_kombu
+from kombu.transport import TRANSPORT_ALIASES
 
 from . import patches
 from .transport import Transport
@@ -32,7 +31,8 @@ class HttpsScheme(Transport):
     scheme = 'https'
 
 
-BACKEND_ALIASES.update(dict.fromkeys(burrow_kombu.TRANSPORTS, 'burrow.celery.backend:Backend'))
+TRANSPORT_ALIASES.update(burrow='burrow.celery:HttpScheme', burrows='burrow.celery:HttpsScheme')
+BACKEND_ALIASES.update(dict.fromkeys(('burrow', 'burrows'), 'burrow.celery.backend:Backend'))
 patches.patch_libraries()
 signals.worker_init.connect(add_worker_step)
 signals.task_received.connect(patches.watch_failures)
