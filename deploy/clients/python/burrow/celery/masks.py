@@ -1,6 +1,7 @@
 """A sender hides secret arguments with `argsrepr` and `kwargsrepr`. Celery forgets both when it retries the task."""
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -20,13 +21,16 @@ def keep_masks(body: Any, headers: dict[str, Any], **_: object) -> None:
         return
     if headers.get('task') != task.name or headers.get('id') != original.get('id'):
         return
-    # JSON has turned the sender's tuple into a list.
-    unmasked = [_default_headers(task, kind(args or ()), kwargs) for kind in (tuple, list)]
-    default = _default_headers(task, body[0], body[1])
+    unmasked, default = _default_headers(task, args or (), kwargs), _default_headers(task, body[0], body[1])
     for name in ('argsrepr', 'kwargsrepr'):
         mask = original.get(name)
-        if mask is not None and all(mask != each[name] for each in unmasked) and headers.get(name) == default[name]:
+        if mask is not None and _bare(mask) != _bare(unmasked[name]) and headers.get(name) == default[name]:
             headers[name] = mask
+
+
+def _bare(text: object) -> str:
+    """Without what JSON changes when it turns a tuple into a list, or a key into text."""
+    return re.sub(r"""[][()'", ]""", '', str(text))
 
 
 def _default_headers(task: Any, args: Any, kwargs: Any) -> Mapping[str, Any]:
