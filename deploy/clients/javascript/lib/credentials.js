@@ -6,7 +6,8 @@ const { monotonic } = require('./time.js');
 
 const REREAD_INTERVAL = 1;
 // An imported secret can have more characters than a token, but a path must not pass for one.
-const TOKEN_LINE = /^ *(?:token *= *)?(["']?)(brw_[\w.~+/=-]+|[\w.=-]+)\1 *(?:#.*)?$/m;
+const TOKEN_LINE = /^ *(token *= *)?(["']?)(brw_[\w.~+/=-]+|[\w.=-]+)\2 *(?:#.*)?$/gm;
+const CREDENTIAL_START = /^(brw_|eyJ|gAAAA)/; // of a key, a JWT and a Fernet token
 const KEY_START = /brw_[A-Za-z0-9]{16,}_/;
 
 /** No key, a fixed key, or the key in a file that may be replaced at any time. */
@@ -27,7 +28,7 @@ class Credentials {
     }
     this.#file = keyFile && path.resolve(keyFile);
     this.isReplaceable = Boolean(keyFile);
-    this.#token = this.#file ? readToken(this.#file) : findToken(key ?? '');
+    this.#token = this.#file ? readToken(this.#file) : findToken(key ?? '', '`key`');
     if (key && !this.#token) {
       throw new TypeError('the key must be brw_ID_SECRET, or the text of a key file; for a path, use `keyFile`');
     }
@@ -48,14 +49,21 @@ class Credentials {
 
 /** @param {string} file */
 function readToken(file) {
-  const token = findToken(fs.readFileSync(file, 'utf8').trim());
+  const token = findToken(fs.readFileSync(file, 'utf8').trim(), file);
   if (token) return token;
   throw new TypeError(`${file} contains no key, or is not UTF-8; write one with \`burrow key create --out\``);
 }
 
-/** @param {string} text */
-function findToken(text) {
-  return TOKEN_LINE.exec(text.replace(/[^\S\r\n]/g, ' '))?.[2];
+/**
+ * Any other word, such as a title, counts only if no line is clearly a token.
+ * @param {string} text
+ * @param {string} source
+ */
+function findToken(text, source) {
+  const lines = [...text.replace(/[^\S\r\n]/g, ' ').matchAll(TOKEN_LINE)];
+  const clear = lines.filter(([, name, , value]) => name || CREDENTIAL_START.test(value));
+  if (clear.length > 1) throw new TypeError(`${source} must contain exactly one key; remove the others`);
+  return (clear[0] ?? lines[0])?.[3];
 }
 
 module.exports = { Credentials };

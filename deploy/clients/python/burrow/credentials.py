@@ -12,7 +12,8 @@ from typing import Any
 
 REREAD_INTERVAL = 1
 # An imported secret can have more characters than a token, but a path must not pass for one.
-TOKEN_LINE = re.compile(r'''^ *(?:token *= *)?(["']?)(brw_[\w.~+/=-]+|[\w.=-]+)\1 *(?:#.*)?$''', re.M | re.ASCII)
+TOKEN_LINE = re.compile(r'''^ *(token *= *)?(["']?)(brw_[\w.~+/=-]+|[\w.=-]+)\2 *(?:#.*)?$''', re.M | re.ASCII)
+CREDENTIAL_STARTS = ('brw_', 'eyJ', 'gAAAA')  # of a key, a JWT and a Fernet token
 KEY_START = re.compile(r'brw_[A-Za-z0-9]{16,}_')
 
 
@@ -37,9 +38,10 @@ class Credentials:
         self._read_at = time.monotonic()
         self._token = _read_token(self._file) if self._file else None
         if key:
-            self._token = _find_token(key) if isinstance(key, str) else None
-            if not self._token:
+            tokens = _find_tokens(key) if isinstance(key, str) else []
+            if not tokens:
                 raise ValueError('the key must be brw_ID_SECRET, or the text of a key file; for a path, use `key_file`')
+            self._token = _only_token(tokens, '`key`')
 
     def __getstate__(self) -> dict[str, Any]:
         """A pickle has the key as text, which is what 0.7.0 writes and reads."""
@@ -57,12 +59,20 @@ class Credentials:
 
 
 def _read_token(file: pathlib.Path) -> Token:
-    token = _find_token(file.read_text(encoding='utf-8-sig', errors='replace'))
-    if not token:
+    tokens = _find_tokens(file.read_text(encoding='utf-8-sig', errors='replace'))
+    if not tokens:
         raise ValueError(f'{file} contains no key, or is not UTF-8; write one with `burrow key create --out`')
-    return token
+    return _only_token(tokens, file)
 
 
-def _find_token(text: str) -> Token | None:
-    match = TOKEN_LINE.search(re.sub(r'[^\S\n]', ' ', text))
-    return Token(match[2]) if match else None
+def _only_token(tokens: list[Token], source: object) -> Token:
+    if len(tokens) > 1:
+        raise ValueError(f'{source} must contain exactly one key; remove the others')
+    return tokens[0]
+
+
+def _find_tokens(text: str) -> list[Token]:
+    """Any other word, such as a title, counts only if no line is clearly a token."""
+    lines = TOKEN_LINE.findall(re.sub(r'[^\S\n]', ' ', text))
+    clear = [Token(value) for name, _, value in lines if name or value.startswith(CREDENTIAL_STARTS)]
+    return clear or [Token(value) for _, _, value in lines[:1]]
