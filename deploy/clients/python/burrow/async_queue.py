@@ -26,7 +26,7 @@ from .results import Waiter
 from .sending import IfClaimed
 from .status import JobStatus
 from .transport import call_cancelled
-from .values import Duration, Meta, Name, Time, is_beside_event_loop, is_large
+from .values import Duration, Meta, Name, Time, is_beside_event_loop, is_large, snapshot
 from .worker import Handler, Options, SignalWatch, Worker, event_loop_handler
 
 MAX_CONCURRENT_CALLS = 256
@@ -61,10 +61,12 @@ class AsyncQueue:
     async def send(self, body: Any, *, id: Name | None = None, delay: Duration | None = None, at: Time | None = None,
                    ttl: Duration | None = None, group: Name | None = None, priority: int | None = None,
                    meta: Meta | None = None, traceparent: str | None = None, content_type: str | None = None,
-                   kind: Name | None = None, if_absent: bool = False, if_claimed: IfClaimed = 'replace',
+                   kind: Name | None = None, if_absent: bool = False, if_claimed: IfClaimed = None,
                    idempotency_key: Name | None = None) -> str:
         message = with_defaults(body, dict(id=id, delay=delay, at=at, ttl=ttl, group=group, priority=priority,
                                            meta=meta, traceparent=traceparent, content_type=content_type, kind=kind))
+        # Other tasks can change these before they are encoded.
+        message.body, message.meta = snapshot(message.body), message.meta and dict(message.meta)
         if self._queue._shares_sends and can_share(idempotency_key, if_absent, if_claimed):
             async with self._send_limit():
                 encode = functools.partial(single_entry, message)

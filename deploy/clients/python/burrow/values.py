@@ -1,6 +1,7 @@
 """Converts arguments to the forms that the HTTP API takes. A value that has no such form fails with the remedy."""
 from __future__ import annotations
 
+import collections
 import contextvars
 import dataclasses
 import decimal
@@ -11,7 +12,7 @@ import os
 import time
 import urllib.parse
 import uuid
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from datetime import date, datetime, timedelta
 from datetime import time as time_of_day
 from typing import Any, SupportsFloat, Union
@@ -25,6 +26,7 @@ MAX_HIDE = 14 * 24 * 3600
 MAX_BATCH_ENTRIES = 100
 LARGE_BODY_BYTES = 256 << 10  # which take a few milliseconds to encode
 MEMBER_BYTES = 16  # the estimate for a member of a list or dict, besides its text
+SCALAR_TYPES = frozenset((str, int, float, bool, type(None)))
 
 is_beside_event_loop = contextvars.ContextVar('is_beside_event_loop', default=False)  # in a call of `AsyncQueue`
 
@@ -85,6 +87,28 @@ def body_json(body: object) -> str:
     return document if document.isascii() else document.encode(errors='backslashreplace').decode()
 
 
+def snapshot(body: object) -> object:
+    """A copy that is encoded like the body, and shares nothing that can change."""
+    if isinstance(body, (bytes, bytearray, memoryview)):
+        return bytes(body)
+    try:
+        return _copy(body)
+    except RecursionError:  # the encoder reports a cycle
+        return body
+
+
+def _copy(value: object) -> object:
+    if isinstance(value, dict):
+        copy = dict(value)
+        for key, member in copy.items():
+            if type(member) not in SCALAR_TYPES:
+                copy[key] = _copy(member)
+        return copy
+    if isinstance(value, (list, tuple)):
+        return [member if type(member) in SCALAR_TYPES else _copy(member) for member in value]
+    return value if value is None or isinstance(value, (str, int, float)) else _record_json(value)
+
+
 def is_large(body: object) -> bool:
     """An estimate, which examines only as much of the body as it needs."""
     size, unseen = 0, [body]
@@ -132,8 +156,25 @@ def _record_json(value: Any) -> object:
     if not _is_model(value):
         return _refuse(value)
     if hasattr(value, 'model_dump'):
-        return value.model_dump(mode='json', by_alias=True)
-    return json.loads(value.json(by_alias=True))  # Pydantic 1
+        fields, document = value.model_dump(), value.model_dump(mode='json', by_alias=True)
+    else:  # Pydantic 1
+        fields, document = value.dict(), json.loads(value.json(by_alias=True))
+    for secret in filter(_is_secret, _leaves(fields)):
+        if str(secret) and str(secret) in _leaves(document):  # a field's own serializer can reveal it instead
+            _refuse(secret)
+    return document
+
+
+def _leaves(value: object) -> Iterator[object]:
+    if isinstance(value, (dict, list, tuple, set, frozenset, collections.deque)):
+        for member in value.values() if isinstance(value, dict) else value:
+            yield from _leaves(member)
+    else:
+        yield value
+
+
+def _is_secret(value: object) -> bool:
+    return hasattr(type(value), 'get_secret_value')
 
 
 def _is_dataclass(value: object) -> bool:
@@ -158,6 +199,8 @@ def settings_json(settings: Mapping[str, object]) -> bytes:
 
 
 def _refuse(value: object) -> object:
+    if _is_secret(value):
+        raise TypeError(f'a {type(value).__name__} would be sent as a mask; send its get_secret_value(), or exclude it')
     raise TypeError(f'JSON cannot represent a value of type {type(value).__name__}; '
                     'convert it to a dict, a list, text or a number')
 
