@@ -133,8 +133,11 @@ def edited_key(case):
         path.write_bytes(content)
         return case.start(variables={'BURROW_KEY_FILE': str(path)}, exit_when_empty=True)
     for form, encoding in (('{}', 'utf-8'), ('token = "{}"  # ttl = 30d\r\n', 'utf-8-sig'), ("# Zürich\n\ttoken\t=\t'{}'\n", 'cp1252'),
-                           ('"{}"\n', 'utf-8'), ('{}\xa0# role=consumer\n', 'utf-8')):
+                           ('"{}"\n', 'utf-8'), ('{}\xa0# role=consumer\n', 'utf-8'), ('production # do not share\ntoken = {}\n', 'utf-8'),
+                           ('production\n{}\n', 'utf-8')):
         case.check(f'a key file can be {form!r} in {encoding}', worker_with(form.format(token).encode(encoding)).exit_code() == 0)
+    worker = worker_with(f'token = {token} # old\ntoken = {case.service.tokens["consumer"]}\n'.encode())
+    case.check('a key file cannot have two keys', worker.exit_code() > 0 and 'one key' in worker.output() and secret not in worker.output())
     if case.front_end != 'command':
         worker = worker_with(f'token = {token}\n'.encode('utf-16'))
         case.check('a key file must be UTF-8', worker.exit_code() == 1 and 'or is not UTF-8' in worker.output())
@@ -206,7 +209,7 @@ def lingering_handlers(case):
     worker = case.start(hide=HIDE)
     case.send('hung', 'hang')
     case.wait_for('start')
-    case.send('hung')
+    case.call('POST', '/~messages?if_claimed=replace', {'messages': [case.entry('hung')]})
     worker.wait_for_output('lost the claim')
     check_slot_is_kept('a job that was replaced keeps its slot')
 
@@ -240,6 +243,7 @@ QUICK = (self_checking('arguments', 'natural arguments work, or fail with the re
          self_checking('data_classes', 'a dataclass can be a body and a result', ['python']),
          self_checking('unicode_bodies', 'JSON is sent as UTF-8, also with a lone surrogate', ['python']),
          self_checking('large_async_body', 'the event loop runs while a large body is encoded', ['python']),
+         self_checking('changed_async_body', 'a body is sent as it was when the call started', ['python']),
          self_checking('odd_errors', 'any thrown value fails its job, and only its message is stored', ['javascript']),
          renamed_package, warnings, two_workers, own_signals, blocked_worker)
 FULL = (*QUICK, self_checking('time_limit', 'a job that exceeds its time is retried, and frees its slot'), silent_node, surplus_job,

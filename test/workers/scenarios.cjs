@@ -83,6 +83,16 @@ const scenarios = {
       seen.push([job.text, (await queue.get('page')).state]);
     }, { exitWhenEmpty: true });
     equal(seen, [['old', 'claimed'], ['new', 'claimed']]);
+    const states = [];
+    for (const options of [{}, { idempotencyKey: 'alone' }, { ifClaimed: 'replace' }]) {
+      await queue.send('old', { id: 'page' });
+      await queue.work(async () => {
+        await queue.send('new', { id: 'page', delay: 600, ...options });
+        states.push((await queue.get('page')).state);
+        await queue.cancel('page');
+      }, { exitWhenEmpty: true });
+    }
+    equal(states, ['claimed', 'claimed', 'delayed']);
   },
 
   async ordered_sending() {

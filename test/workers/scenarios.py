@@ -8,6 +8,7 @@ import ctypes
 import dataclasses
 import enum
 import gc
+import json
 import os
 import pickle
 import signal
@@ -111,6 +112,17 @@ def recipes():
     queue.send('old', id='page')
     queue.work(render, exit_when_empty=True)
     equal(seen, [('old', 'claimed'), ('new', 'claimed')])
+
+    def resend(job):
+        queue.send('new', id='page', delay=600, **options)
+        seen.append(queue.get('page').state)
+        queue.cancel('page')
+
+    seen.clear()
+    for options in ({}, {'idempotency_key': 'alone'}, {'if_claimed': 'replace'}):
+        queue.send('old', id='page')
+        queue.work(resend, exit_when_empty=True)
+    equal(seen, ['claimed', 'claimed', 'delayed'])
 
 
 def ordered_sending():
@@ -387,6 +399,21 @@ def pydantic_models():
         fields = {'orderId': str(uuid.UUID(int=7)), 'at': '2030-01-02T00:00:00', 'tags': ['new']}
         check_round_trip(Order(**fields), fields)
 
+        class Login(library.BaseModel):
+            passwords: dict[str, list[library.SecretStr]]
+
+        raises(TypeError, 'SecretStr.*get_secret_value', connect().send, [Login(passwords={'ann': ['a_secret']})])
+        check_round_trip(Login(passwords={'**********': ['']}), {'passwords': {'**********': ['']}})
+
+    class Revealing(pydantic.BaseModel):
+        password: pydantic.SecretStr
+
+        @pydantic.field_serializer('password', when_used='json')
+        def reveal(self, secret):
+            return secret.get_secret_value()
+
+    check_round_trip(Revealing(password='a_secret'), {'password': 'a_secret'})
+
 
 def unicode_bodies():
     queue = connect()
@@ -398,23 +425,31 @@ def unicode_bodies():
 
 
 async def large_async_body():
-    """The loop's turns are counted between the first and the last item. A thread alone would not let it run."""
-    @dataclasses.dataclass
-    class Marker:
-        turn: int = dataclasses.field(init=False)
-
-        def __getattr__(self, name):
-            return turns if name == 'turn' else object.__getattribute__(self, name)
-
-    queue, turns, rows = connect('', AsyncQueue), 0, [{'id': number, 'name': 'customer'} for number in range(160_000)]
+    """The loop's turns are counted while another thread is within the encoder. A thread alone would not let it run."""
+    queue, rows = connect('', AsyncQueue), [{'id': number, 'name': 'customer'} for number in range(160_000)]
     await queue.configure(max_body=8 << 20)
     for options in ({}, {'idempotency_key': 'once'}):
-        call = asyncio.create_task(queue.send({'rows': [Marker(), *rows, Marker()]}, **options))
+        call, turns = asyncio.create_task(queue.send({'rows': rows}, **options)), 0
         while not call.done():
-            turns += 1
+            turns += any(frame.f_globals['__name__'] == 'json.encoder' for frame in sys._current_frames().values())
             await asyncio.sleep(0)
-        first, *stored, last = (await queue.get(call.result())).json['rows']
-        assert stored == rows and last['turn'] - first['turn'] >= 5, (first, last)
+        assert (await queue.get(call.result())).json['rows'] == rows and turns >= 5, turns
+
+
+async def changed_async_body():
+    queue = connect('', AsyncQueue)
+    for count in (1, 4000):
+        for options in ({}, {'idempotency_key': count}):
+            rows, data = [{'line': 'x' * 50, 'tags': [number]} for number in range(count)], bytearray(100 * count)
+            expected = [json.dumps(rows, separators=(',', ':')).encode(), bytes(data)]
+            calls = [asyncio.create_task(queue.send(rows, **options)), asyncio.create_task(queue.send(data))]
+            await asyncio.sleep(0)
+            for container in (rows[-1]['tags'], rows[-1], rows, data):
+                container.clear()
+            assert [(await queue.get(await call)).body for call in calls] == expected, (count, options)
+    rows.append(rows)
+    with raises(ValueError, 'Circular'):
+        await queue.send(rows)
 
 
 def through_proxy(url, proxy, deadline):

@@ -11,7 +11,7 @@ import time
 from support.burrow_node import Client, Node
 from support.stand_in import StandIn
 from support.waiting import eventually, wait
-from workers.harness import TRACE, Service, closed_url, is_alive
+from workers.harness import LONGEST_NAME, TRACE, Service, closed_url, is_alive
 
 HIDE = 4  # short, but with room for heartbeats on a busy machine
 
@@ -115,11 +115,20 @@ def refusals(case):
     case.check('and none of these uses an attempt', case.messages()['job']['claims_total'] == 0)
 
 
+def default_dead_letter(case):
+    case.send('job', 'reject')
+    code = case.start(exit_when_empty=True).exit_code()
+    letter = wait(lambda: case.messages('-dead'), 'the dead letter')['job']
+    case.check('without a rule a rejected job moves to NAME-dead, and does not expire',
+               code == 0 and not case.messages() and letter['ttl'] == 0 and 'cocoa' in letter['last_error']['text'], letter)
+
+
 def no_dead_letter(case):
+    case.queue = 'shop/' + case.name.ljust(LONGEST_NAME, 'x')
     case.send('job', 'reject')
     worker = case.start(exit_when_empty=True)
     code, job = worker.exit_code(), case.messages()['job']
-    case.check('without a dead-letter rule a rejected job waits an hour, and the log says what to do',
+    case.check('if no queue accepts it a rejected job waits an hour, and the log says what to do',
                code == 0 and 3400 < job['hide'] <= 3600 and 'cocoa' in job['last_error']['text']
                and 'max_claims' in worker.output(), job)
 
@@ -377,7 +386,7 @@ def throughput(case):
     case.check(f'memory does not grow with the jobs: {memory} MiB', memory[2] <= memory[1] * 1.2 + 2)
 
 
-QUICK = (outcomes, bodies, stopping, second_signal, refusals, no_dead_letter, refused_claim, nothing_to_claim)
+QUICK = (outcomes, bodies, stopping, second_signal, refusals, default_dead_letter, no_dead_letter, refused_claim, nothing_to_claim)
 FULL = (*QUICK, lost_response, waits_for_service, misconfigured, full_of_keys, long_job, killed_worker, restarts,
         frozen_worker, replaced_job, group_order, partitioned, stopped_after_lost_response, slow_outcome, refused_outcome,
         early_polls, deleted_hung_job)

@@ -97,7 +97,7 @@ def failures(results):
 
 
 def shared_errors(case):
-    case.configure(max_body=100)
+    case.configure(max_body=100, priorities=1)
     invalid = [{'body': 'x' * 101}, {'body': 'x' * 100_000}, {'body': '', 'id': 'a/b'}, {'body': '', 'ttl': -1}, {'body': '', 'priority': 'top'}]
     if case.front_end == 'javascript':
         invalid.append({'body': '', 'id': '\ud800'})  # the node refuses the whole request

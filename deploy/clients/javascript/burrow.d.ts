@@ -39,7 +39,7 @@ export type MessageOptions = {
 };
 
 export type SendManyOptions = MessageOptions & {
-  /** With 'wait', a running job finishes before its replacement is delivered. */
+  /** 'replace' ends a running job's claim. With 'wait', and usually by default, the job finishes first. */
   ifClaimed?: 'replace' | 'wait';
   /** Calls with the same key store their messages once, within the queue's `dedupe_window`. */
   idempotencyKey?: Name;

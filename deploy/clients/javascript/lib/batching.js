@@ -25,8 +25,8 @@ const MAX_SPREAD = 0.25; // between the calls of a batch, which has the deadline
  * These options apply to a whole request.
  * @param {import('../burrow.js').SendOptions} options
  */
-function canShare({ idempotencyKey, ifAbsent, ifClaimed = 'replace' }) {
-  return idempotencyKey == null && !ifAbsent && ifClaimed === 'replace';
+function canShare({ idempotencyKey, ifAbsent, ifClaimed }) {
+  return idempotencyKey == null && !ifAbsent && ifClaimed == null;
 }
 
 class Batcher {

@@ -37,11 +37,13 @@ class Sender {
    * @param {import('./transport.js').Transport} transport
    * @param {import('../burrow.js').SendManyOptions} options
    */
-  constructor(transport, { idempotencyKey, ifClaimed = 'replace' }) {
-    if (!['replace', 'wait'].includes(ifClaimed)) throw new TypeError("`ifClaimed` must be 'replace' or 'wait'");
+  constructor(transport, { idempotencyKey, ifClaimed }) {
+    if (ifClaimed != null && !['replace', 'wait'].includes(ifClaimed)) {
+      throw new TypeError("`ifClaimed` must be 'replace' or 'wait'");
+    }
     if (idempotencyKey === '') throw new TypeError('`idempotencyKey` cannot be empty; leave it out for a random key');
     this.#transport = transport;
-    this.#query = ifClaimed === 'wait' ? '?if_claimed=wait' : '';
+    this.#query = ifClaimed ? `?if_claimed=${ifClaimed}` : '';
     this.#key = text(idempotencyKey ?? newIdempotencyKey(), 'idempotencyKey');
   }
 

@@ -22,7 +22,7 @@ from .clock import real_time
 from .encoding import Entry
 from .executor import DaemonExecutor
 from .greenlets import locks_block_greenlets
-from .sending import send_alone
+from .sending import IfClaimed, send_alone
 from .shared_batch import Call, SharedBatch
 from .transport import MAX_CONNECTIONS, Transport
 from .values import MAX_BATCH_ENTRIES
@@ -41,9 +41,9 @@ def _is_large(entry: Entry) -> bool:
     return len(entry.json) > MAX_BYTES // 4
 
 
-def can_share(idempotency_key: object, if_absent: bool, if_claimed: str) -> bool:
+def can_share(idempotency_key: object, if_absent: bool, if_claimed: IfClaimed) -> bool:
     """These options apply to a whole request."""
-    return idempotency_key is None and not if_absent and if_claimed == 'replace'
+    return idempotency_key is None and not if_absent and if_claimed is None
 
 
 class Batcher:

@@ -65,7 +65,7 @@ class Queue:
     def send(self, body: Any, *, id: Name | None = None, delay: Duration | None = None, at: Time | None = None,
              ttl: Duration | None = None, group: Name | None = None, priority: int | None = None,
              meta: Meta | None = None, traceparent: str | None = None, content_type: str | None = None,
-             kind: Name | None = None, if_absent: bool = False, if_claimed: IfClaimed = 'replace',
+             kind: Name | None = None, if_absent: bool = False, if_claimed: IfClaimed = None,
              idempotency_key: Name | None = None) -> str:
         """Stores one message, once however often the request is retried, and returns its id.
 
@@ -76,7 +76,7 @@ class Queue:
             ttl: How long it is kept.
             kind: What sort of job it is, for the dashboard and the CLI. It is stored as the metadata `kind`.
             if_absent: Raises `DuplicateError` instead of replacing a message.
-            if_claimed: With 'wait', a running job finishes before its replacement is delivered.
+            if_claimed: 'replace' ends a running job's claim. With 'wait', and usually by default, the job finishes first.
             idempotency_key: Calls with the same key store one message, within the queue's `dedupe_window`.
         """
         message = with_defaults(body, dict(id=id, delay=delay, at=at, ttl=ttl, group=group, priority=priority,
@@ -85,7 +85,7 @@ class Queue:
             return self._send_batcher.get().send(single_entry(message))
         return Sender(self._transport, idempotency_key, if_claimed).send_one(message, if_absent)
 
-    def send_many(self, messages: Iterable[Any], *, if_claimed: IfClaimed = 'replace',
+    def send_many(self, messages: Iterable[Any], *, if_claimed: IfClaimed = None,
                   idempotency_key: Name | None = None, **options: Any) -> list[str]:
         """Sends bodies or `Message` objects in batches, and returns their ids. `options` are defaults for all."""
         if isinstance(messages, (str, bytes, Mapping)):

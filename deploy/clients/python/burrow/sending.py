@@ -24,7 +24,7 @@ from .errors import BurrowError, DuplicateError
 from .messages import Message
 from .transport import Transport
 
-IfClaimed = Literal['replace', 'wait']
+IfClaimed = Literal['replace', 'wait', None]
 
 MAX_BATCH_BYTES = 7 << 20  # a node accepts 8 MiB of JSON
 INVALID_STATUSES = (400, 413)
@@ -38,12 +38,12 @@ class Sender:
     """One call of `send_many`, or of a `send` that cannot share its request."""
 
     def __init__(self, transport: Transport, idempotency_key: values.Name | None, if_claimed: IfClaimed) -> None:
-        if if_claimed not in ('replace', 'wait'):
+        if if_claimed not in ('replace', 'wait', None):
             raise ValueError(f"`if_claimed` must be 'replace' or 'wait', not {if_claimed!r}")
         if idempotency_key == '':
             raise ValueError('`idempotency_key` cannot be empty; pass None for a random key')
         self._transport = transport
-        self._query = '?if_claimed=wait' if if_claimed == 'wait' else ''
+        self._query = f'?if_claimed={values.text(if_claimed, "if_claimed")}' if if_claimed else ''
         self._key = (values.new_idempotency_key() if idempotency_key is None
                      else values.text(idempotency_key, 'idempotency_key'))
         self._ids: list[str | None] = []  # by position; None until the message is known to be stored
