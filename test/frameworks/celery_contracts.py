@@ -271,18 +271,18 @@ def expected_refusals(checks):
 def fifo_queue(checks):
     with CeleryDeployment() as site, logged_warnings() as logged:
         site.configure(task_acks_late=True)
+        site.call('PUT', 'ranked.fifo/~settings', {'priorities': 10})
         run.apply_async(['urgent'], queue='ranked.fifo', priority=9)
-        checks.equal('*.fifo has priorities, as in 0.7.0', [each['priority'] for each in site.messages('ranked.fifo')], [9])
+        checks.equal('an existing *.fifo keeps its priorities', [each['priority'] for each in site.messages('ranked.fifo')], [9])
         command = 'queue settings shop/ranked.fifo priorities=1 groups=fifo'
         checks.check('and a warning says how to order its groups', len(logged) == 1 and command in logged[0], logged)
         cli(site.node, *command.split()).check_returncode()
-        cli(site.node, *command.replace('ranked', 'orders').split()).check_returncode()
         for label, gate, group in (('a1', 'first', 'a'), ('a2', None, 'a'), ('b1', None, 'b')):
             run.apply_async([label, gate], queue='orders.fifo', MessageGroupId=group)
         site.worker('threads', '-Q', 'orders.fifo')
         site.wait_for_run('b1')
         site.wait_for_run('a1')
-        checks.equal("a task then waits for its group's earlier one", (sorted(site.runs()), logged[1:]), (['a1', 'b1'], []))
+        checks.equal("in a new one, a task waits for its group's earlier one", (sorted(site.runs()), logged[1:]), (['a1', 'b1'], []))
         site.open_gate('first')
         site.wait_for_run('a2')
 

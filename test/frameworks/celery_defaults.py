@@ -15,39 +15,42 @@ from support.burrow_node import Client
 from support.cli_run import cli
 from support.ports import free_ports
 from support.waiting import eventually, wait
+from workers.harness import LONGEST_NAME
 
 
-def dead_letters(site):
-    """A node can move a rejected task to NAME-dead. Otherwise the worker copies it."""
-    return {message['meta']['task-id']: message for queue in ('celery.dead', 'celery-dead') for message in site.messages(queue)}
+def dead_letters(site, queue='celery-dead'):
+    return {message['meta']['task-id']: message for message in site.messages(queue)}
 
 
-def redrive(site):
-    for queue in ('celery.dead', 'celery-dead'):
-        if site.messages(queue):
-            cli(site.node, 'queue', 'redrive', f'shop/{queue}', '--wait').check_returncode()
-
-
-def rejected_tasks(checks):
+def check_rejected_tasks(checks, queue, dead_queue):
     with CeleryDeployment() as site:
-        site.configure(task_acks_late=True)
+        site.configure(task_acks_late=True, task_default_queue=queue)
         old = site.worker('threads', without_tasks=['add'])
         unknown = tasks.add.apply_async([2, 40], task_id='unknown', priority=7)
         tasks.ends.apply_async(['reject'], task_id='rejected')
         tasks.ends.apply_async(['raise'], task_id='failed')
-        site.wait_until_empty('celery')
-        letters = eventually(lambda: len(dead_letters(site)) == 2 and dead_letters(site)) or {}
-        checks.equal('an unknown and a rejected task are dead letters that never expire, and a failed one is acknowledged',
+        site.wait_until_empty(queue)
+        letters = eventually(lambda: len(found := dead_letters(site, dead_queue)) == 2 and found) or {}
+        checks.equal(f'an unknown and a rejected task are in {dead_queue} and never expire, and a failed one is acknowledged',
                      {name: (each['dead_letter']['queue'], each['ttl']) for name, each in letters.items()},
-                     dict.fromkeys(['unknown', 'rejected'], ('celery', 0)))
+                     dict.fromkeys(['unknown', 'rejected'], (queue, 0)))
         checks.equal('with the reason and the priority', (letters['unknown']['last_error']['text'], letters['unknown']['priority']),
                      ('task add is not registered', 7))
         old.stop()
+        cli(site.node, 'queue', 'redrive', f'shop/{dead_queue}', '--wait').check_returncode()
+        checks.equal('nor do they expire after a redrive', [each['ttl'] for each in site.messages(queue)], [0, 0])
         site.worker('solo')
-        redrive(site)
         checks.check('a redrive runs the task', eventually(lambda: unknown.backend.get_task_meta('unknown', cache=False)['result'] == 42, TIMEOUT))
         site.wait_for_run('reject', 2)
-        checks.check('and one that is rejected again is kept again', eventually(lambda: list(dead_letters(site)) == ['rejected'], TIMEOUT))
+        checks.check('and one that is rejected again is kept again', eventually(lambda: list(dead_letters(site, dead_queue)) == ['rejected'], TIMEOUT))
+
+
+def rejected_tasks(checks):
+    check_rejected_tasks(checks, 'celery', 'celery-dead')
+
+
+def refused_rejections(checks):
+    check_rejected_tasks(checks, 'q' * LONGEST_NAME, 'celery.dead')
 
 
 def refused_copies(checks):
@@ -118,7 +121,7 @@ def unhandled_failures(checks):
 
 
 def early_acknowledgement_in_outage(checks):
-    """No worker can know of an outage before a request has failed. So one task starts in it, and one more with eventlet."""
+    """No worker can know of an outage before a request has failed. So one task starts in it."""
     count = 8
     for pool in ALL_POOLS:
         with CeleryDeployment() as site:
@@ -133,7 +136,7 @@ def early_acknowledgement_in_outage(checks):
             site.open_gate('second')
             wait(lambda: worker.output().count('] received') == count and worker.output().count('succeeded in') >= 2, 'the handover')
             time.sleep(1)  # in which the others would run
-            checks.check(f'{pool}: a task does not start while it cannot be acknowledged', len(site.runs()) <= (3 if pool == 'eventlet' else 2), site.runs())
+            checks.check(f'{pool}: a task does not start while it cannot be acknowledged', len(site.runs()) <= 2, site.runs())
             site.cluster.grow()
             site.wait_until_empty('celery')
             eventually(lambda: len(site.runs()) >= count, TIMEOUT)
@@ -148,8 +151,9 @@ def masked_retries(checks):
         for name, retry, options in (('same', None, masks), ('changed', {'args': [None, 'other']}, masks), ('own', {'argsrepr': 'own'}, masks),
                                      ('plain', {'args': [None, 'other']}, {})):
             tasks.log_in.apply_async([retry, 'ann'], {'password': 'a_secret'}, task_id=name, **options)
+        tasks.log_in.apply_async([{'args': (None, 'other')}, {5: "o'ann"}], {'password': 'a_secret'}, task_id='converted')
         expected = {'same': ['(hidden)', '{hidden}'], 'changed': ['(hidden)', '{hidden}'], 'own': ['own', '{hidden}'],
-                    'plain': ["(None, 'other')", "{'password': 'a_secret'}"]}
+                    **dict.fromkeys(['plain', 'converted'], ["(None, 'other')", "{'password': 'a_secret'}"])}
         if celery.VERSION >= (5, 7):
             expected[tasks.lost_retried.apply_async(['lost'], **masks).id] = ['(hidden)', '{hidden}']
         retries = wait(lambda: len(found := [each for each in site.messages('celery') if 'due' in each]) == len(expected) and found, 'the retries')

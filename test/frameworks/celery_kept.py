@@ -7,7 +7,7 @@ from celery import chord
 from frameworks import celery_app as tasks
 from frameworks.celery_deployment import POOLS, TIMEOUT, CeleryDeployment
 from frameworks.celery_incidents import KEEP, dead_errors
-from frameworks.deployment import NODE_ARGUMENTS, logged_warnings
+from frameworks.deployment import NODE_ARGUMENTS, check_rule_returns, logged_warnings
 from support.burrow_cluster import Cluster
 from support.cli_run import cli
 from support.ports import free_ports
@@ -155,6 +155,14 @@ def automatic_rule(checks):
         checks.equal('the dead-letter queue gets no rule as a task queue', (settings('graves')['dead_letter'], settings('graves')['default_ttl']), (None, 0))
         site.configure().send_task('add', queue='plain')
         checks.equal('nor does a queue without keep_failed', settings('plain')['dead_letter'], None)
+
+
+def deleted_rule(checks):
+    with CeleryDeployment() as site:
+        site.configure(options=KEEP)
+        worker = site.worker('threads')
+        check_rule_returns(checks, site, 'celery', lambda: tasks.add.delay(1, 1))
+        checks.check('without a warning', 'no dead-letter rule' not in worker.output(), worker.output())
 
 
 def rule_beyond_limits(checks):

@@ -26,7 +26,8 @@ QUICK = (features.features, features.foreign_messages, settings.schemes, setting
          defaults.rejected_tasks, defaults.masked_retries, settings.durable_fanout)
 FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_account, features.large_chord,
         failures.longer_than_hide, failures.sigterm, failures.body_without_callbacks,
-        cancellations.cold_shutdown, cancellations.cancelled_at_connection_loss, cancellations.terminated_tasks,
+        cancellations.cold_shutdown, cancellations.cold_shutdown_with_early_acknowledgement,
+        cancellations.cancelled_at_connection_loss, cancellations.terminated_tasks,
         failures.node_killed, failures.chord_faults, failures.outage,
         failures.worker_cut_off, failures.children_replaced, failures.quota_exceeded, failures.task_kills_workers,
         features.settings_return, features.production, features.readme, settings.wrong_access, settings.entry_point,
@@ -36,8 +37,8 @@ FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_
         contracts.fifo_queue, contracts.shared_sets, patches.many_removed_tasks, patches.forbidden_consumer, patches.missing_methods,
         incidents.kept_failures_elsewhere, incidents.rerun_with_worker_key,
         kept.failing_hooks, kept.failing_hooks_elsewhere, kept.eventlet_pool, kept.memory_errors, kept.result_backend_down, kept.uncounted_parts,
-        defaults.refused_copies, defaults.unhandled_failures, defaults.early_acknowledgement_in_outage,
-        kept.automatic_rule, kept.rule_beyond_limits, kept.fifo_with_worker_key,
+        defaults.refused_rejections, defaults.refused_copies, defaults.unhandled_failures, defaults.early_acknowledgement_in_outage,
+        kept.automatic_rule, kept.deleted_rule, kept.rule_beyond_limits, kept.fifo_with_worker_key,
         workers.running_times_elsewhere, workers.early_acknowledgement, workers.unnamed_worker,
         incidents.incidents)
 

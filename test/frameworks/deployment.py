@@ -18,7 +18,7 @@ from support.burrow_node import BINARY, ROOT, Client
 from support.cli_run import clean_environment, cli
 from support.partitioned import call_when_led
 from support.stand_in import StandIn
-from support.waiting import wait
+from support.waiting import eventually, wait
 from workers.harness import Worker
 
 NODE_ARGUMENTS = ['--shards', '4']
@@ -98,12 +98,24 @@ def check_settings_return(checks, node, queue, send):
     send('small')
     checks.equal('a task keeps its priority after reset()', priorities(), [9])
     reset_from_outside()
-    send('lowered')
     send('small')
-    checks.check('a lowered priority restores deleted settings', 9 in priorities())
+    checks.equal('also if the settings were deleted', priorities(), [9])
     reset_from_outside()
     send('x' * 2_000_000)
-    checks.equal('and so does a large task', priorities(), [9])
+    checks.equal('a large task restores them', priorities(), [9])
+
+
+def check_rule_returns(checks, site, queue, send):
+    """A worker of the queue is running."""
+    def rule():
+        return site.call('GET', queue + '/~settings').json()['dead_letter']
+
+    send()
+    site.wait_until_empty(queue)
+    before = rule()
+    cli(site.node, 'queue', 'delete', f'shop/{queue}', '--yes').check_returncode()
+    send()
+    checks.check('a worker restores the settings of a deleted queue', before and eventually(lambda: rule() == before), rule())
 
 
 class Deployment:

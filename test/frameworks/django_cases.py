@@ -14,14 +14,15 @@ from django.utils import timezone
 
 from bench.rivals import Postgres
 from frameworks import on_call as five_incidents
-from frameworks.deployment import (NODE_ARGUMENTS, Deployment, ForwardProxy, check_settings_return, cluster_with_tls_and_keys, dev_node, error_of,
-                                   logged_warnings, variables_of)
+from frameworks.deployment import (NODE_ARGUMENTS, Deployment, ForwardProxy, check_rule_returns, check_settings_return, cluster_with_tls_and_keys,
+                                   dev_node, error_of, logged_warnings, variables_of)
 from frameworks.django_tasks import charge, fails_once, fails_unprintably, fatal, multiply, query, resize, run, send_mail, sync
 from frameworks.incidents import walk_through
 from support import matrix
 from support.cli_run import cli
 from support.manual_pages import block_with, pasted
 from support.ports import free_ports
+from support.scheduled import set_clock
 from support.waiting import eventually, wait
 from workers.name_cases import NameProxy
 
@@ -131,13 +132,59 @@ def failed_tasks(checks):
         site.call('PUT', 'mail/~settings', {'priorities': 10, 'dead_letter': {'queue': 'dead', 'max_claims': 1}})
         failed = fails_once.enqueue(False)
         last = fails_once.using(queue_name='mail').enqueue(True)
-        checks.check('the worker warns of a missing rule', 'queue settings shop/default dead_letter.queue=' in site.work_until_empty())
-        checks.equal('without one, a failed job is finished', (reaches(failed, 'FAILED').attempts, site.messages('default')), (1, []))
+        site.work_until_empty()
+        letters = wait(lambda: site.messages('default-dead'), 'the dead letter')
+        checks.equal('without a rule, a failed job moves to NAME-dead and does not expire',
+                     (reaches(failed, 'FAILED').attempts, site.messages('default'), [each['ttl'] for each in letters]), (1, [], [0]))
+        cli(site.node, 'queue', 'redrive', 'shop/default-dead', '--wait').check_returncode()
+        checks.equal('nor after a redrive', [each['ttl'] for each in site.messages('default')], [0])
+        site.work_until_empty()
+        checks.equal('which runs it', reaches(failed, 'SUCCESSFUL').attempts, 2)
         checks.equal('Retry fails a last attempt', reaches(last, 'FAILED').errors[0].exception_class.__name__, 'Retry')
         for queue, attempts in (('mail', 1), ('default', 10)):
             result = fatal.using(queue_name=queue).enqueue()
             wait(lambda: (site.work_until_empty('--hide', '1'), result.refresh()) and result.is_finished, 'the failure', 180)
             checks.equal(f'a task that kills its workers fails in {queue}', (result.status, result.attempts), ('FAILED', attempts))
+
+
+def refused_rejection(checks):
+    with Project() as site:
+        site.configure()
+        queue, failed = 'default', fails_once.enqueue(False)
+        for _ in range(8):  # the most moves that a message can make
+            job, = site.call('POST', queue + '?hide=60&wait=20&detail=full').json()
+            site.call('POST', queue + '/~settle', {'messages': [{'id': job['id'], 'receipt': job['receipt'], 'outcome': 'reject'}]})
+            queue += '-dead'
+        wait(lambda: site.messages(queue), 'the last move')
+        output = site.work_until_empty(MORE_QUEUES=queue)
+        checks.equal('a failed job that cannot move is finished', (reaches(failed, 'FAILED').attempts, site.messages(queue)), (1, []))
+        checks.check('with a warning', 'no dead-letter queue accepts it' in output, output)
+
+
+def deleted_rule(checks):
+    with Project() as site:
+        site.configure()
+        site.manage('burrow_worker')
+        check_rule_returns(checks, site, 'default', run.enqueue)
+
+
+def after_a_year(checks):
+    """Django's part of test/node/defaults_year_test.py."""
+    with Project() as site:
+        site.configure()
+        site.call('PUT', 'mail/~settings', {'priorities': 10})  # which has no rule
+        failed = [fails_once.using(queue_name=queue).enqueue(False).id for queue in ('default', 'mail')]
+        site.work_until_empty()
+        waiting = run.enqueue('waiting').id
+        site.call('PUT', 'control/expiring?ttl=1209600', 'x')
+        site.node.kill()
+        set_clock([site.node], (timezone.now() + datetime.timedelta(days=365)).isoformat())
+        site.cluster.grow()
+        site.wait_until_empty('control')
+        checks.equal('waiting and failed tasks are kept', [each['id'] for queue in ('default', 'default-dead', 'mail-dead') for each in site.messages(queue)],
+                     [waiting, *failed])
+        site.work_until_empty()
+        checks.equal('a task runs although its record has expired', run.get_result(waiting).return_value, 'waiting')
 
 
 def unprintable_errors(checks):
@@ -333,5 +380,6 @@ def on_call(checks):
             start_worker=lambda concurrency, hide: site.manage('burrow_worker', '--queue=default', f'--concurrency={concurrency}', f'--hide={hide}')))
 
 
-CASES = (incidents, on_call, features, named_worker, other_senders, failed_tasks, unprintable_errors, scheduled_id, moved_task, settings_as_text, pooled_connections,
+CASES = (incidents, on_call, features, named_worker, other_senders, failed_tasks, refused_rejection, deleted_rule, after_a_year,
+         unprintable_errors, scheduled_id, moved_task, settings_as_text, pooled_connections,
          new_pooled_connections_break, wrong_settings, settings_return, wrong_access, production)

@@ -9,7 +9,7 @@ from support.manual_pages import blocks
 
 INSTALLED_APPS, TASKS = [], {}
 exec(blocks('deploy/manual/django.md', 'python')[0])
-TASKS['default'].update(QUEUES=['default', 'mail'], OPTIONS=json.loads(os.environ['TASK_OPTIONS']))
+TASKS['default'].update(QUEUES=['default', 'mail', *os.environ.get('MORE_QUEUES', '').split()], OPTIONS=json.loads(os.environ['TASK_OPTIONS']))
 
 if 'DATABASE_PORT' in os.environ:
     DATABASES = {'default': {'ENGINE': 'django.db.backends.postgresql', 'HOST': '127.0.0.1', 'PORT': os.environ['DATABASE_PORT'],

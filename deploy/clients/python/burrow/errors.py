@@ -123,6 +123,10 @@ class Reject(Outcome):
         super().__init__('reject', None, error)
 
 
+class RejectOrFinish(Reject):
+    """For a job whose failure is recorded elsewhere. If no dead-letter queue accepts it, it is done."""
+
+
 class Release(Outcome):
     """Raise it to return the job for the time `after` without using up an attempt. The admin views show `reason`."""
 

@@ -16,7 +16,6 @@ from .options import DEAD_QUEUE, TERMS, Options
 RESULTS_QUEUE = 'celery.results'
 MAX_CLAIMS = 1000  # the most that a rule allows, so that it hardly limits requeued tasks
 BRIEF_DEADLINE = 3  # enough to try three nodes
-# Only advised, because applications rely on priorities and countdowns in such queues, and `groups` changes both.
 FIFO_SETTINGS = {'priorities': 1, 'groups': 'fifo'}
 DEAD_SETTINGS = TASK_SETTINGS | {'default_ttl': 0}
 CHORD_SETTINGS = STORAGE_SETTINGS | {'overflow': 'reject'}  # an expired chord deserves a warning
@@ -57,12 +56,12 @@ class Service:
         dead = self.options.keep_failed
         target = self.options.prefix + (dead or DEAD_QUEUE)
         rule: dict[str, object] = {'dead_letter': {'queue': target, 'max_claims': MAX_CLAIMS if dead else 10}}
-        advised = {**rule, **FIFO_SETTINGS} if name.endswith('.fifo') else rule
+        order = FIFO_SETTINGS if name.endswith('.fifo') else {}
         if not dead:
-            return self._queue(name, TASK_SETTINGS, patient, advised)
+            return self._queue(name, TASK_SETTINGS | order, patient, rule | order)
         if name == dead:
             return self._queue(name, DEAD_SETTINGS, patient)
-        return self._queue(name, TASK_SETTINGS | rule, patient, advised, dead_letters=self.tasks(dead, patient))
+        return self._queue(name, TASK_SETTINGS | rule | order, patient, rule | order, self.tasks(dead, patient))
 
     def failed_tasks(self) -> AccountQueue:
         return self._queue(self.options.keep_failed or DEAD_QUEUE, DEAD_SETTINGS, patient=True)

@@ -80,6 +80,8 @@ class TaskReader(Reader):
             self._distribute(collections.deque(task for message in messages if (task := self._admit(message, claimed))))
         finally:
             self._unreserve()
+        if claimed.lacks_rule:
+            self._queue.note_missing_rule()
         if self._wait and not messages:
             self._stopping.wait(self._sent_at + POLL_INTERVAL - time.monotonic())
         self._wait = 0 if len(messages) == limit else poll_time(self._hide)

@@ -7,7 +7,7 @@ import hashlib
 import logging
 import time
 import uuid
-from typing import Any
+from typing import Any, NoReturn
 
 from django import db
 from django.db.backends.signals import connection_created
@@ -16,12 +16,12 @@ from django.tasks.exceptions import InvalidTask
 from django.tasks.signals import task_finished, task_started
 from django.utils.json import normalize_json
 
-from ..errors import BurrowError, JobFailedError, Reject, Release, Retry
+from ..errors import BurrowError, JobFailedError, Reject, RejectOrFinish, Release, Retry
 from ..frames import message_text
-from ..frameworks.account import WORKER_DEADLINE, settings_command
+from ..frameworks.account import WORKER_DEADLINE
 from ..frameworks.records import record_name
 from ..messages import Job
-from .backend import MAX_ATTEMPTS, Backend, dead_letter_rule
+from .backend import MAX_ATTEMPTS, Backend
 from .calls import JOB_FIELDS, Call
 
 MAX_ID_LENGTH = 63
@@ -40,22 +40,18 @@ class TaskHandler:
         self._backend = backend
         self._queue = queue
         self._records = backend.records(max(backend.config.deadline, WORKER_DEADLINE))
-        self._has_warned = False
         connection_created.connect(_replace_broken_pooled)
 
     def __call__(self, job: Job) -> None:
-        if not job.max_attempts and not self._has_warned:
-            self._has_warned = True
-            log.warning('%s has no dead-letter rule, so failed tasks cannot be redriven. As its owner, run: %s',
-                        job.queue, settings_command(job.queue, dead_letter_rule(self._queue)))
+        if not job.max_attempts:
+            self._backend.task_queue(self._queue).restore_settings()
         call = self._load(job)
         if call.status == 'SUCCESSFUL':
             return
         try:
             task = call.find_task(self._backend.alias)
         except InvalidTask as error:
-            self._postpone_unknown(job, call, error)
-            return
+            self._postpone_unknown(call, error)
         _close_broken_connections()
         try:
             self._attempt(job, call, task)
@@ -82,7 +78,7 @@ class TaskHandler:
         else:
             self._records.write_unless(record, lambda stored: stored.meta.get('state') == 'SUCCESSFUL')
 
-    def _postpone_unknown(self, job: Job, call: Call, error: Exception) -> None:
+    def _postpone_unknown(self, call: Call, error: Exception) -> NoReturn:
         """During a deployment, a newer worker will know the task."""
         if not call.unknown_since or call.status == 'FAILED':
             log.warning('%s; task %s waits up to an hour for a worker that knows it', error, call.id)
@@ -90,13 +86,12 @@ class TaskHandler:
             self._save(call)
         if time.time() < call.unknown_since + UNKNOWN_TASK_PATIENCE:
             raise Release(UNKNOWN_TASK_DELAY, f'InvalidTask: {error}')
-        self._fail(job, call, None, error)
+        self._fail(call, None, error)
 
     def _attempt(self, job: Job, call: Call, task: Any) -> None:
         call.interruptions = call.interruptions + 1 if call.status == 'RUNNING' else 0
         if not job.max_attempts and call.interruptions >= MAX_ATTEMPTS:
-            self._fail(job, call, task, JobFailedError(f'{MAX_ATTEMPTS} attempts have timed out or lost their workers'))
-            return
+            self._fail(call, task, JobFailedError(f'{MAX_ATTEMPTS} attempts have timed out or lost their workers'))
         call.start(WORKER_ID)
         self._save(call)
         result = call.result(task)
@@ -108,15 +103,15 @@ class TaskHandler:
         except BaseException as error:
             self._on_error(job, call, task, error)
         else:
-            self._on_success(job, call, task)
+            self._on_success(call, task)
 
-    def _on_success(self, job: Job, call: Call, task: Any) -> None:
+    def _on_success(self, call: Call, task: Any) -> None:
         try:
             self._finish(call, task)
         except BurrowError as error:
             if error.status != 413:
                 raise
-            self._fail(job, call, task, error)
+            self._fail(call, task, error)
 
     def _on_error(self, job: Job, call: Call, task: Any, error: BaseException) -> None:
         if job.cancelled:  # the record belongs to the next attempt
@@ -127,15 +122,13 @@ class TaskHandler:
                 call.add_error(error)
             self._save(call)
             raise error
-        self._fail(job, call, task, error)
+        self._fail(call, task, error)
 
-    def _fail(self, job: Job, call: Call, task: Any, error: BaseException) -> None:
-        """Without a dead-letter rule the job is done, because a rejected one would run again every hour."""
+    def _fail(self, call: Call, task: Any, error: BaseException) -> NoReturn:
         log.warning('task %s (%s) has failed: %r', call.id, call.task, error)
         call.fail(error)
         self._finish(call, task)
-        if job.max_attempts:
-            raise Reject(f'{type(error).__name__}: {message_text(error)}')._with_frames(error.__traceback__)
+        raise RejectOrFinish(f'{type(error).__name__}: {message_text(error)}')._with_frames(error.__traceback__)
 
     def _finish(self, call: Call, task: Any) -> None:
         self._save(call)

@@ -25,7 +25,7 @@ from .urls import warn_of_unencrypted_key
 
 MAX_DELAY = 365 * 24 * 3600  # a day less than a node accepts, in case the clocks differ
 MAX_PAGE = 1000
-SET_UP_INTERVAL = 10  # while a queue has its own settings, with too few priorities
+SET_UP_INTERVAL = 10  # while a queue has its own settings, with too few priorities or no rule
 PRIORITY_LOWERED = 'priority-lowered'
 QUOTA_EXCEEDED = '/problems/quota-exceeded'
 WORKER_DEADLINE = 300  # at least, so that an outage does not fail a task that has succeeded
@@ -36,7 +36,7 @@ STORAGE_SETTINGS = {'labels': {'workers': 'none'}, 'overflow': 'drop_oldest', 'm
 
 log = logging.getLogger('burrow')
 
-# The queues that this process has set up, each with the time before which a lowered priority does not repeat that.
+# The queues that this process has set up, each with the time before which it does not try to restore their settings.
 _set_up: dict[AccountQueue, float] = {}
 
 
@@ -125,12 +125,24 @@ class AccountQueue:
                 raise
             self._create_settings()
             response = self.call(request)
-        is_lowered = any(PRIORITY_LOWERED in warning for warning in response.headers.get_all('Burrow-Warning', []))
-        if is_lowered and time.monotonic() >= _set_up.get(self, 0):
+        if any(PRIORITY_LOWERED in warning for warning in response.headers.get_all('Burrow-Warning', [])):
             self._warn_of_lowered_priority()
-            with contextlib.suppress(BurrowError):  # the message is stored
-                if not self._create_settings():
-                    _set_up[self] = time.monotonic() + SET_UP_INTERVAL
+            self.restore_settings()
+
+    def restore_settings(self) -> bool:
+        """For a sign that the queue was deleted, such as a claim without its rule. Returns whether it had none."""
+        if time.monotonic() >= _set_up.get(self, 0):
+            with contextlib.suppress(BurrowError):  # the next sign repeats it
+                if self._create_settings():
+                    return True
+                _set_up[self] = time.monotonic() + SET_UP_INTERVAL
+        return False
+
+    def note_missing_rule(self) -> None:
+        if self._dead_letters and not self.restore_settings():
+            command = settings_command(self.name, {'dead_letter': self._settings['dead_letter']})
+            warn_once(f'{self.name} has no dead-letter rule, so `queue show`, `kinds` and `why` do not find its failed '
+                      f'tasks in {self._dead_letters.name}. As its owner, run: {command}')
 
     def call(self, request: Request) -> Response:
         return self._transport.call(request)
@@ -143,7 +155,7 @@ class AccountQueue:
 
     def send_many(self, messages: Iterable[Message], idempotency_key: str | None = None) -> None:
         self.set_up()
-        Sender(self._transport, idempotency_key, 'replace').send_all(messages)
+        Sender(self._transport, idempotency_key, None).send_all(messages)
 
     def send_at_least_once(self, batch: Sequence[Message]) -> None:
         """Sends one request without an idempotency key, which would count towards the queue's limit."""
@@ -177,12 +189,7 @@ class AccountQueue:
         response = self._transport.attempt(request, timeout, interrupter)
         if 'groups' in self.advised and 'Burrow-Groups' in response.headers:
             self._warn_of_missing_groups(response.headers['Burrow-Groups'])
-        lacks_rule = response.headers['Burrow-Max-Claims'] == '0'
-        if self._dead_letters and lacks_rule:
-            command = settings_command(self.name, {'dead_letter': self._settings['dead_letter']})
-            warn_once(f'{self.name} has no dead-letter rule, so `queue show`, `kinds` and `why` do not find its failed '
-                      f'tasks in {self._dead_letters.name}. As its owner, run: {command}')
-        return Claimed(claimed_messages(response), Timing.of(response), lacks_rule)
+        return Claimed(claimed_messages(response), Timing.of(response), response.headers['Burrow-Max-Claims'] == '0')
 
     def extend(self, entries: Sequence[object], hide: int, timeout: float) -> list[BurrowError | None]:
         return _entry_errors(self._transport.attempt(extend_request(entries, hide), timeout, Interrupter()))

@@ -6,8 +6,8 @@ import math
 from collections.abc import Mapping
 from typing import Any, Literal
 
-from ..claim_protocol import GONE_STATUSES, MAX_SILENCE, REJECT_RETRY_TIME, RELEASE, Timing, milliseconds
-from ..errors import Outcome, Retry
+from ..claim_protocol import DONE, GONE_STATUSES, MAX_SILENCE, REJECT_RETRY_TIME, RELEASE, Timing, milliseconds
+from ..errors import Outcome, RejectOrFinish, Retry
 from ..messages import Job
 from ..reports import Done, compact_json
 from ..values import MAX_BATCH_ENTRIES
@@ -214,9 +214,11 @@ class Claims:
         if status < 300 or status == 404:  # 404 also follows a lost response
             self.held.remove(claim)
         elif result.get('problem', {}).get('type') == '/problems/no-dead-letter':
-            log.warning('%r is retried in an hour, because no dead-letter queue accepts it. To set one, call '
-                        "configure(dead_letter={'queue': NAME, 'max_claims': 5})", claim.job.id)
-            claim.outcome = Retry(REJECT_RETRY_TIME, claim.outcome)
+            is_done = isinstance(claim.outcome, RejectOrFinish)
+            log.warning('%r is %s, because no dead-letter queue accepts it. To set one, call '
+                        "configure(dead_letter={'queue': NAME, 'max_claims': 5})",
+                        claim.job.id, 'acknowledged' if is_done else 'retried in an hour')
+            claim.outcome = DONE if is_done else Retry(REJECT_RETRY_TIME, claim.outcome)
         elif status >= 429 and now < claim.confirmed_at + self._options.hide:
             claim.report_at = now + REPORT_RETRY_TIME
         else:
