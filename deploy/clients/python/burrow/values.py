@@ -92,14 +92,15 @@ def snapshot(body: object) -> object:
     if isinstance(body, (bytes, bytearray, memoryview)):
         return bytes(body)
     try:
-        return _copy(body)
+        copy = _copy(body)
     except RecursionError:  # the encoder reports a cycle
         return body
+    return body if isinstance(copy, str) else copy  # a model that is text in JSON must not be sent as plain text
 
 
 def _copy(value: object) -> object:
     if isinstance(value, dict):
-        copy = dict(value)
+        copy = value.copy() if type(value) is dict else dict(value.items())  # a subclass can have other items
         for key, member in copy.items():
             if type(member) not in SCALAR_TYPES:
                 copy[key] = _copy(member)
