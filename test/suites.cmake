@@ -187,8 +187,8 @@ set(timing_suites fairness rates weights)
 set(slow_suites account_limits addresses cluster_damage cluster_operate deep_backlog floods foreign_cluster job_failover
   key_restarts keys_after_removal layout_repair many_senders many_threads openstack pinned_leader shards_per_account shipped
   tasks turning_on zone_bodies)
-set(other_suites horizon keystone large_cluster lost_leader_keys oidc package prometheus schedule_cluster sqs_move
-  unsaved_map upgrade zone_leaders)
+set(other_suites defaults_year horizon keystone large_cluster lost_leader_keys oidc package prometheus schedule_cluster
+  sqs_move unsaved_map upgrade zone_leaders)
 file(GLOB node_suites CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node node/*_test.py)
 list(TRANSFORM node_suites REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM node_suites ${timing_suites} ${other_suites})
@@ -212,6 +212,7 @@ burrow_test(dashboard_display PART node COMMAND test/dashboard/display_test.py)
 burrow_test(dashboard PART node COST 250 HEAVY COMMAND test/dashboard/browser_test.py)
 burrow_test(lost_leader_keys PART slow COST 20 COMMAND test/node/lost_leader_keys_test.py)
 burrow_test(celery PART node COST 185 COMMAND test/frameworks/celery_test.py)
+burrow_test(defaults_year PART node COST 15 COMMAND test/node/defaults_year_test.py)
 burrow_test(oidc PART node COST 20 COMMAND test/node/oidc_test.py)
 burrow_test(progress PART node COST 60 COMMAND test/python test/node/combinations_test.py --progress 1)
 burrow_test(worker_model PART suites COST 10 COMMAND test/workers/model_test.py)

@@ -50,8 +50,8 @@ def check_cold_shutdown(checks, pool, way, reactions, options):
         name = f'{pool}, {way}, {"+".join(reactions)}'
         checks.check(f'{name}: exactly the unfinished tasks have returned, without an attempt',
                      sorted((each['meta']['task-id'], each['claims'], each['hide']) for each in site.messages('celery'))
-                     == [(each, 0, 0) for each in sorted(unfinished)] and not site.messages('celery.dead'),
-                     ([(each['meta'], each['claims'], each['hide']) for queue in ('celery', 'celery.dead') for each in site.messages(queue)],
+                     == [(each, 0, 0) for each in sorted(unfinished)] and not site.messages('celery.dead') + site.messages('celery-dead'),
+                     ([(each['meta'], each['claims'], each['hide']) for queue in ('celery', 'celery.dead', 'celery-dead') for each in site.messages(queue)],
                       site.runs(), worker.output()[-3000:]))
         checks.check('the transport raises nothing', not re.search('in (basic_cancel|end_request)', worker.output()), worker.output())
 
@@ -119,4 +119,4 @@ def terminated_tasks(checks):
             site.wait_for_run('running')
             result.revoke(terminate=True)
             site.wait_until_empty('celery')
-            checks.equal(f'{pool}: a task that is revoked does not return', (worker.output().count('] received'), site.messages('celery.dead')), (1, []))
+            checks.equal(f'{pool}: a task that is revoked does not return', (worker.output().count('] received'), site.messages('celery-dead')), (1, []))

@@ -171,7 +171,7 @@ def foreign_messages(checks):
         site.wait_for_run('sqs')
         checks.check('an early task stays, delayed', eventually(lambda: ['due' in each for each in site.messages('celery')] == [True]))
         checks.check('foreign messages are dead letters',
-                     eventually(lambda: len(site.messages('celery.dead') + site.messages('celery-dead')) == len(foreign)))
+                     eventually(lambda: len(site.messages('celery-dead')) == len(foreign)))
         checks.check('the log says what is wrong', 'is not JSON' in worker.output() and "no field 'properties'" in worker.output(), worker.output())
         site.call('PATCH', 'celery/~settings', {'dead_letter': {'queue': 'ruled', 'max_claims': 10}})
         site.call('PUT', 'celery/foreign', 'hello')
