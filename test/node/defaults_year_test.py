@@ -13,14 +13,13 @@ from frameworks.deployment import NODE_ARGUMENTS
 from support.burrow_cluster import Cluster
 from support.burrow_node import ROOT, Checks
 from support.cli_run import clean_environment, cli
-from support.scheduled import set_clock
+from support.scheduled import define, set_clock
 from support.waiting import eventually, wait
 from support.webhook_receiver import ALLOW_RECEIVER, Receiver
 from workers.harness import NODE, Worker
 
 Expected = dict[str, list[str]]  # the bodies in each queue, or the ids of its Celery tasks
 
-FATES = ('failed', 'rejected', 'waiting')
 JAVASCRIPT = '''
 const { Queue, Reject, Retry } = require(process.argv[1]);
 const queue = new Queue(process.argv[2]);
@@ -44,6 +43,12 @@ def contents(site: CeleryDeployment, queue: str) -> list[str]:
     return sorted((each['meta'] or {}).get('task-id', each['body']) for each in site.messages(queue))
 
 
+def start_after(site: CeleryDeployment, days: int) -> None:
+    """A step of a running node's clock would end no ttl, but the time for which it was stopped counts."""
+    set_clock([site.node], (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(days)).isoformat())
+    site.cluster.grow()
+
+
 def native_api(site: CeleryDeployment) -> Expected:
     site.call('PUT', 'native/named', 'failed')
     site.call('POST', 'native/~messages', {'messages': [{'body': 'rejected'}]})
@@ -54,12 +59,12 @@ def native_api(site: CeleryDeployment) -> Expected:
     site.call('PUT', 'abandoned/job', 'claimed')
     site.call('POST', 'abandoned?hide=60&limit=1')
     site.call('PUT', 'paused/job', 'waiting')
-    cli(site.node, 'queue', 'pause', 'shop/paused').check_returncode()
+    site.call('PATCH', 'paused/~settings', {'paused': {'take': True}})
     return {**each_fate('native'), 'abandoned': ['claimed'], 'paused': ['waiting']}
 
 
 def command_line(site: CeleryDeployment) -> Expected:
-    for body in FATES:
+    for body in ('rejected', 'failed', 'waiting'):
         cli(site.node, 'queue', 'put', 'shop/cli', body).check_returncode()
     cli(site.node, 'work', 'shop/cli', '--max-jobs=2', '--', 'sh', '-c', 'grep -q rejected && exit 65').check_returncode()
     return each_fate('cli')
@@ -101,9 +106,11 @@ def celery(site: CeleryDeployment) -> Expected:
 
 
 def schedule(site: CeleryDeployment) -> Expected:
-    site.call('PUT', 'scheduled/~schedules/often', {'every': 1, 'message': {'body': 'due'}})
+    define(site.node.client(), 'shop/scheduled/daily', '0 0 * * *')
+    site.node.kill()
+    start_after(site, days=1)
     wait(lambda: site.messages('scheduled'), 'a run of the schedule')
-    site.call('DELETE', 'scheduled/~schedules/often')
+    site.call('DELETE', 'scheduled/~schedules/daily')
     return {'scheduled': contents(site, 'scheduled')}
 
 
@@ -130,14 +137,12 @@ def main() -> None:
             expected.update(send(site))
         for queue in expected:
             site.call('PUT', f'{queue}/expiring?ttl=1209600&copies=false', 'expiring')
-        checks.check('each queue also has a message with a ttl', all('expiring' in contents(site, queue) for queue in expected))
+        checks.equal('no queue lacks a message with a ttl', [queue for queue in expected if 'expiring' not in contents(site, queue)], [])
 
-        # A step of a running node's clock would end no ttl, but the time for which it was stopped counts.
         site.node.kill()
         receiver.forget('/down')
         del receiver.replies['/down']
-        set_clock([site.node], (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(days=365)).isoformat())
-        site.cluster.grow()
+        start_after(site, days=366)
 
         for queue, bodies in expected.items():
             eventually(lambda: 'expiring' not in contents(site, queue))
