@@ -298,10 +298,10 @@ def replaced_job(case):
     case.send('job', 'hold')
     case.start(hide=HIDE, concurrency=2)
     case.wait_for('start')
-    case.send('job')
+    case.call('POST', '/~messages?if_claimed=replace', {'messages': [case.entry('job')]})
     case.wait_until_empty()
     kinds = [event.kind for event in case.events('start', 'cancelled', 'end')]
-    case.check('a replaced job is cancelled before its replacement starts', kinds == ['start', 'cancelled', 'start', 'end'], kinds)
+    case.check('with if_claimed=replace, a job is cancelled before its replacement starts', kinds == ['start', 'cancelled', 'start', 'end'], kinds)
 
 
 def deleted_hung_job(case):
