@@ -50,6 +50,58 @@ answer read_queue(work& txn, queue_state& queue, const list_endings& request) {
   return read_endings(txn, queue, request);
 }
 
+/// In a `fair` queue, a take can get several messages of each group in line, although all but the first are `behind`.
+bool has_fair_groups_in_line(const queue_record& queue) {
+  return queue.rules.grouping() == group_mode::fair && queue.groups.behind > 0 && queue.takeable() > 0;
+}
+
+/// The most that takes can get of the messages that are `behind` the first ones of this many `fair` groups.
+std::uint64_t takeable_followers_max(const queue_record& queue, std::uint64_t groups) {
+  const std::uint64_t limit = queue.rules.max_group_claimed.value_or(0);
+  if (limit == 0) return groups == 0 ? 0 : queue.groups.behind;
+  return std::min(std::min(groups, queue.groups.behind) * (limit - 1), queue.groups.behind);
+}
+
+/// Needs only the record. For a `fair` queue that has something to take, it is a lower bound.
+std::uint64_t blocked_at_least(const queue_record& queue) {
+  return queue.groups.behind - (has_fair_groups_in_line(queue) ? takeable_followers_max(queue, queue.ready) : 0);
+}
+
+/// The most that takes can get of the followers of a `fair` group in line. It counts up to `keys_left` of their keys.
+std::uint64_t takeable_followers(work& txn, const queue_record& queue, const std::string& name,
+                                 std::size_t& keys_left) {
+  const group_record& group = txn.groups().open(key::message_group(queue.number, group_mode::fair, name));
+  const std::uint64_t limit = queue.rules.max_group_claimed.value_or(0);
+  const std::uint64_t room = limit == 0 ? queue.groups.behind : limit - std::min(limit, group.claimed + 1);
+  const std::uint64_t named = group.ahead.size();
+  if (!group.followers || named >= room) return std::min(named, room);
+  if (keys_left == 0) return room;
+  const auto page = txn.state().scan({.from = key::follower(queue.number, group_mode::fair, name, group.next),
+                                      .to = key::follower(queue.number, group_mode::fair, name, place_end),
+                                      .order = direction::ascending,
+                                      .items_max = std::min<std::size_t>(keys_left, room - named)});
+  keys_left -= page.items.size();
+  return page.complete ? named + page.items.size() : room;
+}
+
+/// Improves on blocked_at_least() by examining the front of the line. No group counts its visible messages, so takes
+/// are assumed to get whatever it does not examine.
+std::uint64_t count_blocked(work& txn, const queue_record& queue) {
+  constexpr std::size_t groups_max = 64, follower_keys_max = 1000;
+  const bool has_limits = queue.rules.max_group_claimed.value_or(0) > 0 || queue.group_timers.has_waiting();
+  if (!has_fair_groups_in_line(queue) || !has_limits) return blocked_at_least(queue);
+  const auto line = txn.state().scan({.from = key::ready(queue.number, 0, {}),
+                                      .to = key::ready(queue.number, 0, place_end),
+                                      .order = direction::ascending,
+                                      .items_max = groups_max});
+  std::uint64_t followers = takeable_followers_max(queue, queue.ready - line.items.size());
+  std::size_t keys_left = follower_keys_max;
+  // After a miss the loop continues, so that all groups load together.
+  for (const auto& [ready_key, group] : line.items)
+    if (!group.empty()) followers += takeable_followers(txn, queue, group, keys_left);
+  return queue.groups.behind - std::min(followers, queue.groups.behind);
+}
+
 queue_summary summary_of(const queue_state& q, instant now) {
   queue_summary s;
   s.name = q.ref.queue;
@@ -58,7 +110,7 @@ queue_summary summary_of(const queue_state& q, instant now) {
   s.claimed = q.record.claimed;
   // A dead letter for this shard has arrived only in this read's draft, so reads of its target do not show it yet.
   s.moving = std::max(q.record.moves.moving, q.before.moves.moving + q.did.dead);
-  s.blocked = q.record.groups.behind;
+  s.blocked = blocked_at_least(q.record);
   s.bytes = q.record.bytes;
   s.has_settings = q.record.has_settings();
   s.is_delivery_queue = q.record.fanout.is_delivery;
@@ -121,6 +173,7 @@ answer read_queue(work& w, queue_state& q, const queue_stats&) {
     a.summary.oldest_created = ages.oldest_created;
     a.summary.oldest_visible_since = ages.oldest_visible_since;
     a.summary.next_expiry = ages.next_expiry;
+    a.summary.blocked = count_blocked(w, q.record);
   }
   if (const duration wait = rate_wait(q.record, w.now()); wait.count() > 0) a.summary.rate_due = w.now() + wait;
   a.groups = waits_of_groups(w, q, a.summary.oldest_visible_since);

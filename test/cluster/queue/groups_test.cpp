@@ -200,6 +200,28 @@ TEST_CASE("groups take turns, and none has more in flight than it may") {
   CHECK(q.get() == "a4");
 }
 
+TEST_CASE("in a fair queue, only what no take could get is blocked") {
+  for (const std::uint32_t limit : {0U, 1U, 3U, 12U, 50U}) {
+    CAPTURE(limit);
+    grouped_queue q(group_mode::fair, limit);
+    auto sent = q.items(45);
+    for (std::size_t n = 0; n < 44; ++n) sent.items[n].attributes.group = n < 2 ? "a" : n < 13 ? "b" : "c";
+    q.put(sent);
+    REQUIRE(q.claim(2, 60s).count == 2);
+    const std::uint64_t blocked = q.stats().blocked;
+    CHECK(blocked == 43 - q.claim(100, 60s).count);
+    CHECK(q.stats().blocked == blocked);
+  }
+}
+
+TEST_CASE("a long line of groups does not make too many messages blocked") {
+  grouped_queue q(group_mode::fair, 2);
+  auto sent = q.items(300);
+  for (std::size_t n = 0; n < 300; ++n) sent.items[n].attributes.group = "g" + std::to_string(n % 100);
+  q.put(sent);
+  CHECK(q.stats().blocked == 100);
+}
+
 TEST_CASE("a group that holds nearly all that is in flight lets others pass") {
   grouped_queue q(group_mode::fair);
   std::string many = "a0";

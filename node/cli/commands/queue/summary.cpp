@@ -68,8 +68,8 @@ summary_lines backlog_summary(const cli_json& stats, const cli_json& rules) {
     lines.push_back("the oldest visible message has waited " + duration_in(stats, "oldest_visible_age"));
   if (count_in(stats, "oldest_ttl") > 0)
     lines.push_back("the oldest message expires in " + duration_in(stats, "oldest_ttl"));
-  const bool groups_wait =
-      stats.contains("held_groups") || stats.contains("limited_groups") || count_in(rules, "group_rate") > 0;
+  const bool groups_wait = stats.contains("held_groups") || stats.contains("limited_groups") ||
+                           count_in(rules, "group_rate") > 0 || text_of(rules, "groups") == "fair";
   if (count_in(stats, "blocked") > 0)
     lines.push_back(count("blocked") +
                     (groups_wait ? " blocked by their group" : " blocked by earlier messages of their group"));
