@@ -196,7 +196,8 @@ const admin_route admin_route_table[] = {
          {"where", R"({"enum": ["growing", "old", "idle", "dead", "paused", "discarded", "expiring", "failing",
                                 "problem"]})",
           "growing: more messages arrive than leave; old: the first visible message has waited 5 minutes; "
-          "idle: no worker takes messages; dead: the queue's dead-letter queue is not empty; "
+          "idle: no worker takes messages; "
+          "dead: its dead-letter queue is not empty, or it holds dead letters whose source is not listed; "
           "discarded: it has discarded messages, even if it no longer exists; "
           "expiring: its oldest message has used 80 % of its ttl; "
           "failing: its jobs are failing, or it delivers for a subscription that is failing or that a 410 has paused; "

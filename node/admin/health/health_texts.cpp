@@ -4,6 +4,7 @@
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/health/discard_views.hpp"
 #include "node/admin/health/delivery_views.hpp"
+#include "node/admin/survey/dead_letter_target.hpp"
 #include "node/admin/survey/survey.hpp"
 #include "node/base/text.hpp"
 
@@ -55,9 +56,9 @@ std::string subscription_command(std::string_view verb, const surveyed_queue& de
 
 std::string step_for_failures(const surveyed_queue& queue) {
   if (queue.summary().is_delivery_queue) return "Check the receiver: " + subscription_command("show", queue);
-  if (queue.stats.retrying == 0 && queue.stats.last_minute.rejected > 0 && !queue.settings.dead_letters.empty())
-    return "Read the errors of the rejected jobs: burrow queue dead " +
-           shell_name({queue.account, queue.settings.dead_letters});
+  const auto target = dead_letter_target_of(queue.name(), queue.settings.dead_letters).queue;
+  if (queue.stats.retrying == 0 && queue.stats.last_minute.rejected > 0 && !target.empty() && !queue.hides_dead_letters)
+    return "Read the errors of the rejected jobs: burrow queue dead " + shell_name({queue.account, target});
   if (waits_only_with_republished_jobs(queue))
     return "Read their errors, and run them now once the cause is fixed: " + command_for("errors", queue);
   return "Check that jobs finish before their claims expire, and read their errors: " + command_for("errors", queue);

@@ -37,10 +37,6 @@ void add_lasting_states(queue_health& health, const survey& all, const surveyed_
 /// After a restart or an election, a count of 0 does not mean that nothing happened.
 bool has_full_minute(const surveyed_queue& queue, instant now) { return queue.minute_full_at <= now; }
 
-bool holds_dead_letters(const surveyed_queue& queue) {
-  return !queue.summary().is_delivery_queue && (queue.keeps_dead_letters || queue.oldest_is_dead_letter);
-}
-
 /// A worker that is busy with a long job takes nothing, but holds a claim.
 bool has_workers(const surveyed_queue& queue) {
   return queue.summary().claimed + queue.stats.last_minute.claimed + queue.stats.last_minute.finished > 0;
@@ -58,7 +54,7 @@ bool is_overdue(const surveyed_queue& queue, instant now) {
 /// errors.
 queue::setback_counts lasting_setbacks(const surveyed_queue& queue) {
   const bool is_only_inspected =
-      (queue.settings.is_unattended || holds_dead_letters(queue)) && queue.stats.retrying == 0;
+      (queue.settings.is_unattended || queue.is_dead_letter_queue()) && queue.stats.retrying == 0;
   if (queue.stats.last_minute.finished > 0 || queue.settings.take_paused || is_only_inspected) return {};
   // The record lacks the jobs that failed before the upgrade, or before a single success, and keeps only a few.
   auto setbacks = queue.stats.setbacks;
@@ -168,7 +164,7 @@ queue_health own_health(const survey& all, const surveyed_queue& queue) {
   add_attempt_states(health, queue, all.at);
   add_ordinary_states(health, queue, all.at);
   if (queue.is_topic() || queue.settings.is_unattended) return health;
-  if (holds_dead_letters(queue))
+  if (queue.is_dead_letter_queue())
     health.add_if(queue.messages() > 0, health_state::dead_letters);
   else if (!queue.settings.take_paused)
     add_backlog_states(health, queue, all.at);

@@ -6,6 +6,7 @@
 #include "node/admin/messages/job_kind.hpp"
 #include "node/admin/messages/message_views.hpp"
 #include "node/admin/messages/previewed_ids.hpp"
+#include "node/admin/survey/dead_letter_target.hpp"
 
 #include <algorithm>
 #include <map>
@@ -113,19 +114,9 @@ class failure_rows {
   std::vector<previewed_message> samples_;
 };
 
-/// Celery's keep_failed inserts dead letters also where no rule leads. Such a queue starts with a rejected task.
-/// If its shard does not respond, it may be one, and the view reports it as not examined.
-bool may_keep_failed_tasks(const message_scanner& scanner, const surveyed_queue& holder) {
-  if (!holder.oldest_is_dead_letter || holder.summary().is_delivery_queue) return false;
-  const auto partitions = scanner.partitions_of(holder.ref());
-  if (!partitions) return true;
-  bool is_failed_task = false;
-  const auto scanned = scanner.scan(*partitions, {.messages_max = 1}, {}, [&](const message_reader::item& item) {
-    const auto& origin = item.message->dead_letter;
-    is_failed_task = origin && origin->reason == "rejected" && is_celery_task(*item.message);
-    return true;
-  });
-  return !scanned || is_failed_task;
+/// In a default target, dead letters can also stand behind ordinary jobs.
+bool may_hold_dead_letters(const surveyed_queue& queue) {
+  return queue.is_dead_letter_queue() || !default_source_of(queue.name()).empty();
 }
 
 std::optional<scan_result> add_dead_letters(const message_scanner& scanner, const surveyed_queue& holder,
@@ -166,11 +157,13 @@ std::optional<scan_result> add_dead_letters(const message_scanner& scanner, cons
 json dead_letter_view(const message_scanner& scanner, const survey& all, const dead_letter_choice& choice) {
   std::vector<const surveyed_queue*> holders;
   std::vector<std::uint64_t> sizes;
+  bool knows_all_holders = all.complete;
   for (const auto& one : *all.queues) {
     const bool is_chosen = (choice.account.empty() || one.account == choice.account) &&
                            (choice.queue.empty() || one.name() == choice.queue);
     if (!is_chosen || one.messages() == 0) continue;
-    if (!one.keeps_dead_letters && !may_keep_failed_tasks(scanner, one)) continue;
+    knows_all_holders = knows_all_holders && one.has_details;
+    if (!may_hold_dead_letters(one)) continue;
     holders.push_back(&one);
     sizes.push_back(one.messages());
   }
@@ -187,7 +180,7 @@ json dead_letter_view(const message_scanner& scanner, const survey& all, const d
         {{"account", holder.account}, {"queue", holder.name()}, {"looked_at", scanned.examined}, {"total", sizes[i]}});
   }
   return {{"as_of", at_text(all.at)},
-          {"complete", all.complete && partial.empty()},
+          {"complete", knows_all_holders && partial.empty()},
           {"looked_at", total_examined},
           {"partial", partial},
           {"restricted", !choice.access.patterns.empty()},

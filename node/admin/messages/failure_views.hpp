@@ -16,7 +16,8 @@ struct dead_letter_choice {
   message_access access{};
 };
 
-/// Covers the dead-letter queues that the survey knows. Of one that exceeds its share, it examines the newest messages.
+/// Covers the queues that a rule names, the default targets, and those whose oldest message is a dead letter. Of one
+/// that exceeds its share, it examines the newest messages.
 [[nodiscard]] nlohmann::ordered_json dead_letter_view(const message_scanner& scanner, const survey& all,
                                                       const dead_letter_choice& choice);
 

@@ -4,6 +4,7 @@
 #include "node/admin/messages/job_kind.hpp"
 #include "node/admin/messages/kind_table.hpp"
 #include "node/admin/messages/message_match.hpp"
+#include "node/admin/survey/dead_letter_target.hpp"
 
 #include <algorithm>
 
@@ -33,9 +34,13 @@ class kind_census {
     const auto stored =
         scanner_.shards.read_one<queue::settings_answer>(jobs_.partitions.query(0, queue::get_settings{}));
     if (!stored) return false;
-    const auto& rule = stored->value.rules.dead_letter;
-    is_restricted_ = rule && !matches_patterns(access_.patterns, rule->queue);
-    return !rule || is_restricted_ || open(dead_letters_, {name_.tenant, rule->queue});
+    const auto target = dead_letter_target_of(name_.queue, stored->value.rules);
+    if (target.queue.empty()) return true;
+    is_restricted_ = !matches_patterns(access_.patterns, target.queue);
+    if (is_restricted_) return true;
+    if (!open(dead_letters_, {name_.tenant, target.queue})) return false;
+    if (target.is_default && dead_letters_.total == 0) dead_letters_ = {};
+    return true;
   }
 
   std::optional<json> sample() {

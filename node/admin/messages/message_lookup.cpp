@@ -3,11 +3,13 @@
 #include "actors/text/uuid.hpp"
 #include "cluster/base/name_patterns.hpp"
 #include "node/admin/messages/job_kind.hpp"
+#include "node/admin/survey/dead_letter_target.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 
 namespace burrow {
 namespace {
@@ -23,9 +25,9 @@ class message_lookup {
   result<lookup_result> run() {
     if (!open_next_queue() || !read_by_id(queues_.front())) return errc::not_leader;
     if (!found_.empty()) return lookup_result{std::move(found_)};
-    if (!follow_rules(queues_.front())) return errc::not_leader;
+    if (!follow_rules(queues_.front(), sizes_.front())) return errc::not_leader;
     while (queues_.size() < names_.size())
-      if (!open_next_queue() || !follow_rules(queues_.back())) return errc::not_leader;
+      if (!open_next_queue() || !follow_rules(queues_.back(), sizes_.back())) return errc::not_leader;
     const auto shares = scan_shares(sizes_, scanner_.limit);
     for (std::size_t i = 0; i < queues_.size(); ++i)
       if (sizes_[i] > 0 && !search(queues_[i], shares[i])) return errc::not_leader;
@@ -55,10 +57,22 @@ class message_lookup {
     return true;
   }
 
-  bool follow_rules(const queue_partitions& source) {
+  /// Every queue has a default target, so the chain would not end. Past empty queues, it is followed only as far as
+  /// the dead letters of the requested queue's own dead letters.
+  void follow_default_target(const std::string& source, std::uint64_t size, const std::string& target) {
+    const bool is_too_far = default_targets_.contains(source) && default_source_of(source) != request_.queue.queue;
+    if (is_followed(target) || (size == 0 && is_too_far)) return;
+    default_targets_.insert(target);
+    follow(target);
+  }
+
+  bool follow_rules(const queue_partitions& source, std::uint64_t size) {
     const auto stored = scanner_.shards.read_one<queue::settings_answer>(source.query(0, queue::get_settings{}));
     if (!stored) return false;
-    if (const auto& rule = stored->value.rules.dead_letter) follow(rule->queue);
+    if (const auto target = dead_letter_target_of(source.name.queue, stored->value.rules); target.is_default)
+      follow_default_target(source.name.queue, size, target.queue);
+    else
+      follow(target.queue);
     const auto subscriptions =
         scanner_.shards.read_one<queue::subscriptions_answer>(source.query(0, queue::list_subscriptions{}));
     omits_queues_ = omits_queues_ || !subscriptions || subscriptions->more;
@@ -132,8 +146,10 @@ class message_lookup {
 
   [[nodiscard]] std::vector<std::string> notes() const {
     std::vector<std::string> sentences;
-    if (names_.size() > 1)
-      sentences.push_back(fmt::format("Also searched: {}.", list_of(std::span(names_).subspan(1))));
+    std::vector<std::string> others;
+    for (std::size_t i = 1; i < names_.size(); ++i)
+      if (sizes_[i] > 0 || !default_targets_.contains(names_[i])) others.push_back(names_[i]);
+    if (!others.empty()) sentences.push_back(fmt::format("Also searched: {}.", list_of(others)));
     if (!partly_scanned_.empty())
       sentences.push_back(fmt::format("Only the newest messages of {} were compared with other forms of the id; to "
                                       "compare all, search for the id as text.",
@@ -149,6 +165,7 @@ class message_lookup {
   std::vector<std::string> names_;       ///< of the queues to search, the nearest first
   std::vector<queue_partitions> queues_; ///< those of names_ that have been opened
   std::vector<std::uint64_t> sizes_;     ///< of queues_
+  std::set<std::string> default_targets_; ///< those of names_ that no rule has named
   std::vector<found_message> found_;
   std::vector<std::string> partly_scanned_, partial_task_queues_;
   bool omits_queues_ = false;

@@ -5,6 +5,7 @@
 #include "node/admin/health/discard_views.hpp"
 #include "node/admin/health/queue_health.hpp"
 #include "node/admin/survey/survey.hpp"
+#include "node/admin/survey/dead_letter_target.hpp"
 
 #include <algorithm>
 #include <array>
@@ -35,6 +36,13 @@ std::uint64_t dead_letters_of(const survey& all, const surveyed_queue& q) {
   return found == nullptr ? 0 : found->messages();
 }
 
+/// Whether it holds dead letters that no listed queue shows as its own, for example because their source was deleted.
+bool holds_orphaned_dead_letters(const survey& all, const surveyed_queue& queue) {
+  if (!queue.is_dead_letter_queue() || queue.keeps_dead_letters || queue.messages() == 0) return false;
+  const auto* const source = all.find({queue.account, default_source_of(queue.name())});
+  return source == nullptr || all.dead_letter_queue_of(*source) != &queue;
+}
+
 /// One bit for each of `conditions`, in their order. A list asks for all of them of a hundred thousand queues.
 unsigned conditions_of(const survey& all, const surveyed_queue& q) {
   const duration age = std::chrono::seconds(age_of(q, all.at));
@@ -43,8 +51,9 @@ unsigned conditions_of(const survey& all, const surveyed_queue& q) {
   const bool idle = health.has(health_state::no_workers) || health.has(health_state::stalled);
   const bool failing = health.has(health_state::failing) || health.has(health_state::delivery_failing);
   const bool paused = q.settings.insert_paused || q.settings.take_paused;
+  const bool has_dead_letters = dead_letters_of(all, q) > 0 || holds_orphaned_dead_letters(all, q);
   return unsigned{growing} | unsigned{age >= old_queue_age} << 1 | unsigned{idle} << 2 |
-         unsigned{dead_letters_of(all, q) > 0} << 3 | unsigned{paused} << 4 |
+         unsigned{has_dead_letters} << 3 | unsigned{paused} << 4 |
          unsigned{!q.summary().discards.empty()} << 5 | unsigned{health.has(health_state::expiring)} << 6 |
          unsigned{failing} << 7 | unsigned{!health.is_ok()} << 8;
 }
@@ -90,6 +99,8 @@ std::shared_ptr<const delivery_target> target_seen_by(const account_view& viewer
 }
 
 json queue_json(const survey& all, const surveyed_queue& q) {
+  const auto* const holder = all.dead_letter_queue_of(q);
+  const std::string& dead_letters = holder != nullptr ? holder->name() : q.settings.dead_letters;
   json row{{"account", q.account},
            {"queue", q.name()},
            {"visible", q.summary().visible},
@@ -104,8 +115,8 @@ json queue_json(const survey& all, const surveyed_queue& q) {
            {"partitions", q.summary().partitions},
            {"health", health_json(judge_queue(all, q).verdict(), all, q)},
            {"idle", is_in("idle", all, q)},
-           {"dead_letter_queue", q.settings.dead_letters.empty() ? json() : json(q.settings.dead_letters)},
-           {"dead", q.settings.dead_letters.empty() ? json() : json(dead_letters_of(all, q))}};
+           {"dead_letter_queue", dead_letters.empty() ? json() : json(dead_letters)},
+           {"dead", dead_letters.empty() ? json() : json(dead_letters_of(all, q))}};
   if (q.is_topic()) row["topic"] = true;
   if (q.summary().schedules > 0) row["schedules"] = q.summary().schedules;
   if (q.summary().is_delivery_queue) row["subscription"] = subscription_row_json(all, q);

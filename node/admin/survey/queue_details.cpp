@@ -2,6 +2,7 @@
 
 #include "cluster/queue/types/compat/implied_rules.hpp"
 #include "node/admin/common/shard_client.hpp"
+#include "node/admin/survey/dead_letter_target.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -73,6 +74,27 @@ void add_detail_queries(const surveyed_queue& one, std::vector<shard_read>& quer
   queries.push_back({one.shard, {source, own, queue::any_revision}});
 }
 
+bool read_all_details(const shard_client& shards, queue_list& parts) {
+  std::vector<surveyed_queue*> all;
+  all.reserve(parts.size());
+  for (auto& part : parts) all.push_back(&part);
+  return read_queue_details(shards, all);
+}
+
+/// False if it did not respond. A default target is left out if it is empty, as most are.
+bool add_dead_letter_queue(const shard_client& shards, const tenant_id& account, const dead_letter_target& target,
+                           queue_list& parts) {
+  if (target.queue.empty()) return true;
+  const auto holder = shards.partitions_of({account, target.queue});
+  if (!holder) return false;
+  queue_list added;
+  for (const shard_id shard : holder->shards) added.push_back(unread_queue(holder->name, shard));
+  if (!read_all_details(shards, added)) return false;
+  if (!target.is_default || std::ranges::any_of(added, [](const auto& part) { return part.messages() > 0; }))
+    std::ranges::move(added, std::back_inserter(parts));
+  return true;
+}
+
 } // namespace
 
 surveyed_queue unread_queue(const queue_ref& name, shard_id shard) {
@@ -140,15 +162,10 @@ std::optional<single_survey> survey_one_queue(const shard_client& shards, const 
     const queue_ref delivery{name.tenant, queue::delivery_queue_name(name.queue, view.record.id)};
     parts.emplace_back(unread_queue(delivery, layout->shards.front())).stats.summary.is_delivery_queue = true;
   }
-  if (const auto& rule = stored->value.rules.dead_letter) {
-    const auto holder = shards.partitions_of({name.tenant, rule->queue});
-    if (!holder) return std::nullopt;
-    for (const shard_id shard : holder->shards) parts.push_back(unread_queue(holder->name, shard));
-  }
-  std::vector<surveyed_queue*> all;
-  all.reserve(parts.size());
-  for (auto& part : parts) all.push_back(&part);
-  if (!read_queue_details(shards, all)) return std::nullopt;
+  if (!read_all_details(shards, parts)) return std::nullopt;
+  // The outage of an unrelated shard must not hide the health of a queue that has no rule.
+  const auto target = dead_letter_target_of(name.queue, stored->value.rules);
+  if (!add_dead_letter_queue(shards, name.tenant, target, parts) && !target.is_default) return std::nullopt;
 
   single_survey found;
   found.related.at = parts.front().read_at;

@@ -1,6 +1,7 @@
 #include "node/admin/survey/survey.hpp"
 
 #include "cluster/routing/summary_sum.hpp"
+#include "node/admin/survey/dead_letter_target.hpp"
 
 #include <algorithm>
 #include <set>
@@ -77,7 +78,12 @@ const surveyed_queue* survey::find(const queue_ref& name) const {
 }
 
 const surveyed_queue* survey::dead_letter_queue_of(const surveyed_queue& source) const {
-  return source.settings.dead_letters.empty() ? nullptr : find({source.account, source.settings.dead_letters});
+  if (source.hides_dead_letters) return nullptr;
+  auto [name, is_default] = dead_letter_target_of(source.name(), source.settings.dead_letters);
+  const auto* const holder = find({source.account, std::move(name)});
+  if (holder == nullptr || !is_default) return holder;
+  const bool copies_to_queue = source.settings.target && !source.settings.target->is_url; // it rejects nothing
+  return holder->oldest_is_dead_letter && holder->messages() > 0 && !copies_to_queue ? holder : nullptr;
 }
 
 std::vector<const surveyed_queue*> survey::deliveries_of(const surveyed_queue& source) const {

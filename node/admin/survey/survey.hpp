@@ -25,7 +25,7 @@ struct delivery_target {
 
 /// The settings that views need. All of them would be too large to keep for every queue.
 struct surveyed_settings {
-  std::string dead_letters{}; ///< the queue that they go to; empty = none
+  std::string dead_letters{}; ///< the queue that its rule names; empty = none
   bool insert_paused = false, take_paused = false, has_deny_policy = false;
   bool needs_receivers = false; ///< its copies or dead letters do not create their queue
   bool is_unattended = false;   ///< it has the label workers=none, and no expected_wait
@@ -68,6 +68,9 @@ struct surveyed_queue {
   [[nodiscard]] bool is_topic() const { return stats.summary.topic.has_value(); }
   [[nodiscard]] bool is_partitioned() const { return stats.summary.partitions > 1; }
   [[nodiscard]] bool is_active() const { return stats.last_minute != queue::activity{} || stats.groups.any(); }
+  [[nodiscard]] bool is_dead_letter_queue() const {
+    return !stats.summary.is_delivery_queue && (keeps_dead_letters || oldest_is_dead_letter);
+  }
   /// Whether only its counts of discarded messages are left, so that it does not count as a queue.
   [[nodiscard]] bool is_gone() const;
   /// For how long its oldest visible message has been visible.
@@ -95,6 +98,7 @@ struct survey {
 
   /// Null if there is no such queue.
   [[nodiscard]] const surveyed_queue* find(const queue_ref& name) const;
+  /// Null if it is not listed. A default target counts only while it holds dead letters.
   [[nodiscard]] const surveyed_queue* dead_letter_queue_of(const surveyed_queue& source) const;
   [[nodiscard]] std::vector<const surveyed_queue*> deliveries_of(const surveyed_queue& source) const;
 };

@@ -31,7 +31,7 @@ function partsOf(name: string, setting: Setting): Record<string, Schema> | undef
     max_claims: {
       "x-burrow-title": "Attempts per message",
       "x-burrow-unit": "count",
-      description: "Without a dead-letter queue, a message is retried until it expires.",
+      description: "Without a rule, attempts are not limited, and rejected jobs go to NAME-dead.",
     },
     expired: { "x-burrow-title": "Also move expired messages", type: "boolean" },
   };

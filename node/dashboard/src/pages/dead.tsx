@@ -122,7 +122,7 @@ export function dead(at: Place): HTMLElement {
   }
   const hint = <p class="soft">Open a queue or an error to search its messages.</p>;
   const nothing = empty(
-    "No dead letters. To collect failed messages, give a queue a dead-letter queue in its settings.",
+    "No dead letters. Rejected jobs appear here. To collect jobs that keep failing too, set a dead-letter rule.",
     "burrow queue settings demo/jobs dead_letter.queue=jobs-dead dead_letter.max_claims=5",
   );
   const part = new Part(<div>{[nothing, hint, bar, table.root, notes.root]}</div>);
