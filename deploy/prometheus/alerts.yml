@@ -350,6 +350,22 @@ groups:
           summary: 'The jobs of {{ $labels.account }}/{{ $labels.queue }} are failing.'
           runbook_url: alerts.md#burrowjobsfailing
 
+      # The range bridges a change of leader.
+      - alert: BurrowQueueStuck
+        expr: max by (cluster, account, queue) (max_over_time(burrow_queue_stuck[2m]))
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The oldest message of {{ $labels.account }}/{{ $labels.queue }} keeps failing, or has waited for days.'
+          runbook_url: alerts.md#burrowqueuestuck
+
+      - alert: BurrowResultsEvicted
+        expr: max by (cluster, account, queue) (max_over_time(burrow_queue_results_evicted[2m]))
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.account }}/{{ $labels.queue }} has evicted results before keep_finished had passed.'
+          runbook_url: alerts.md#burrowresultsevicted
+
       - alert: BurrowQueueFallingBehind
         expr: |
           queue:burrow_queue_oldest_visible_age_seconds:max
@@ -437,6 +453,15 @@ groups:
         annotations:
           summary: 'A schedule has missed a run.'
           runbook_url: alerts.md#burrowschedulemissed
+
+      # Each node reports the shards that it leads. A change of leader can count a shard twice for one scrape, or not at all.
+      - alert: BurrowAccountAlmostFull
+        expr: sum by (cluster, account, quota) (burrow_account_quota_used_ratio) >= 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.account }} has used {{ $value | humanizePercentage }} of its limit of {{ $labels.quota }}.'
+          runbook_url: alerts.md#burrowaccountalmostfull
 
       # A rate, not a share: counting all requests by account would add a shared lookup to each of them.
       - alert: BurrowAccountLimited

@@ -557,3 +557,37 @@ tests:
       - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
     promql_expr_test:
       - {expr: *firing, eval_time: 18m, exp_samples: [{labels: '{alertname="BurrowAccountLimited"}', value: 1}]}
+
+  - name: a queue is stuck for half an hour, during which its leader changes
+    interval: 1m
+    input_series:
+      - {series: 'burrow_queue_stuck{instance="n1", account="shop", queue="jobs"}', values: '1x9 stale'}
+      - {series: 'burrow_queue_stuck{instance="n2", account="shop", queue="jobs"}', values: '_x11 1x19 stale'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 14m, exp_samples: []}
+      - {expr: *firing, eval_time: 16m, exp_samples: [{labels: '{alertname="BurrowQueueStuck"}', value: 1}]}
+      - {expr: *firing, eval_time: 35m, exp_samples: []}
+
+  - name: two partitions evict results
+    interval: 1m
+    input_series:
+      - {series: 'burrow_queue_results_evicted{instance="n1", account="shop", queue="jobs", partition="0"}', values: '_x5 1x5 stale'}
+      - {series: 'burrow_queue_results_evicted{instance="n2", account="shop", queue="jobs", partition="1"}', values: '_x5 1x5 stale'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m, exp_samples: []}
+      - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="BurrowResultsEvicted"}', value: 1}]}
+      - {expr: *firing, eval_time: 15m, exp_samples: []}
+
+  - name: an account fills its quota over two nodes, and its other quota does not add to that
+    interval: 1m
+    input_series:
+      - {series: 'burrow_account_quota_used_ratio{instance="n1", account="shop", quota="stored_bytes"}', values: '0.5x30'}
+      - {series: 'burrow_account_quota_used_ratio{instance="n2", account="shop", quota="stored_bytes"}', values: '0.25x9 0.35x9 0.1x10'}
+      - {series: 'burrow_account_quota_used_ratio{instance="n1", account="shop", quota="queues"}', values: '0.7x30'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 14m, exp_samples: []}
+      - {expr: *firing, eval_time: 16m, exp_samples: [{labels: '{alertname="BurrowAccountAlmostFull"}', value: 1}]}
+      - {expr: *firing, eval_time: 21m, exp_samples: []}

@@ -18,6 +18,9 @@ constexpr scraped_metric scraped_metric_rows[] = {
     {"burrow_queue_bytes", "account, queue, partition", "Size of the messages in a queue."},
     {"burrow_queue_oldest_visible_age_seconds", "account, queue, partition",
      "Longest time that a message has been visible; delays and claims do not count. 0 if none is visible."},
+    {"burrow_queue_runnable_messages", "account, queue, partition",
+     "Upper bound on the jobs that can run at once: the claimed ones, and the visible ones that groups, max_claimed "
+     "and a pause let workers take."},
     {"burrow_queue_dead_letters", "account, queue, partition",
      "Messages in a dead-letter queue, which is a queue whose oldest message is a dead letter; 0 for other queues."},
     {"burrow_queue_last_minute_messages", "account, queue, partition, event",
@@ -28,6 +31,10 @@ constexpr scraped_metric scraped_metric_rows[] = {
     {"burrow_queue_health", "account, queue, partition, state, severity",
      "1 for the verdict on a queue whose severity is bad, warn or unknown. Healthy queues, and those beyond "
      "metrics.queues, have no series."},
+    {"burrow_queue_stuck", "account, queue, partition",
+     "1 for a queue in the state stuck, even if its verdict is worse."},
+    {"burrow_queue_results_evicted", "account, queue, partition",
+     "1 for a queue in the state results_evicted, even if its verdict is worse."},
     {"burrow_queue_unattended", "account, queue, partition",
      "1 for a queue with the label workers=none and no expected_wait."},
     {"burrow_queue_expected_wait_seconds", "account, queue, partition", "The setting expected_wait, if it is set."},
@@ -70,6 +77,9 @@ constexpr scraped_metric scraped_metric_rows[] = {
     {"burrow_account_bytes", "account", "Size of those messages."},
     {"burrow_account_queues", "account",
      "Non-empty queues of an account in the shards that this node leads. Only the first partition of a queue counts."},
+    {"burrow_account_quota_used_ratio", "account, quota",
+     "Share of an account's limit of stored_bytes or queues that it uses in the shards that this node leads. Only for "
+     "the metrics.accounts fullest accounts."},
     {"burrow_account_requests_total", "account",
      "Requests of an account that this node has served, in any API. Accounts after the first metrics.accounts are "
      "summed up as ~other."},

@@ -62,18 +62,26 @@ def alerts(rules):
 
 
 def keda(known):
-    """Each case gives the shards that n1 and n2 lead, or None if the scrape fails, and the series of the queue."""
-    query = yaml.safe_load(read(ROOT + '/deploy/kubernetes/keda.yaml'))['spec']['triggers'][0]['metadata']['query']
+    """Each case gives the shards that n1 and n2 lead, or None if the scrape fails, and the series of the queue.
+    Some also give the jobs that can run at once."""
+    trigger = yaml.safe_load(read(ROOT + '/deploy/kubernetes/keda.yaml'))['spec']['triggers'][0]['metadata']
+    query, per_worker = trigger['query'], int(trigger['threshold'])
     checks.check("KEDA's query uses metrics and labels that exist", not list(unknown_names(query, known)))
     partitions, tests = {'0': 200, '1': 300}, []
-    for name, led, omitted, queue, wanted in (
+    for name, led, omitted, queue, wanted, *runnable in (
             ('a backlog', (5, 4), 0, {'': 500}, 500), ('an empty queue', (5, 4), 0, {}, 0),
             ('its leader is not scraped', (5, None), 0, {}, None), ('another node is not scraped', (5, None), 0, {'': 500}, 500),
             ('its shard has no leader', (5, 3), 0, {}, None), ('it may be omitted', (5, 4), 1, {}, None),
             ('no node is scraped', (None, None), 0, {}, None), ('partitions', (5, 4), 0, partitions, 500),
-            ('a partition is not scraped', (5, None), 0, {'0': 0}, None)):
+            ('a partition is not scraped', (5, None), 0, {'0': 0}, None),
+            ('two jobs can run', (5, 4), 0, {'': 2400}, 2 * per_worker, ('', 2)), ('none can', (5, 4), 0, {'': 2400}, per_worker, ('', 0)),
+            ('all can', (5, 4), 0, {'': 500}, 500, ('', 500)), ('no job is left', (5, 4), 0, {'': 0}, 0, ('', 0)),
+            ('each partition can run one', (5, 4), 0, partitions, 2 * per_worker, ('0', 1), ('1', 1)),
+            ('one partition lacks the gauge', (5, 4), 0, partitions, 500, ('0', 1))):
         series = {f'burrow_queue_messages{{instance="n1",account="shop",queue="orders",state="visible",partition="{number}"}}': count
                   for number, count in queue.items()}
+        for number, count in runnable:
+            series[f'burrow_queue_runnable_messages{{instance="n1",account="shop",queue="orders",partition="{number}"}}'] = count
         for node, shards in zip(('n1', 'n2'), led):
             scraped = {'up': 1, 'burrow_shards': 9, 'burrow_shards_led': shards, 'burrow_queues_omitted': omitted}
             for metric, value in (scraped if shards else {'up': 0}).items():
@@ -82,7 +90,7 @@ def keda(known):
         tests.append({'name': name, 'interval': '1m', 'promql_expr_test': [{'expr': query, 'exp_samples': samples}],
                       'input_series': [{'series': one.replace(',partition=""', ''), 'values': str(value)}
                                        for one, value in series.items()]})
-    run_query_tests('and has a result only if the backlog is known', tests)
+    run_query_tests('has a result only if the backlog is known, and asks for no worker without a job', tests)
 
 
 def cluster_series(cluster, nodes_up, messages=0):

@@ -46,8 +46,12 @@ std::string unknown_job_detail(const queue::jobs_answer& found) {
   if (found.keep_finished_s == 0)
     return "The queue holds no job with this id. It does not remember jobs that have ended, because keep_finished is "
            "off or the queue does not exist.";
-  return "The queue holds no job with this id, and no job with this id has ended since " +
-         format_time(found.kept_since) + ". Earlier endings, and purged or erased jobs, are not kept.";
+  const std::string absence =
+      "The queue holds no job with this id, and no job with this id has ended since " + format_time(found.kept_since);
+  if (found.kept_since + std::chrono::seconds(found.keep_finished_s) <= found.now)
+    return absence + ". Earlier endings, and purged or erased jobs, are not kept.";
+  return absence + ". Earlier endings were evicted at the limit keep_finished_bytes, unless keep_finished was set or "
+                   "raised after them. Purged or erased jobs are not kept.";
 }
 
 } // namespace burrow

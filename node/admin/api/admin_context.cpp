@@ -53,6 +53,7 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
                                                             .cluster = [this] { return cluster(); },
                                                             .refusals = facts.refusals,
                                                             .traffic = traffic,
+                                                            .quotas = quotas(),
                                                             .clock = read_clocks});
   const auto finalize_after = s.upgrade_finalize == "auto" ? std::optional{s.upgrade_finalize_after} : std::nullopt;
   upgrade = std::make_unique<upgrade_task>(jobs, system, *others,
@@ -78,6 +79,13 @@ void admin_context::stop() {
   backup.reset();
   supervisor = nullptr;
   facts.cluster.reset();
+}
+
+quota_lookup admin_context::quotas() const {
+  return [this](const std::string& account) {
+    const auto owner = facts.identities->read([&](const identity::table& all) { return all.named(account); });
+    return quota_of(owner.get(), facts.with.values);
+  };
 }
 
 std::optional<cluster_groups> admin_context::cluster() const {

@@ -73,6 +73,7 @@ struct admin_context {
 
   /// The cluster as this node sees it; a single node is a cluster of one. Nothing if the actors do not respond.
   [[nodiscard]] std::optional<cluster_groups> cluster() const;
+  [[nodiscard]] quota_lookup quotas() const;
 
   caf::actor_system& system;
   caf::actor supervisor;

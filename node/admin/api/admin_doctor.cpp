@@ -17,6 +17,7 @@
 #include "node/admin/doctor/partition_doctor.hpp"
 #include "node/admin/doctor/upgrade_doctor.hpp"
 #include "node/admin/doctor/zone_doctor.hpp"
+#include "node/admin/health/quota_findings.hpp"
 #include "node/admin/queues/queue_findings.hpp"
 #include "node/base/node_process.hpp"
 
@@ -63,26 +64,44 @@ void add_certificate_facts(const admin_context& admin, const std::vector<prometh
   facts.certificate_reloads_failed = metric_value(metrics, "burrow_certificate_reload_failing") > 0.0;
 }
 
-/// Findings about accounts that have no tenant.
-std::vector<finding> tenants_missing(const admin_context& admin) {
+using account_map = std::map<std::string, account_holdings>;
+
+account_map read_accounts(const admin_context& admin) {
   constexpr std::uint32_t page_max = 1000;
   constexpr std::size_t accounts_max = 10'000;
-  constexpr bool include_empty = true; // an idle queue with settings would be locked out too
-  std::set<std::string> accounts;
+  constexpr bool include_empty = true; // an idle queue with settings counts towards the quota, and can be locked out
+  account_map accounts;
   std::string after;
   do {
-    const auto page =
-        admin.facts.identities->is_unused() ? usage_page{} : ask_usage(admin.shards, after, page_max, include_empty);
-    for (const auto& [name, usage] : page.accounts) accounts.insert(name);
+    auto page = ask_usage(admin.shards, after, page_max, include_empty);
+    accounts.merge(page.accounts);
     after = page.next;
   } while (!after.empty() && accounts.size() < accounts_max);
-  return admin.facts.identities->read([&](const auto& all) { return without_tenant(all, accounts); });
+  return accounts;
+}
+
+/// Findings about accounts that have no tenant.
+std::vector<finding> tenants_missing(const admin_context& admin, const account_map& accounts) {
+  std::set<std::string> names;
+  if (!admin.facts.identities->is_unused())
+    for (const auto& [name, held] : accounts) names.insert(name);
+  return admin.facts.identities->read([&](const auto& all) { return without_tenant(all, names); });
+}
+
+std::vector<finding> identity_findings(const admin_context& admin, const account_map& accounts) {
+  auto findings = keys_ending(*admin.facts.identities, read_clocks().wall);
+  std::ranges::move(secrets_readable(*admin.facts.identities), std::back_inserter(findings));
+  std::ranges::move(tenants_missing(admin, accounts), std::back_inserter(findings));
+  std::ranges::move(admin.facts.identities->read(diagnose_identity_space), std::back_inserter(findings));
+  if (admin.facts.oidc) std::ranges::move(diagnose_conditions(*admin.facts.oidc), std::back_inserter(findings));
+  return findings;
 }
 
 /// The survey waits at most five seconds, and keeps its last figures for a shard that does not respond.
-void add_partition_findings(const admin_context& admin, std::vector<finding>& findings) {
+void add_queue_findings(const admin_context& admin, const account_map& accounts, std::vector<finding>& findings) {
   const auto seen = admin.queues->latest_survey();
   std::ranges::move(diagnose_survey(admin.shards, seen.get()), std::back_inserter(findings));
+  std::ranges::move(diagnose_quotas(accounts, admin.quotas(), seen.get()), std::back_inserter(findings));
 }
 
 } // namespace
@@ -156,14 +175,11 @@ http_response serve_doctor(admin_context& admin, const admin_request& request) {
   if (!admin.facts.cluster && !wanted.empty() && !is_own) return nobody();
   auto own = own_findings(admin);
   if (!own) return actors_timed_out(request);
-  auto ending = keys_ending(*admin.facts.identities, read_clocks().wall);
-  std::ranges::move(secrets_readable(*admin.facts.identities), std::back_inserter(ending));
-  for (auto& one : tenants_missing(admin)) ending.push_back(std::move(one));
-  std::ranges::move(admin.facts.identities->read(diagnose_identity_space), std::back_inserter(ending));
-  if (admin.facts.oidc) std::ranges::move(diagnose_conditions(*admin.facts.oidc), std::back_inserter(ending));
+  const auto accounts = read_accounts(admin);
+  const auto ending = identity_findings(admin, accounts);
   if (!admin.facts.cluster) {
     own->insert(own->end(), ending.begin(), ending.end());
-    add_partition_findings(admin, *own);
+    add_queue_findings(admin, accounts, *own);
   }
   if (!admin.facts.cluster || is_own) return json_response(200, to_json(*own));
   const auto seen = admin.cluster();
@@ -200,7 +216,7 @@ http_response serve_doctor(admin_context& admin, const admin_request& request) {
     std::ranges::move(compare_issuers(facts.reports), std::back_inserter(all));
     std::ranges::move(compare_secret_files(facts.reports), std::back_inserter(all));
     all.insert(all.end(), ending.begin(), ending.end());
-    add_partition_findings(admin, all);
+    add_queue_findings(admin, accounts, all);
     return json_response(200, to_json(all));
   }
   if (!facts.reports.back().answered)

@@ -15,12 +15,7 @@ bool ask_shards(const shard_client& shards, const queue::query& query,
   });
 }
 
-void add(usage_page& to, const queue::tenant_summary& t) {
-  auto& sum = to.accounts[t.name];
-  sum.queues += t.queues;
-  sum.messages += t.messages;
-  sum.bytes += t.bytes;
-}
+void add(usage_page& to, const queue::tenant_summary& t) { to.accounts[t.name] += {t.queues, t.messages, t.bytes}; }
 
 } // namespace
 

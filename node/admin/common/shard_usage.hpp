@@ -16,6 +16,13 @@ class shard_client;
 
 struct account_holdings {
   std::uint64_t queues = 0, messages = 0, bytes = 0;
+
+  account_holdings& operator+=(const account_holdings& more) {
+    queues += more.queues;
+    messages += more.messages;
+    bytes += more.bytes;
+    return *this;
+  }
 };
 /// A page of all accounts of the node, in order of name, summed over the shards.
 struct usage_page {

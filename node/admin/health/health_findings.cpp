@@ -27,7 +27,9 @@ std::string check_for(health_state state) {
 /// Scripts stop at a warning, so only failures and losses are one. A backlog, a limit or a pause may be intended, as
 /// with a worker that runs once an hour. No tenant's queue makes the cluster bad.
 severity doctor_severity(health_state state) {
-  return state == health_state::failing || check_for(state) != "queues" ? severity::warn : severity::ok;
+  const bool is_failure =
+      state == health_state::failing || state == health_state::stuck || state == health_state::results_evicted;
+  return is_failure || check_for(state) != "queues" ? severity::warn : severity::ok;
 }
 
 /// Whether another finding has the same cause.
@@ -38,6 +40,7 @@ bool is_reported_elsewhere(health_state state, const queue_health& health, const
   case health_state::has_dead_letters:
   case health_state::unknown: return true;
   case health_state::stalled: return health.has(health_state::delivery_failing);
+  case health_state::stuck: return health.has(health_state::delivery_failing) || health.has(health_state::stalled);
   case health_state::paused: return queue.summary().is_delivery_queue;
   default: return false;
   }

@@ -195,6 +195,30 @@ health_text explain_dead_letters(std::string label, std::string_view subject, co
           "Fix their cause, then redrive or delete them: " + command_for("dead", holder)};
 }
 
+health_text explain_stuck(const surveyed_queue& queue, instant now) {
+  const bool is_delivery_queue = queue.summary().is_delivery_queue;
+  if (queue.oldest_attempts >= stuck_attempts)
+    return {"stuck", fmt::format("The oldest message has had {} attempts.", human_count(queue.oldest_attempts)),
+            is_delivery_queue ? step_for_failures(queue)
+                              : "Fix or delete that job, or limit attempts with a dead-letter rule. It is the first "
+                                "in: " +
+                                    command_for("messages", queue)};
+  return {"stuck",
+          fmt::format("A message has been visible for {}, and the oldest never expires.", wait_text(queue, now)),
+          is_delivery_queue ? step_for_failures(queue)
+                            : "Add workers, delete the messages, or mark the queue as having no worker: " +
+                                  command_for("settings", queue) + " labels.workers=none"};
+}
+
+health_text explain_evicted_results(const surveyed_queue& queue) {
+  return {"results evicted",
+          fmt::format("Finished jobs and their results were evicted before keep_finished had passed, because they "
+                      "reached keep_finished_bytes. They reach back only to {}.",
+                      at_text(queue.summary().endings.kept_since)),
+          fmt::format("Return smaller results, lower keep_finished, or raise the limit: {} keep_finished_bytes=N",
+                      command_for("settings", queue))};
+}
+
 health_text explain_warning(health_state state, const survey& all, const surveyed_queue& queue) {
   switch (state) {
   case health_state::expiring:
@@ -203,6 +227,8 @@ health_text explain_warning(health_state state, const survey& all, const surveye
                                               : "Add workers, or export the messages."};
   case health_state::discarded:
     return {"lost messages", discard_note(queue.summary().discards), step_for_discards(queue)};
+  case health_state::stuck: return explain_stuck(queue, all.at);
+  case health_state::results_evicted: return explain_evicted_results(queue);
   case health_state::paused: return explain_pause(queue);
   case health_state::subscription_paused: return explain_paused_subscriptions(all, queue);
   case health_state::handed_back:

@@ -138,6 +138,11 @@ void add_backlog_states(queue_health& health, const surveyed_queue& queue, insta
   health.add_if(has_grown && waited >= settings.expected_wait.value_or(idle_queue_age), health_state::growing);
 }
 
+bool is_stuck(const surveyed_queue& queue, instant now) {
+  const duration wait_max = std::max(stuck_age, queue.settings.expected_wait.value_or(stuck_age));
+  return queue.oldest_attempts >= stuck_attempts || (queue.oldest_never_expires && queue.waited(now) >= wait_max);
+}
+
 void add_ordinary_states(queue_health& health, const surveyed_queue& queue, instant now) {
   const bool is_in_use = queue.summary().claimed + queue.stats.last_minute.finished +
                              (queue.is_topic() ? queue.stats.last_minute.inserted : 0) >
@@ -161,13 +166,16 @@ queue_health own_health(const survey& all, const surveyed_queue& queue) {
 
   health.add_if(limits_reached(queue) != 0, health_state::full);
   health.add_if(queue.settings.insert_paused || queue.settings.take_paused, health_state::paused);
+  health.add_if(all.at < queue.evicted_until, health_state::results_evicted);
   add_attempt_states(health, queue, all.at);
   add_ordinary_states(health, queue, all.at);
   if (queue.is_topic() || queue.settings.is_unattended) return health;
-  if (queue.is_dead_letter_queue())
+  if (queue.is_dead_letter_queue()) {
     health.add_if(queue.messages() > 0, health_state::dead_letters);
-  else if (!queue.settings.take_paused)
+  } else if (!queue.settings.take_paused) {
+    health.add_if(is_stuck(queue, all.at), health_state::stuck);
     add_backlog_states(health, queue, all.at);
+  }
   return health;
 }
 
@@ -220,6 +228,8 @@ std::string_view health_name(health_state state) {
                                                                  "subscription_failing",
                                                                  "expiring",
                                                                  "discarded",
+                                                                 "stuck",
+                                                                 "results_evicted",
                                                                  "paused",
                                                                  "subscription_paused",
                                                                  "retrying",

@@ -21,6 +21,9 @@ struct surveyed_queue;
 /// A few messages in a minute are no growth, and a queue that was just filled is not behind.
 inline constexpr std::uint64_t growth_in_60_s = 6;
 inline constexpr duration old_queue_age = std::chrono::minutes(5), idle_queue_age = std::chrono::minutes(1);
+/// Attempts and messages have no limit by default, so a job that fails or waits for ever must be noticed.
+inline constexpr std::uint32_t stuck_attempts = 20;
+inline constexpr duration stuck_age = std::chrono::days(3);
 
 enum class health_severity : std::uint8_t { ok, unknown, warn, bad };
 
@@ -37,6 +40,8 @@ enum class health_state : std::uint8_t {
   // warn
   expiring,
   discarded,
+  stuck,
+  results_evicted,
   paused,
   subscription_paused,
   retrying,
@@ -80,9 +85,11 @@ class queue_health {
   [[nodiscard]] std::vector<health_state> problems() const;
 
  private:
-  [[nodiscard]] static std::uint32_t bit(health_state state) { return 1U << static_cast<unsigned>(state); }
-  static_assert(static_cast<unsigned>(health_state::empty) < 32);
-  std::uint32_t states_ = 0;
+  [[nodiscard]] static std::uint64_t bit(health_state state) {
+    return std::uint64_t{1} << static_cast<unsigned>(state);
+  }
+  static_assert(static_cast<unsigned>(health_state::empty) < 64);
+  std::uint64_t states_ = 0;
 };
 
 /// `all` supplies the time, and the queue's dead-letter queue and delivery queues if it has them.

@@ -162,9 +162,9 @@ class message_lookup {
 
   const message_scanner& scanner_;
   const lookup_request& request_;
-  std::vector<std::string> names_;       ///< of the queues to search, the nearest first
-  std::vector<queue_partitions> queues_; ///< those of names_ that have been opened
-  std::vector<std::uint64_t> sizes_;     ///< of queues_
+  std::vector<std::string> names_;        ///< of the queues to search, the nearest first
+  std::vector<queue_partitions> queues_;  ///< those of names_ that have been opened
+  std::vector<std::uint64_t> sizes_;      ///< of queues_
   std::set<std::string> default_targets_; ///< those of names_ that no rule has named
   std::vector<found_message> found_;
   std::vector<std::string> partly_scanned_, partial_task_queues_;

@@ -38,6 +38,7 @@ void add_queue_series(metric_page& page, const surveyed_queue& record, instant n
   const auto& minute = record.stats.last_minute;
   page.add("burrow_queue_oldest_visible_age_seconds", std::chrono::duration<double>(record.waited(now)).count(),
            {account, name, partition});
+  page.add("burrow_queue_runnable_messages", record.runnable(), {account, name, partition});
   page.add("burrow_queue_dead_letters", record.oldest_is_dead_letter ? record.messages() : 0,
            {account, name, partition});
   page.add("burrow_queue_last_minute_messages", minute.inserted, {account, name, partition, "inserted"});
@@ -74,6 +75,10 @@ void add_health_series(metric_page& page, const surveyed_queue& record, const su
   if (const health_state state = health.verdict(); !health.is_ok())
     page.add("burrow_queue_health", 1.0,
              {account, name, partition, health_name(state), health_name(severity_of(state))});
+  // A worse verdict must not hide these from their alerts.
+  if (health.has(health_state::stuck)) page.add("burrow_queue_stuck", 1.0, {account, name, partition});
+  if (health.has(health_state::results_evicted))
+    page.add("burrow_queue_results_evicted", 1.0, {account, name, partition});
   if (record.settings.is_unattended) page.add("burrow_queue_unattended", 1.0, {account, name, partition});
   if (const auto wait = record.settings.expected_wait)
     page.add("burrow_queue_expected_wait_seconds", std::chrono::duration<double>(*wait).count(),
@@ -131,7 +136,37 @@ account_totals limit_accounts(account_totals all, std::size_t limit) {
   return limited;
 }
 
+/// A share instead of the usage and the limit, so that the nodes' series add up.
+void add_quota_series(metric_page& page, const account_quota_sample& sample, const std::set<shard_id>& led) {
+  account_holdings total;
+  for (const auto& [shard, held] : sample.held)
+    if (led.contains(shard)) total += held;
+  const quota_use use = use_of_quota(total, sample.quota);
+  if (use.stored_bytes > 0)
+    page.add("burrow_account_quota_used_ratio", use.stored_bytes, {sample.account, "stored_bytes"});
+  if (use.queues > 0) page.add("burrow_account_quota_used_ratio", use.queues, {sample.account, "queues"});
+}
+
 } // namespace
+
+std::vector<account_quota_sample> sample_quotas(const shard_holdings& holdings, const quota_lookup& quota_of_account,
+                                                std::size_t accounts_max) {
+  std::map<tenant_id, std::map<shard_id, account_holdings>> by_account;
+  for (const auto& [shard, accounts] : holdings)
+    for (const auto& [account, held] : accounts) by_account[account][shard] = held;
+  std::multimap<double, account_quota_sample, std::greater<>> fullest;
+  for (auto& [account, by_shard] : by_account) {
+    account_holdings total;
+    for (const auto& [shard, held] : by_shard) total += held;
+    const account_quota quota = quota_of_account(account);
+    fullest.emplace(use_of_quota(total, quota).highest(), account_quota_sample{account, quota, std::move(by_shard)});
+    if (fullest.size() > accounts_max) fullest.erase(std::prev(fullest.end()));
+  }
+  std::vector<account_quota_sample> samples;
+  samples.reserve(fullest.size());
+  for (auto& [use, sample] : fullest) samples.push_back(std::move(sample));
+  return samples;
+}
 
 queue_sample::queue_sample(const survey& listed, account_totals totals, std::size_t queues_max,
                            std::size_t accounts_max)
@@ -167,6 +202,7 @@ void add_queue_metrics(metric_page& page, const queue_sample& sample, const std:
     add_account_series(page, account, total);
     filled += total.records;
   }
+  for (const auto& account : sample.quotas) add_quota_series(page, account, led);
   page.add("burrow_queues_omitted", filled - std::min(filled, shown));
 }
 

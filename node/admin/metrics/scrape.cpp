@@ -65,8 +65,9 @@ metrics_scrape::~metrics_scrape() = default;
 std::shared_ptr<const queue_sample> metrics_scrape::sample_queues(const job& self) {
   const auto listed = lister_->list([&](std::size_t) { return self.is_cancelled(); });
   if (!listed) return nullptr;
-  return std::make_shared<const queue_sample>(*listed, lister_->accounts(), options_.most.queues,
-                                              options_.most.accounts);
+  queue_sample sample(*listed, lister_->accounts(), options_.most.queues, options_.most.accounts);
+  if (options_.quotas) sample.quotas = sample_quotas(lister_->holdings(), options_.quotas, options_.most.accounts);
+  return std::make_shared<const queue_sample>(std::move(sample));
 }
 
 void metrics_scrape::add_process_metrics(metric_page& page) const {

@@ -4,6 +4,7 @@
 #include "actors/gateway/access/recent_refusals.hpp"
 #include "actors/gateway/server/account_traffic.hpp"
 #include "actors/membership/placement_actor.hpp"
+#include "node/admin/common/account_quota.hpp"
 #include "node/admin/metrics/on_demand.hpp"
 #include "node/base/metric_page.hpp"
 
@@ -30,6 +31,7 @@ struct scrape_options {
   std::function<std::optional<cluster_groups>()> cluster;
   std::shared_ptr<recent_refusals> refusals;  ///< may be null
   std::shared_ptr<account_traffic> traffic{}; ///< may be null
+  quota_lookup quotas{};                      ///< may be null
   clock_source clock;
 };
 

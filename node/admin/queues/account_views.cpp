@@ -1,6 +1,7 @@
 #include "node/admin/queues/account_views.hpp"
 
 #include "actors/text/json_document.hpp"
+#include "node/admin/common/account_quota.hpp"
 
 #include <algorithm>
 
@@ -27,10 +28,11 @@ std::map<std::string, refusal_counts> sum_of(const std::vector<std::string>& tol
 
 json account_json(const std::string& name, const account_holdings& held, const identity::tenant* owner,
                   const refusal_counts& refused, const settings& with, const rate_keeper* rates) {
+  const auto or_null = [](std::uint64_t limit) { return limit > 0 ? json(limit) : json(); };
   const auto bound = [&](std::uint64_t identity::tenant::*of, std::uint64_t otherwise) {
-    const auto most = owner != nullptr && owner->*of > 0 ? owner->*of : otherwise;
-    return most > 0 ? json(most) : json();
+    return or_null(owner != nullptr && owner->*of > 0 ? owner->*of : otherwise);
   };
+  const account_quota quota = quota_of(owner, with);
   const auto rate = rates != nullptr ? rates->fallback() : identity::rate_bounds{};
   json counts = json::object();
   for (std::size_t i = 0; i < refused.size(); ++i) counts[std::string(refused_names[i])] = refused[i];
@@ -44,8 +46,8 @@ json account_json(const std::string& name, const account_holdings& held, const i
           {"limits",
            {{"requests", bound(&identity::tenant::requests, rate[0])},
             {"bytes", bound(&identity::tenant::bytes, rate[1])},
-            {"queues", bound(&identity::tenant::queues, with.queues)},
-            {"stored_bytes", bound(&identity::tenant::stored_bytes, with.stored_bytes)}}},
+            {"queues", or_null(quota.queues)},
+            {"stored_bytes", or_null(quota.stored_bytes)}}},
           {"refused", std::move(counts)}};
 }
 

@@ -53,9 +53,8 @@ unsigned conditions_of(const survey& all, const surveyed_queue& q) {
   const bool paused = q.settings.insert_paused || q.settings.take_paused;
   const bool has_dead_letters = dead_letters_of(all, q) > 0 || holds_orphaned_dead_letters(all, q);
   return unsigned{growing} | unsigned{age >= old_queue_age} << 1 | unsigned{idle} << 2 |
-         unsigned{has_dead_letters} << 3 | unsigned{paused} << 4 |
-         unsigned{!q.summary().discards.empty()} << 5 | unsigned{health.has(health_state::expiring)} << 6 |
-         unsigned{failing} << 7 | unsigned{!health.is_ok()} << 8;
+         unsigned{has_dead_letters} << 3 | unsigned{paused} << 4 | unsigned{!q.summary().discards.empty()} << 5 |
+         unsigned{health.has(health_state::expiring)} << 6 | unsigned{failing} << 7 | unsigned{!health.is_ok()} << 8;
 }
 /// 0: it is none, so that every queue is like that.
 unsigned bit_of(std::string_view condition) {

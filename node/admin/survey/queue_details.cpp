@@ -48,6 +48,8 @@ void take_settings(surveyed_queue& to, const queue::settings& stored) {
   to.settings.max_messages = refuses ? rules.max_messages.value_or(0) : 0;
   to.settings.max_bytes = refuses ? rules.max_bytes.value_or(0) : 0;
   to.settings.max_claimed = rules.max_claimed.value_or(0);
+  to.settings.keep_finished = std::chrono::seconds(rules.keep_finished_s.value_or(0));
+  to.settings.keep_finished_bytes = rules.keep_finished_bytes.value_or(queue::keep_finished_bytes_default);
   if (!to.summary().is_delivery_queue)
     to.settings.needs_receivers = queue::dead_letter_behavior_of(rules, queue::version_oldest_served).needs_target;
 }
@@ -57,6 +59,24 @@ void take_stats(surveyed_queue& to, queue::stats_answer stats) {
   to.read_at = stats.now;
   to.minute_full_at = stats.uncounted.count() > 0 ? stats.now + stats.uncounted : instant{};
   to.stats = std::move(stats);
+}
+
+void take_oldest(surveyed_queue& to, const queue::messages_answer& page) {
+  const auto* const oldest = page.items.empty() ? nullptr : &page.items.front();
+  to.oldest_is_dead_letter = oldest != nullptr && oldest->dead_letter.has_value();
+  to.oldest_never_expires = oldest != nullptr && oldest->expires == no_instant;
+  to.oldest_attempts = oldest != nullptr ? oldest->claims : 0;
+}
+
+/// The endings also reach back less far than keep_finished after that was set or raised, but are then seldom near their
+/// limit. Each partition has its own share of the limit.
+instant end_of_eviction(const surveyed_queue& part) {
+  const auto& endings = part.summary().endings;
+  const std::uint64_t limit = part.settings.keep_finished_bytes / std::max<std::uint64_t>(part.summary().partitions, 1);
+  if (limit == 0 || endings.count == 0) return no_instant;
+  const bool is_near_limit = endings.bytes + std::max(limit / 10, endings.bytes / endings.count) > limit;
+  const instant end = endings.kept_since + part.settings.keep_finished;
+  return is_near_limit && end > part.read_at ? end : no_instant;
 }
 
 void add_detail_queries(const surveyed_queue& one, std::vector<shard_read>& queries) {
@@ -120,7 +140,7 @@ bool read_queue_details(const shard_client& shards, const std::vector<surveyed_q
     if (const auto* const stats = std::get_if<queue::stats_answer>(&*reply.outcome)) {
       take_stats(one, *stats);
     } else if (const auto* const page = std::get_if<queue::messages_answer>(&*reply.outcome)) {
-      one.oldest_is_dead_letter = !page->items.empty() && page->items.front().dead_letter.has_value();
+      take_oldest(one, *page);
     } else if (const auto* const stored = std::get_if<queue::settings_answer>(&*reply.outcome)) {
       take_settings(one, stored->value);
       one.settings.has_deny_policy = has_deny_policy != nullptr && has_deny_policy(stored->value);
@@ -134,6 +154,7 @@ bool read_queue_details(const shard_client& shards, const std::vector<surveyed_q
   for (auto* const one : unanswered)
     if (one != nullptr) one->is_silent = true;
   for (auto* const one : queues) {
+    if (!one->is_silent) one->evicted_until = end_of_eviction(*one);
     one->is_outdated = one->is_silent;
     one->has_details = one->has_details || !one->is_silent;
   }

@@ -68,6 +68,9 @@ void keep_details(surveyed_queue& listed, const surveyed_queue& previous) {
   listed.read_at = previous.read_at;
   listed.minute_full_at = previous.minute_full_at;
   listed.oldest_is_dead_letter = previous.oldest_is_dead_letter;
+  listed.oldest_never_expires = previous.oldest_never_expires;
+  listed.oldest_attempts = previous.oldest_attempts;
+  listed.evicted_until = previous.evicted_until;
   listed.has_details = true;
 }
 
@@ -106,6 +109,7 @@ struct queue_lister::pass {
     std::optional<std::uint64_t> commands_applied{};
     queue_list queues{};
     std::map<tenant_id, account_total> accounts{};
+    std::map<tenant_id, account_holdings> holdings{};
     std::set<queue_ref> failing{}, active{}; ///< those that no page has had yet
   };
 
@@ -127,6 +131,7 @@ std::shared_ptr<const survey> queue_lister::list(const stop_test& should_stop) {
     previous_ = {};
     states_.clear();
     accounts_.clear();
+    holdings_.clear();
     return nullptr;
   }
   if (!is_unchanged) previous_ = finish(current);
@@ -167,6 +172,7 @@ bool queue_lister::find_changed_shards(pass& current) {
 void queue_lister::forget(shard_id shard) {
   if (states_.erase(shard) > 0) previous_.calm = false;
   accounts_.erase(shard);
+  holdings_.erase(shard);
 }
 
 // ---- 1. the listing
@@ -190,6 +196,7 @@ void queue_lister::list_shards(pass& current) {
   for (auto& [shard, listing] : current.listings) {
     states_[shard] = {listing.commands_applied, current.now.steady};
     accounts_[shard] = std::move(listing.accounts);
+    holdings_[shard] = std::move(listing.holdings);
     for (const auto& name : listing.failing) listing.queues.emplace_back(unread_queue(name, shard)).has_failures = true;
     for (const auto& name : listing.active)
       listing.queues.emplace_back(unread_queue(name, shard)).active_until = current.now.steady + empty_queue_kept;
@@ -234,6 +241,8 @@ void queue_lister::read_pages(pass& current) {
     current.listings.at(shard).active.insert(page.active_queues.begin(), page.active_queues.end());
     for (const auto& account : page.items) {
       current.queue_count += account.queues;
+      if (is_local())
+        current.listings.at(shard).holdings[account.name] = {account.queues, account.messages, account.bytes};
       request(current, shard, account.name);
     }
   };

@@ -5,6 +5,7 @@
 // 3. It reads the details of a limited number of queues.
 #pragma once
 
+#include "node/admin/common/shard_usage.hpp"
 #include "node/admin/survey/survey.hpp"
 
 #include <functional>
@@ -40,6 +41,8 @@ struct account_total {
   account_total& operator+=(const account_total& more);
 };
 using account_totals = std::map<shard_id, std::map<tenant_id, account_total>>;
+/// What counts towards the quotas. Unlike account_total, it includes empty queues, endings and remembered keys.
+using shard_holdings = std::map<shard_id, std::map<tenant_id, account_holdings>>;
 
 /// Not thread-safe.
 class queue_lister {
@@ -54,8 +57,9 @@ class queue_lister {
   /// Runs one pass, and blocks its caller. Returns null if it cannot tell which shards the node leads, or if
   /// `should_stop` returns true. The latter also frees all records.
   [[nodiscard]] std::shared_ptr<const survey> list(const stop_test& should_stop);
-  /// Of the latest pass. Only for lister_scope::led_shards.
+  /// These two are of the latest pass, and only for lister_scope::led_shards.
   [[nodiscard]] const account_totals& accounts() const { return accounts_; }
+  [[nodiscard]] const shard_holdings& holdings() const { return holdings_; }
 
  private:
   struct shard_state {
@@ -84,6 +88,7 @@ class queue_lister {
   survey previous_;
   std::map<shard_id, shard_state> states_; ///< the shards whose records are kept
   account_totals accounts_;
+  shard_holdings holdings_;
   std::optional<clock_reading> shard_date_; ///< the date in the latest page, and when that was read
 };
 

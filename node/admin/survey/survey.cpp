@@ -21,6 +21,9 @@ void add_partition(surveyed_queue& sum, const surveyed_queue& part) {
   sum.is_outdated = sum.is_outdated || part.is_outdated;
   sum.is_silent = sum.is_silent || part.is_silent;
   sum.oldest_is_dead_letter = sum.oldest_is_dead_letter || part.oldest_is_dead_letter;
+  sum.oldest_never_expires = sum.oldest_never_expires || part.oldest_never_expires;
+  sum.oldest_attempts = std::max(sum.oldest_attempts, part.oldest_attempts);
+  sum.evicted_until = std::max(sum.evicted_until, part.evicted_until);
 }
 
 } // namespace
@@ -39,6 +42,13 @@ duration surveyed_queue::waited_for_workers(instant now) const {
   const auto& since = stats.groups.backlog_since;
   if (!since) return waited(now);
   return *since == no_instant ? duration{0} : std::clamp(now - *since, duration{0}, waited(now));
+}
+
+std::uint64_t surveyed_queue::runnable() const {
+  const auto& counts = stats.summary;
+  if (settings.take_paused || is_topic()) return counts.claimed;
+  const std::uint64_t jobs = counts.claimed + counts.visible - std::min(counts.blocked, counts.visible);
+  return settings.max_claimed == 0 ? jobs : std::min(jobs, std::max(settings.max_claimed, counts.claimed));
 }
 
 double surveyed_queue::rise() const {

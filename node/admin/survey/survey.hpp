@@ -33,6 +33,8 @@ struct surveyed_settings {
   std::optional<duration> expected_wait{};
   std::uint64_t max_messages = 0, max_bytes = 0, max_claimed = 0; ///< limits that refuse requests; 0 = none
   std::shared_ptr<const delivery_target> target{};                ///< of a delivery queue
+  duration keep_finished{0};
+  std::uint64_t keep_finished_bytes = 0; ///< of the whole queue; 0 = no limit
 };
 
 /// One partition of a queue, or the sum of all of them.
@@ -47,8 +49,11 @@ struct surveyed_queue {
   instant read_at{};        ///< when the details were read
   instant minute_full_at{}; ///< until then stats.last_minute lacks what the previous leader counted
   bool has_details = false;
-  bool is_outdated = false; ///< the queue may have changed since `read_at`
-  bool is_silent = false;   ///< its shard did not respond, so these are earlier figures
+  bool is_outdated = false;          ///< the queue may have changed since `read_at`
+  bool is_silent = false;            ///< its shard did not respond, so these are earlier figures
+  instant evicted_until{};           ///< until then it lacks endings that keep_finished alone would have kept
+  std::uint32_t oldest_attempts = 0; ///< these three describe its oldest message
+  bool oldest_never_expires = false;
   bool oldest_is_dead_letter = false;
   bool keeps_dead_letters = false; ///< of another queue, so it needs no workers
   bool hides_dead_letters = false; ///< the viewer may not see its dead-letter queue
@@ -77,6 +82,8 @@ struct surveyed_queue {
   [[nodiscard]] duration waited(instant now) const;
   /// The same, without the time that the holds and rates of groups account for.
   [[nodiscard]] duration waited_for_workers(instant now) const;
+  /// How many of its jobs could run at once, if there were enough workers. It may be too high, but not too low.
+  [[nodiscard]] std::uint64_t runnable() const;
   /// By how many messages it has grown in the last minute.
   [[nodiscard]] double rise() const;
 };

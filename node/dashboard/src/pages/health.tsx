@@ -23,7 +23,7 @@ function remedy(state: string, account: string, queue: string): Child {
     return h("button", { type: "button", onClick }, text);
   };
   if (state.endsWith("dead_letters")) return button("Show dead letters", link(["dead"], { account }));
-  if (state === "stranded") return button("Show messages", link(["queue", account, queue, "messages"]));
+  if (state === "stranded" || state === "stuck") return button("Show messages", link(["queue", account, queue, "messages"]));
   if (!may("manage")) return null;
   if (state === "no_workers")
     return [
@@ -33,7 +33,7 @@ function remedy(state: string, account: string, queue: string): Child {
   if (state === "unattended") return mark("Expect workers", null);
   if (["delivery_failing", "subscription_failing", "subscription_paused", "stalled"].includes(state))
     return button("Show subscriptions", link(["queue", account, sourceName(queue), "subscriptions"]));
-  if (["full", "claim_limit", "expiring"].includes(state))
+  if (["full", "claim_limit", "expiring", "results_evicted"].includes(state))
     return button("Change settings", link(["queue", account, queue, "settings"]));
   return null;
 }
