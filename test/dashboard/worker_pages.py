@@ -60,9 +60,10 @@ def limited_views(b, check, client, stand_in):
     url, b.url = b.url, stand_in.url
     b.open('#queue/reports/renders/messages?state=delayed&open=task-2')
     check("Celery's delayed task can run now", b.shows('Run now', '.detail') and b.shows('Run matching now') and 'Make visible' not in b.text('.detail'))
-    change('takers', claimed=16)
+    change('takers', claimed=16, workers_complete=False)
     b.open('#queue/reports/renders')
     check('an incomplete table says so, and links to the list', b.shows('1 of 16 claimed jobs', '.workers') and b.find('.workers a[href$="state=claimed"]').is_displayed())
+    check('its counts are lower bounds', b.shows('At least ', '.workers') and b.shows('at least 1', '.workers'), b.text('.workers'))
     client.call('POST', f'{QUEUE}/~messages', {'messages': [{'body': 'x', 'meta': {'task': 'bill', 'task-id': 'task-3'}}]})
     failed, = client.call('POST', f'{QUEUE}?limit=1&hide=600&detail=full').json()
     client.call('POST', f'{QUEUE}/~settle', {'messages': [{'id': failed['id'], 'receipt': failed['receipt'], 'outcome': 'retry',

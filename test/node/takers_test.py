@@ -9,7 +9,7 @@ import sys
 
 from kinds_test import FLAGS, SCAN_LIMIT, Shop, jobs
 from support.burrow_cluster import Cluster
-from support.burrow_node import Client, Node, operator_token
+from support.burrow_node import Checks, Client, Node, operator_token
 from support.cases import run_cases
 from support.cli_run import cli
 from support.manual_pages import block_with, pasted
@@ -104,7 +104,29 @@ def deep_queue(checks, node):
     done = shop.queue('takers jobs')
     checks.check('it finds both ends, and says what it has missed', done.returncode == 0 and 'front-2' in done.stdout and
                  'tail-0' in done.stdout and 'found 4 of 5 claimed jobs' in done.stderr, done)
+    checks.check('a worker whose claims were missed does not look idle', '(none found)' in done.stdout and '(no claims)' not in done.stdout, done)
     checks.equal('a retry also reaches the middle', shop.output('retry jobs --worker middle:* --yes')['retried'], 1)
+
+
+def idle_workers(checks: Checks, node: Node) -> None:
+    shop = Workshop(node, 'idle')
+
+    def poll(queue: str, numbers: range) -> None:
+        for number in numbers:
+            shop.request_as(f'{queue}:{number}', queue)
+
+    def totals(scope: str) -> list[object]:
+        page = shop.output('takers ' + scope)
+        return [len(page['workers']), page['workers_total'], page['workers_complete'], page['complete']]
+
+    poll('jobs', range(90))
+    poll('mail', range(9))
+    checks.equal('a queue lists all its idle workers', totals('jobs'), [90, 90, True, True])
+    checks.equal('and so does an account', totals('idle'), [99, 99, True, True])
+    checks.equal("a key's patterns limit them", Workshop(node, 'idle', 'mail').view('takers', '').json()['workers_total'], 9)
+    poll('jobs', range(90, 1001))
+    checks.equal('beyond 1000, the list says that it is partial', totals('jobs'), [1000, 1000, False, False])
+    checks.check('as does the command', 'showing 1,000 of at least 1,009 workers' in shop.queue('takers idle').stderr)
 
 
 def dead_worker(checks, node):
@@ -196,7 +218,7 @@ def manual(checks, node):
     checks.check('and have their effect', 'celery@web2:7:aa' in done.stdout and shop.size('celery') == 3, done)
 
 
-PARTS = table, names, deep_queue, dead_worker, durations, republished, manual
+PARTS = table, names, deep_queue, idle_workers, dead_worker, durations, republished, manual
 
 
 def one_node(checks):
@@ -228,6 +250,7 @@ def three_nodes(checks):
         shop.request_as('idle:1:bb', 'jobs')
         shop.node = cluster[1]
         checks.equal('another node knows the idle worker', shop.workers('jobs'), [('web1:1:aa', 1, 1), ('idle:1:bb', 0, 0)])
+        checks.check('also for the account', ('idle:1:bb', 0, 0) in shop.workers('crash'))
         for member in cluster.members:
             member.kill()
         for member in cluster.members:

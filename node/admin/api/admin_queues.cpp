@@ -139,9 +139,15 @@ http_response serve_why(admin_context& admin, const admin_request& request) {
 
 http_response serve_takers(admin_context& admin, const admin_request& request) {
   const auto ask_nodes = [&](const queue_ref& name) {
-    const auto queue = recent_takers::name_hash(name);
-    auto replies = admin.others->ask_all(codec::takers_query{queue});
-    replies.push_back(takers_told(*admin.facts.takers, queue));
+    const auto scope = recent_takers::name_hash(name);
+    const auto cluster = admin.others->groups();
+    auto others = cluster ? other_nodes::answering(*cluster) : std::vector<node_id>{};
+    std::erase(others, admin.facts.identity.node);
+    std::vector<std::string> replies;
+    for (auto& reply : admin.others->ask(others, codec::takers_query{scope}))
+      replies.push_back(std::move(reply.second.text));
+    replies.resize(others.size());
+    replies.push_back(takers_told(*admin.facts.takers, scope));
     return replies;
   };
   const auto outcome = admin.queues->takers(request.query, request.viewer, ask_nodes, *admin.facts.identities);

@@ -60,14 +60,14 @@ bool add_claims(claim_census& census, const message_scanner& scanner, const queu
 
 result<claim_census> find_queue_claims(const message_scanner& scanner, const queue_ref& name,
                                        const message_access& access) {
-  claim_census census{.scope = name, .hides_names = !access.shows_content};
+  claim_census census{.scope = name, .access = access};
   if (!add_claims(census, scanner, name, access, scanner.limit)) return errc::not_leader;
   return census;
 }
 
 claim_census find_account_claims(const message_scanner& scanner, const survey& all, const tenant_id& account,
                                  const message_access& access) {
-  claim_census census{.scope = {account, {}}, .is_complete = all.complete, .hides_names = !access.shows_content};
+  claim_census census{.scope = {account, {}}, .is_complete = all.complete, .access = access};
   const auto leave_out = [&](const surveyed_queue& one) {
     census.claimed += one.summary().claimed;
     census.is_complete = false;

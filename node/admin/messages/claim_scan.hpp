@@ -31,7 +31,7 @@ struct claim_census {
   std::vector<claimed_job> jobs{};
   std::uint64_t claimed = 0; ///< more than `jobs` if the scan has not found them all
   bool is_complete = true;   ///< every message was examined
-  bool hides_names = false;
+  message_access access{};
 };
 
 /// Blocks its caller. Error: not_leader, if a shard did not respond.

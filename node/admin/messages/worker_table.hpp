@@ -18,7 +18,7 @@ struct worker_sighting {
 
 class worker_table {
  public:
-  static constexpr std::size_t workers_max = 100, jobs_max = 10;
+  static constexpr std::size_t workers_max = 1000, jobs_max = 10;
 
   /// `taker` stands for the worker if the claim has no name. `job` must outlive the table.
   void add_job(const claimed_job& job, const worker_sighting& taker);

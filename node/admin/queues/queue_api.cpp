@@ -447,7 +447,7 @@ queue_api::answer queue_api::takers(std::string_view query, const viewer& of, co
     const auto seen = seen_by(of);
     if (!seen) return no_survey();
     const auto found = find_account_claims(views_->scanner(), *seen, scope.tenant, access);
-    return takers_view(found, {}, keys, of.has_value(), o_.clock().wall);
+    return takers_view(found, ask_nodes(scope), keys, of.has_value(), o_.clock().wall);
   }
   const auto found = find_queue_claims(views_->scanner(), scope, access);
   if (!found) return problem_from(found.error());

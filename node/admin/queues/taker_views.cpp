@@ -1,6 +1,8 @@
 #include "node/admin/queues/taker_views.hpp"
 
 #include "actors/text/json_document.hpp"
+#include "cluster/base/name_patterns.hpp"
+#include "cluster/codec/status_codec.hpp"
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/messages/worker_table.hpp"
 
@@ -16,8 +18,10 @@ using json = nlohmann::ordered_json;
 using taker = recent_takers::taker;
 
 constexpr std::size_t claims_shown_max = 100;
-/// A worker without jobs that has not polled for this long has stopped.
-constexpr duration idle_worker_silence_max = std::chrono::minutes(2);
+/// 0.9.0 remembers this many workers of a queue, and does not say whether it has forgotten any.
+constexpr std::size_t workers_of_0_9_max = 64;
+
+std::string reply_text(const json& value) { return value.dump(-1, ' ', false, json::error_handler_t::replace); }
 
 /// For other nodes, of which an older one does not know the question.
 json text_of_takers(const std::vector<taker>& all) {
@@ -71,15 +75,10 @@ json shown_taker(const json& one, const identity_store& keys, bool for_account) 
 /// What the nodes remember of a queue's takers and named workers, as the caller may see it.
 class remembered_takers {
  public:
-  remembered_takers(const std::vector<std::string>& told, const identity_store& keys, bool for_account, instant now)
+  remembered_takers(const claim_census& census, const std::vector<std::string>& told, const identity_store& keys,
+                    bool for_account, instant now)
       : now_(now) {
-    for (const auto& text : told) {
-      const auto more = parse_json(text);
-      if (!more.is_array()) continue;
-      add_takers(takers_, more);
-      std::copy_if(more.begin(), more.end(), std::back_inserter(workers_),
-                   [](const json& one) { return one.contains("worker"); });
-    }
+    for (const auto& text : told) add_reply(census, parse_json(text));
     std::sort(takers_.begin(), takers_.end(), [](const json& a, const json& b) { return a.at("last") > b.at("last"); });
     for (json* const list : {&takers_, &workers_})
       for (auto& one : *list) one.update(shown_taker(one, keys, for_account));
@@ -91,6 +90,9 @@ class remembered_takers {
   }
   remembered_takers(const remembered_takers&) = delete;
   remembered_takers& operator=(const remembered_takers&) = delete;
+
+  /// Whether every node has responded, and has forgotten no worker that may still run.
+  [[nodiscard]] bool is_complete() const { return is_complete_; }
 
   [[nodiscard]] worker_sighting taker_of(const claim_reference& claim) const {
     auto found = by_claim_.find({claim.shard.value, claim.number.value});
@@ -117,6 +119,31 @@ class remembered_takers {
   }
 
  private:
+  void add_reply(const claim_census& census, const json& reply) {
+    if (!reply.is_array()) {
+      is_complete_ = false;
+      return;
+    }
+    add_takers(takers_, reply);
+    const auto is_visible = [&](const json& name) {
+      return matches_patterns(census.access.patterns, name.get<std::string>());
+    };
+    std::optional<instant> forgotten;
+    std::size_t named = 0;
+    for (const auto& one : reply) {
+      if (one.contains("forgotten")) {
+        forgotten = instant{one.at("forgotten").get<std::int64_t>()};
+      } else if (one.contains("worker")) {
+        ++named;
+        const auto queues = one.find("queues");
+        if (queues == one.end() || std::any_of(queues->begin(), queues->end(), is_visible)) workers_.push_back(one);
+      }
+    }
+    const bool has_all = forgotten ? *forgotten + recent_takers::idle_silence_max <= now_
+                                   : !census.scope.queue.empty() && named < workers_of_0_9_max;
+    is_complete_ = is_complete_ && has_all;
+  }
+
   [[nodiscard]] worker_sighting sighting_of(const json& one) const {
     const auto text = [&](const char* name) {
       return one.contains(name) && one.at(name).is_string() ? one.at(name).get<std::string>() : std::string{};
@@ -125,6 +152,7 @@ class remembered_takers {
   }
 
   instant now_;
+  bool is_complete_ = true;
   json takers_ = json::array(), workers_ = json::array();
   std::map<std::pair<std::uint16_t, std::uint64_t>, const json*> by_claim_;
 };
@@ -144,7 +172,6 @@ void put_claims(json& out, const claim_census& census, const remembered_takers& 
     ++one.messages;
   }
   out["total"] = found.size();
-  out["complete"] = census.is_complete;
   out["claims"] = json::array();
   if (census.scope.queue.empty()) return;
   std::vector<claim> all;
@@ -168,31 +195,46 @@ worker_table workers_of(const claim_census& census, const remembered_takers& rem
     table.add_job(job, job.holder ? worker_sighting{} : remembered.taker_of(job.claim));
     if (job.holder) busy.insert(job.holder->worker);
   }
-  if (census.hides_names) return table;
+  if (!census.access.shows_content) return table;
   for (const auto& worker : remembered.named_workers())
-    if (busy.contains(worker.name) || worker.silence < idle_worker_silence_max) table.add_sighting(worker);
+    if (busy.contains(worker.name) || worker.silence < recent_takers::idle_silence_max) table.add_sighting(worker);
   return table;
 }
 
 } // namespace
 
-std::string takers_told(const recent_takers& known, hash128 queue) {
-  json all = text_of_takers(known.of(queue));
-  for (const auto& one : known.workers_of(queue))
-    all.push_back({{"worker", one.name}, {"who", one.who}, {"client", one.client}, {"last", one.last.ms}});
-  return all.dump(-1, ' ', false, json::error_handler_t::replace);
+std::string takers_told(const recent_takers& known, hash128 scope) {
+  json all = text_of_takers(known.of(scope));
+  auto [workers, forgotten] = known.workers_of(scope);
+  std::size_t bytes = reply_text(all).size() + limits::kib; // with room for the last entry
+  for (const auto& one : workers) {
+    json entry{
+        {"worker", one.name}, {"who", one.who}, {"client", one.client}, {"last", one.last.ms}, {"queues", one.queues}};
+    bytes += reply_text(entry).size() + 1;
+    if (bytes > codec::status_text_max) {
+      forgotten = std::max(forgotten, one.last);
+      break;
+    }
+    all.push_back(std::move(entry));
+  }
+  // 0.9.0 takes this for a worker that stopped long ago.
+  all.push_back({{"worker", ""}, {"who", ""}, {"client", ""}, {"last", 0}, {"forgotten", forgotten.ms}});
+  return reply_text(all);
 }
 
 json takers_view(const claim_census& census, const std::vector<std::string>& told, const identity_store& keys,
                  bool for_account, instant now) {
-  const remembered_takers remembered(told, keys, for_account, now);
+  const remembered_takers remembered(census, told, keys, for_account, now);
   const auto workers = workers_of(census, remembered);
   json out = json::object();
   put_claims(out, census, remembered);
   out["takers"] = remembered.takers_json();
   out["claimed"] = census.claimed;
   out["found"] = census.jobs.size();
-  out["names_hidden"] = census.hides_names;
+  out["names_hidden"] = !census.access.shows_content;
+  out["complete"] = census.is_complete && remembered.is_complete() && workers.size() <= worker_table::workers_max;
+  out["workers_complete"] = remembered.is_complete() && census.jobs.size() >= census.claimed &&
+                            (census.access.shows_content || remembered.named_workers().empty());
   out["workers_total"] = workers.size();
   out["workers"] = workers.to_json();
   return out;

@@ -38,13 +38,39 @@ TEST_CASE("a taker is told with what it was given, and the claims that end last"
 TEST_CASE("an empty poll shows a named worker, and the longest silent one makes room") {
   recent_takers all;
   const queue_ref jobs{"acme", "jobs"};
-  for (std::int64_t i = 0; i < 100; ++i) {
+  for (std::int64_t i = 0; i < 1100; ++i) {
     all.note(jobs, {"key", "127.0.0.1", {}, 0, {2 * i + 1}, "steady"});
     all.note(jobs, {"key", "127.0.0.1", {}, 0, {2 * i + 2}, "brief-" + std::to_string(i)});
   }
-  const auto workers = all.workers_of(recent_takers::name_hash(jobs));
+  const auto [workers, forgotten] = all.workers_of(recent_takers::name_hash(jobs));
+  CHECK(forgotten.ms == 202);
   CHECK(workers.size() == recent_takers::workers_max);
   CHECK(std::ranges::count(workers, "steady", &recent_takers::worker::name) == 1);
   CHECK(std::ranges::count(workers, "brief-0", &recent_takers::worker::name) == 0);
   CHECK(all.of(recent_takers::name_hash(jobs)).empty());
+}
+
+TEST_CASE("an account has the workers of all its queues, and each once") {
+  recent_takers all;
+  all.note({"acme", "jobs"}, {"key", "127.0.0.1", {}, 0, {1}, "both"});
+  all.note({"acme", "mail"}, {"key", "127.0.0.1", {}, 0, {2}, "one"});
+  all.note({"acme", "mail"}, {"key", "127.0.0.1", {}, 0, {3}, "both"});
+  all.note({"other", "jobs"}, {"key", "127.0.0.1", {}, 0, {4}, "stranger"});
+  const auto list = all.workers_of(recent_takers::name_hash({"acme", {}}));
+  REQUIRE(list.workers.size() == 2);
+  CHECK(list.workers[0].name == "both");
+  CHECK(list.workers[0].queues.size() == 2);
+  CHECK(list.forgotten == no_instant);
+}
+
+TEST_CASE("the workers of a node are limited, but every queue keeps some") {
+  recent_takers all;
+  const auto remembered_of = [&](const queue_ref& queue) {
+    for (std::size_t i = 0; i < recent_takers::workers_max; ++i)
+      all.note(queue, {"key", "127.0.0.1", {}, 0, {1}, std::to_string(i)});
+    return all.workers_of(recent_takers::name_hash(queue)).workers.size();
+  };
+  for (std::size_t i = 0; i < recent_takers::node_workers_max / recent_takers::workers_max; ++i)
+    REQUIRE(remembered_of({"loud", std::to_string(i)}) == recent_takers::workers_max);
+  CHECK(remembered_of({"quiet", "jobs"}) == recent_takers::workers_min);
 }

@@ -27,7 +27,7 @@ std::string worker_cell(const cli_json& worker) {
   return fmt::format("({} from {})", taker_cell(worker, "who"), taker_cell(worker, "client"));
 }
 
-void add_worker_rows(table_rows& rows, const cli_json& worker) {
+void add_worker_rows(table_rows& rows, const cli_json& worker, bool has_all_claims) {
   const auto add = [&](std::initializer_list<std::string> job_cells) {
     rows.push_back({worker_cell(worker), seconds_cell(worker, "heard_s")});
     rows.back().insert(rows.back().end(), job_cells);
@@ -36,20 +36,23 @@ void add_worker_rows(table_rows& rows, const cli_json& worker) {
   for (const auto& job : jobs)
     add({seconds_cell(job, "claimed_s"), seconds_cell(job, "running_s"), one_line(text_of(job, "queue"), 60),
          printable_prefix(job.value("kind", "-"), 60), printable_prefix(job.value("task_id", text_of(job, "id")), 60)});
-  if (jobs.empty()) add({"-", "-", "-", "-", "(no claims)"});
+  if (jobs.empty()) add({"-", "-", "-", "-", has_all_claims ? "(no claims)" : "(none found)"});
   if (const auto others = count_in(worker, "claimed") - jobs.size(); others > 0)
-    add({"-", "-", "-", "-", fmt::format("({} more)", human_count(others))});
+    add({"-", "-", "-", "-", fmt::format("({}{} more)", has_all_claims ? "" : "at least ", human_count(others))});
 }
 
 void print_workers(const cli_context& context, const cli_json& page) {
   const auto& workers = page.at("workers");
   table_rows rows;
-  for (const auto& worker : workers) add_worker_rows(rows, worker);
+  const bool has_all_claims = count_in(page, "found") >= count_in(page, "claimed");
+  for (const auto& worker : workers) add_worker_rows(rows, worker, has_all_claims);
   print_table(context, {"WORKER", "HEARD", "CLAIMED", "RUNNING", "QUEUE", "KIND", "JOB"}, rows,
-              "no claimed job was found in the account " + one_line(context.target.account, 255));
+              "no worker was found in the account " + one_line(context.target.account, 255));
   if (context.quiet) return;
-  if (count_in(page, "workers_total") > workers.size())
-    fmt::print(stderr, "showing {} of {}\n", workers.size(), human_count(count_in(page, "workers_total"), "worker"));
+  const bool knows_all = page.value("workers_complete", true);
+  if (const auto total = count_in(page, "workers_total"); total > workers.size() || (!knows_all && total > 0))
+    fmt::print(stderr, "showing {} of {}{}\n", human_count(workers.size()), knows_all ? "" : "at least ",
+               human_count(total, "worker"));
   const auto has_no_running_job = [](const cli_json& worker) { return count_in(worker, "running") == 0; };
   if (std::any_of(workers.begin(), workers.end(), has_no_running_job))
     fmt::print(stderr, "note: a job is RUNNING once its worker has reported that, within 30 s. Celery removes a task "
@@ -72,6 +75,8 @@ void print_takers_and_claims(const cli_context& context, const cli_json& page) {
   if (!context.quiet && total + count_in(page, "claimed") == 0) fmt::print(stderr, "no messages are claimed\n");
   if (!context.quiet && total > rows.size())
     fmt::print(stderr, "showing the {} of {} claims that expire first\n", rows.size(), human_count(total));
+  if (!context.quiet && !page.value("workers_complete", true))
+    fmt::print(stderr, "note: there may be more workers than these\n");
 }
 
 void warn_of_missed_claims(const cli_context& context, const cli_json& page) {

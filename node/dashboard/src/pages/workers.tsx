@@ -61,6 +61,7 @@ function notesOf({ workers, workers_total, names_hidden, found, claimed }: api.T
 
 class WorkerTable {
   private workers: Worker[] = [];
+  private hasAllClaims = true;
   private isExpanded = false;
   private shortId = idShortener([]);
   private table = new Table<Row>(
@@ -100,10 +101,12 @@ class WorkerTable {
     const once = (text: (worker: Worker) => string) => (row: Row) => (row.isFirst ? text(row.worker) : "");
     const jobsLink = ({ worker: { name, queues }, isFirst }: Row): string =>
       isFirst && name && queues.length === 1 ? this.listLink(queues[0], { worker: name }) : "";
+    const jobCount = ({ claimed }: Worker): string =>
+      this.hasAllClaims ? count(claimed) : claimed ? `at least ${count(claimed)}` : "none found";
     return [
       { name: "Worker", text: true, part: 3, show: once(nameOf) },
       { name: "Heard", show: once(worker => age(worker.heard_s, true) + (worker.heard_s === null ? "" : " ago")) },
-      { name: "Jobs", part: 0.6, show: once(worker => count(worker.claimed)), link: jobsLink, wide: true },
+      { name: "Jobs", part: 0.6, show: once(jobCount), link: jobsLink, wide: true },
     ];
   }
 
@@ -151,7 +154,9 @@ class WorkerTable {
     const { found, claimed } = view,
       idle = idleTakers(view),
       jobs = (found < claimed ? `${count(found)} of ` : "") + many(claimed, "claimed job"),
-      title = `${many(view.workers_total + idle.length, "worker")}, with ${jobs}`;
+      total = many(view.workers_total + idle.length, "worker"),
+      title = `${view.workers_complete ? "" : "At least "}${total}, with ${jobs}`;
+    this.hasAllClaims = found >= claimed;
     this.show([...view.workers, ...idle], title, notesOf(view, this.queue));
     this.root.hidden = !this.workers.length && !claimed;
     this.claimedList.hidden = found >= claimed || !this.queue;
