@@ -102,6 +102,10 @@ std::int64_t sqs_visibility_timeout_s(const queue::settings& stored) {
   return sqs::seconds_in(stored, "VisibilityTimeout");
 }
 
+std::int64_t sqs_retention_period_s(const queue::settings& stored) {
+  return sqs::seconds_in(stored, "MessageRetentionPeriod");
+}
+
 result<queue::settings_change> parse_queue_settings(std::string_view json) {
   auto parsed = read_settings(json, false);
   if (const auto* const refusal = std::get_if<problem>(&parsed)) return first_settings_error(*refusal);

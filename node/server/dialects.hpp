@@ -35,6 +35,7 @@ attributes_for_webhook(const queue::message_attributes& attributes, std::string_
 /// Whether the queue or topic has an access policy with a Deny statement.
 [[nodiscard]] bool has_deny_policy(const queue::settings& stored);
 [[nodiscard]] std::int64_t sqs_visibility_timeout_s(const queue::settings& stored);
+[[nodiscard]] std::int64_t sqs_retention_period_s(const queue::settings& stored);
 
 // For commands that prepare requests, and must follow the rules of a dialect exactly.
 

@@ -65,7 +65,9 @@ nlohmann::ordered_json describe_queue_access(const nlohmann::ordered_json& endpo
     addresses.erase("arn");
   }
   nlohmann::ordered_json members{{"addresses", addresses}};
-  if (stored && addresses.contains("sqs")) members["visibility_timeout"] = sqs_visibility_timeout_s(*stored);
+  if (!stored || !addresses.contains("sqs")) return members;
+  members["visibility_timeout"] = sqs_visibility_timeout_s(*stored);
+  if (!stored->rules.default_ttl_s) members["sqs_ttl"] = sqs_retention_period_s(*stored);
   return members;
 }
 

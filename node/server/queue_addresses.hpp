@@ -17,7 +17,7 @@ namespace burrow {
 /// The members `sqs`, `arn` and `zaqar`, as far as these APIs serve the queue.
 [[nodiscard]] nlohmann::ordered_json dialect_addresses(const nlohmann::ordered_json& endpoints, const queue_ref& name,
                                                        bool is_topic);
-/// The members `addresses` and `visibility_timeout` of the schema QueueDetail.
+/// The members `addresses`, `visibility_timeout` and `sqs_ttl` of the schema QueueDetail.
 [[nodiscard]] nlohmann::ordered_json describe_queue_access(const nlohmann::ordered_json& endpoints,
                                                            const queue_ref& name,
                                                            const std::optional<queue::settings>& stored);

@@ -28,6 +28,7 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
   removal = std::make_unique<tenant_removal>(
       jobs, tenant_removal_options{shards, facts.identities, identity_table, facts.audit, s.node});
   layouts = std::make_unique<layout_repair>(jobs, layout_repair_options{shards, facts.identities, facts.metrics});
+  const bool is_ttl_unset = !facts.with.is_set("limits.default_ttl");
   queues = std::make_unique<queue_api>(jobs, queue_api_options{.shards = shards,
                                                                .clock = read_clocks,
                                                                .audit = facts.audit,
@@ -35,7 +36,8 @@ admin_context::admin_context(caf::actor_system& actors, caf::actor node_supervis
                                                                .operators_see_bodies = s.dashboard_bodies,
                                                                .has_deny_policy = facts.has_deny_policy,
                                                                .scan_limit = s.scan_messages,
-                                                               .examined_queues_max = s.scan_queues});
+                                                               .examined_queues_max = s.scan_queues,
+                                                               .is_default_ttl_unset = is_ttl_unset});
   const auto sample_counters = [this] {
     // The history's timer serves the doctor too, so that an idle node needs no second one.
     if (const auto now = read_clocks().steady; trouble.is_sample_due(now))

@@ -334,6 +334,8 @@ queue_api::answer queue_api::one_queue(std::string_view query, const viewer& of,
     return problem{problem_type::no_leader, "The queue or its dead-letter queue did not respond. Retry later.", {}};
   const survey seen = of ? part_of(found->related, *of) : found->related;
   json page = detail_of(seen, *seen.find(name));
+  if (o_.is_default_ttl_unset && seen.find(name)->summary().only_feeds_subscriptions)
+    page["originals_ttl"] = limits::default_ttl_s;
   page.update(describe(name, found->stored));
   return page;
 }

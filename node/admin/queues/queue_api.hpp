@@ -31,6 +31,7 @@ struct queue_api_options {
   bool (*has_deny_policy)(const queue::settings&) = nullptr;
   std::size_t scan_limit = 0;          ///< limits.scan_messages
   std::size_t examined_queues_max = 0; ///< limits.scan_queues
+  bool is_default_ttl_unset = false;   ///< limits.default_ttl
 };
 
 /// Relates a search to its account's byte rate.

@@ -186,6 +186,21 @@ bool reports_dead_letters(const cli_json& detail) {
                      [](const cli_json& one) { return text_of(one, "state") == "dead_letters"; });
 }
 
+/// The settings do not show these cases. `lines` starts with what they say about the ttl.
+void add_ttl_exceptions(const cli_json& detail, const cli_json& rules, summary_lines& lines) {
+  const auto ttl = count_in(rules, "default_ttl");
+  if (ttl > 0 && reports_dead_letters(detail))
+    lines.front() += ", but a dead letter can have a longer ttl from its source";
+  if (rules.empty() || detail.is_null()) return;
+  if (ttl == 0 && detail.contains("originals_ttl"))
+    lines.front() = fmt::format("originals expire after {}, because the queue only feeds subscriptions: no client has "
+                                "taken from it. To keep them, set default_ttl=0",
+                                duration_in(detail, "originals_ttl"));
+  if (detail.contains("sqs_ttl") && count_in(detail, "sqs_ttl") != ttl)
+    lines.insert(lines.begin() + 1, fmt::format("SQS messages expire after {}, because the queue has no default_ttl",
+                                                duration_in(detail, "sqs_ttl")));
+}
+
 summary_lines address_summary(const cli_json& detail, const std::string& endpoint, const named_queue& target) {
   // A tenant is not told the address of the port that it has reached.
   auto addresses = cli_json::object({{"native", with_endpoint_host(endpoint, endpoint) + target.path()}});
@@ -232,8 +247,7 @@ int print_queue_summary(const cli_context& context, cli_client& client, const na
   add_if_unknown(stored, problems);
   add_if_unknown(subscribed, problems);
   auto rule_lines = rule_summary(stored);
-  if (count_in(rules, "default_ttl") > 0 && reports_dead_letters(detail.value))
-    rule_lines.front() += ", but a dead letter can have a longer ttl from its source";
+  add_ttl_exceptions(detail.value, rules, rule_lines);
   if (detail.value.contains("visibility_timeout"))
     rule_lines.push_back("the SQS visibility timeout is " + duration_in(detail.value, "visibility_timeout"));
   const auto schedules = reads.get("its schedules", target.path() + "/~schedules?detail=attributes", json_array);

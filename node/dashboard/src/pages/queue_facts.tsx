@@ -1,4 +1,4 @@
-// The addresses under which clients reach a queue, the endings that it keeps, and what it has discarded.
+// The addresses under which clients reach a queue, the messages and endings that it keeps, and what it has discarded.
 import type { admin as api, native } from "../api";
 import { queuePath } from "../ask";
 import { h, Rows } from "../dom";
@@ -8,7 +8,8 @@ import { age, count, full, many, size } from "../text";
 type Fact = [title: string, text: string, isAddress?: boolean];
 const addressTitles: Record<string, string> = { native: "URL", sqs: "SQS URL", zaqar: "Zaqar URL", arn: "ARN" };
 
-function factsOf({ account, queue, addresses, visibility_timeout }: api.QueueDetail, stats: native.Stats): Fact[] {
+function factsOf(detail: api.QueueDetail, stats: native.Stats): Fact[] {
+  const { account, queue, addresses, visibility_timeout, sqs_ttl, originals_ttl } = detail;
   // A tenant is not told the address of the port that it has reached.
   const all = { native: new URL(`../${queuePath(account, queue)}`, document.baseURI).href, ...addresses };
   const facts = Object.entries(all).map(([kind, address]): Fact => [
@@ -17,6 +18,13 @@ function factsOf({ account, queue, addresses, visibility_timeout }: api.QueueDet
     true,
   ]);
   if (visibility_timeout !== undefined) facts.push(["SQS visibility timeout", age(visibility_timeout, true)]);
+  if (sqs_ttl !== undefined)
+    facts.push(["SQS messages", `Expire after ${age(sqs_ttl, true)}, because the queue has no default_ttl`]);
+  if (originals_ttl !== undefined)
+    facts.push([
+      "Originals",
+      `Expire after ${age(originals_ttl, true)}, because the queue only feeds subscriptions: no client has taken from it`,
+    ]);
   if (stats.finished) {
     const { count: kept, bytes, kept_since: since } = stats.finished;
     facts.push(["Finished jobs", `${many(kept, "ending")} kept, ${size(bytes)}; they reach back to ${full(since)}`]);
