@@ -85,6 +85,35 @@ TEST_CASE("health: a long job and the mark both explain why nothing is taken") {
   CHECK(verdict_on(one) == "full");
 }
 
+TEST_CASE("health: a job that keeps failing, or waits for days, is stuck unless that is intended") {
+  const auto is_stuck = [](const surveyed_queue& one) {
+    return judge_queue(judged_survey({one}), one).has(health_state::stuck);
+  };
+  auto failing = neglected_queue();
+  failing.oldest_attempts = 19;
+  CHECK_FALSE(is_stuck(failing));
+  failing.oldest_attempts = 20;
+
+  auto forgotten = neglected_queue();
+  forgotten.stats.summary.oldest_visible_since = judged_at - std::chrono::days(3);
+  CHECK_FALSE(is_stuck(forgotten)); // it will be `expiring`
+  forgotten.oldest_never_expires = true;
+  auto recent = forgotten, weekly = forgotten;
+  recent.stats.summary.oldest_visible_since = judged_at - std::chrono::hours(71);
+  weekly.settings.expected_wait = std::chrono::days(8);
+  CHECK_FALSE(is_stuck(recent));
+  CHECK_FALSE(is_stuck(weekly));
+
+  for (const auto& stuck : {failing, forgotten}) {
+    CHECK(is_stuck(stuck));
+    const survey all = judged_survey({stuck});
+    CHECK(std::ranges::count(diagnose_queues(&all), severity::warn, &finding::how) == 1);
+    auto paused = stuck, unattended = stuck, dead_letters = stuck;
+    paused.settings.take_paused = unattended.settings.is_unattended = dead_letters.oldest_is_dead_letter = true;
+    for (const auto& exempt : {paused, unattended, dead_letters}) CHECK_FALSE(is_stuck(exempt));
+  }
+}
+
 TEST_CASE("health: a new leader counts for a minute before it misses workers or successes") {
   auto one = neglected_queue();
   one.minute_full_at = judged_at + std::chrono::seconds(1);
