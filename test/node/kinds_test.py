@@ -341,9 +341,10 @@ def dead_letters_without_rule(checks, node):
     for queue, letter in ('live', {'body': 'x'}), ('kept', celery_task('bill', TASK_ID)):
         messages = [{'id': 'letter', 'dead_letter': origin, **letter}, *jobs('ordinary', 2)]
         assert not shop.call('POST', queue + '/~messages?keep_origin=true', {'messages': messages})['failed']
-    shop.dead_view(lambda view: 'kept' in [group['queue'] for group in view['groups']])
+    shop.dead_view(lambda view: {'kept', 'live'} <= {group['queue'] for group in view['groups']})
     groups = shop.call('GET', '/admin/v1/dead?ids=true')['groups']
-    checks.equal("only keep_failed's copies are dead letters", [(group['queue'], group['ids']) for group in groups], [('kept', ['letter'])])
+    checks.equal("only messages with an origin are dead letters", [(group['queue'], group['ids']) for group in groups],
+                 [('kept', ['letter']), ('live', ['letter'])])
     checks.equal('and their group selects no job', shop.found('kept --error-group ' + groups[0]['error_group']), ['letter'])
 
 

@@ -97,6 +97,7 @@ def rejected_jobs(node: Node) -> None:
     call(node, 'POST', 'shop/mail/~ack', {'messages': reports})
     health = detail(node, 'mail')['health']
     checks.check('rejections lead to the dead letters', health['next_step'].endswith('queue dead shop/mail-dead'), health)
+    cli(node, 'queue', 'settings', 'shop/mail-dead', 'default_ttl=4d').check_returncode()
     checks.check('whose ttl is explained', eventually(lambda: 'longer ttl' in cli(node, 'queue', 'show', 'shop/mail-dead').stdout))
     done = cli(node, 'queue', 'redrive', 'shop/mail-dead', '--id', 'nope', '--yes')
     checks.check('a redrive of an unknown id names that cause', 'No such message' in done.stderr, done)
