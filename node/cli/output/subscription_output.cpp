@@ -1,5 +1,6 @@
 #include "node/cli/output/subscription_output.hpp"
 
+#include "cluster/queue/types/moves.hpp"
 #include "node/base/files/private_file.hpp"
 #include "node/base/text.hpp"
 
@@ -76,11 +77,13 @@ void print_subscription(const cli_json& subscription) {
   if (const auto& attempt = subscription.at("last_attempt"); attempt.is_object())
     line("last attempt", fmt::format("{}: {}", text_of(attempt, "time"), last_attempt_result(subscription)));
   if (subscription.at("url").is_string()) {
-    const bool keeps_failed = subscription.at("dead_letter").is_string();
-    line("on failure",
-         fmt::format("{} after {}",
-                     keeps_failed ? "move to " + receiver_as_written(subscription, "dead_letter") : "drop",
-                     human_count(count_in(subscription, "max_attempts"), "attempt")));
+    std::string target;
+    if (subscription.at("dead_letter").is_string())
+      target = receiver_as_written(subscription, "dead_letter");
+    else if (text_of(subscription, "format") == "raw" && count_in(subscription, "max_backlog") == 0)
+      target = queue::default_dead_letter_queue(text_of(subscription, "source"));
+    line("on failure", fmt::format("{} after {}", target.empty() ? "drop" : "move to " + target,
+                                   human_count(count_in(subscription, "max_attempts"), "attempt")));
     std::vector<std::string> names; // the values are often credentials
     for (const auto& header : subscription.at("headers").items()) names.push_back(header.key());
     if (!names.empty()) line("headers", fmt::format("{}", fmt::join(names, ", ")));

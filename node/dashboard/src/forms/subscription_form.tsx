@@ -16,7 +16,7 @@ const count = { "x-burrow-unit": "count" },
 const commonRows: Row[] = [
   ["url", "url", "URL"],
   ["queue", "queue", "Queue in this account"],
-  ["dead_letter", "url", "Dead-letter queue", { description: "Without one, undeliverable messages are dropped." }],
+  ["dead_letter", "url", "Dead-letter queue", { description: "By default, the source's name with -dead." }],
   ["headers", "url", "Headers", { type: "object", description: "One NAME: VALUE per line." }],
   ["filter", "topic", "Filter policy", { type: "object", description: 'Optional, such as {"colour": ["red"]}.' }],
   ["filter_scope", "topic", "The filter reads", { enum: ["attributes", "body"], default: "attributes" }],

@@ -20,6 +20,11 @@ interface Source {
 const pathOf = (source: Source, s: Subscription) => `${source.path}/${encodeURIComponent(s.id)}`;
 const targetOf = (s: Subscription) => s.url ?? `queue ${s.queue_arn ?? s.queue}`;
 const deadLettersOf = (s: Subscription): string => `moved to queue ${s.dead_letter_arn ?? s.dead_letter}`;
+
+function fateOfFailed(s: Subscription): string {
+  if (s.dead_letter) return deadLettersOf(s);
+  return s.format === "raw" && !s.max_backlog ? `moved to queue ${s.source.replace(/(\.fifo)?$/, "-dead$1")}` : "dropped";
+}
 const backlogOf = ({ backlog }: Subscription) => backlog.visible + backlog.delayed + backlog.claimed;
 
 const showSecret = (secret: string, text: string) =>
@@ -141,7 +146,7 @@ const retry = (source: Source, s: Subscription) =>
 /** The second line of a target: where failed messages go, and what ends soon. */
 const notesOf = (s: Subscription) =>
   [
-    s.url !== null && `${many(s.max_attempts ?? 0, "attempt")}, then ${s.dead_letter ? deadLettersOf(s) : "dropped"}`,
+    s.url !== null && `${many(s.max_attempts ?? 0, "attempt")}, then ${fateOfFailed(s)}`,
     s.url === null && s.dead_letter && `${deadLettersOf(s)} if the target is missing`,
     s.filter && `filter on the ${s.filter_scope}: ${s.filter}`,
     s.format === "sns" && (s.envelope ? "SNS envelope" : "SNS, raw delivery"),
