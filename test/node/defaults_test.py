@@ -147,8 +147,8 @@ def fifo_names(checks, shop):
     shop.claim('sent.fifo')
     checks.equal('a grouped message orders a new queue', shop.call('POST', 'sent.fifo?hide=60').status, 404)
     checks.equal('which can still be created', shop.call('PUT', 'sent.fifo/~settings', {}, {'If-None-Match': '*'}).status, 201)
-    file = json.dumps({'burrow_definitions': 1, 'queues': [{'queue': 'shop/file.fifo', 'settings': {'groups': None}},
-                                  {'queue': 'shop/lifo.fifo', 'settings': {'order': 'lifo'}}]})
+    queues = [{'queue': 'shop/file.fifo', 'settings': {'groups': None}}, {'queue': 'shop/lifo.fifo', 'settings': {'order': 'lifo'}}]
+    file = json.dumps({'burrow_definitions': 1, 'queues': queues})
     done = cli(shop.node, 'apply', '-f', '-', '--yes', stdin=file)
     checks.equal('apply keeps an unordered one', (done.returncode, shop.setting('file.fifo', 'groups')), (0, 'none'))
 

@@ -7,6 +7,7 @@
 #include "actors/text/json_scan.hpp"
 #include "actors/text/json_syntax.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
+#include "cluster/queue/types/retention.hpp"
 
 namespace burrow {
 namespace {

@@ -2,8 +2,6 @@
 #pragma once
 
 #include "cluster/base/time.hpp"
-#include "cluster/queue/types/queue_limits.hpp"
-#include "cluster/queue/types/version.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -33,14 +31,6 @@ struct defaults {
   bool is_ttl_unset = false;
   bool operator==(const defaults&) const = default;
 };
-
-/// A node's defaults while this machine version is in force. Before version_0_10, an unset ttl is four days.
-[[nodiscard]] inline defaults defaults_under(std::uint16_t version, defaults node) {
-  if (!node.is_ttl_unset || version >= version_0_10) return node;
-  node.ttl = std::chrono::seconds(limits::default_ttl_s);
-  node.is_ttl_unset = false;
-  return node;
-}
 
 /// What bounds the memory of a queue for repeated requests. Only a command with a key or a sequence carries it.
 struct dedupe_bounds {

@@ -1,6 +1,7 @@
 #include "cluster/queue/types/retention.hpp"
 
 #include "cluster/queue/types/compat/implied_rules.hpp"
+#include "cluster/queue/types/version.hpp"
 
 #include <algorithm>
 
@@ -19,6 +20,13 @@ duration bounded_delay(duration requested) {
 }
 
 bool is_too_far_ahead(instant due, instant now) { return due > now + std::chrono::seconds(limits::delay_s_max); }
+
+defaults defaults_under(std::uint16_t version, defaults node) {
+  if (!node.is_ttl_unset || version >= version_0_10) return node;
+  node.ttl = std::chrono::seconds(limits::default_ttl_s);
+  node.is_ttl_unset = false;
+  return node;
+}
 
 duration retention_of(const queue_rules& rules, duration fallback) {
   const duration ttl = rules.default_ttl_s ? std::chrono::seconds(*rules.default_ttl_s) : bounded_ttl({}, fallback);

@@ -21,6 +21,8 @@ namespace burrow::queue {
 /// Whether a due time is beyond the longest delay.
 [[nodiscard]] bool is_too_far_ahead(instant due, instant now);
 
+/// A node's defaults while this machine version is in force. Before version_0_10, an unset ttl is four days.
+[[nodiscard]] defaults defaults_under(std::uint16_t version, defaults node);
 /// The queue's default_ttl or else `fallback`, within its max_ttl. 0 = never.
 [[nodiscard]] duration retention_of(const queue_rules& rules, duration fallback);
 /// Where the ttl of a message came from, or presumably came from, if its queue has had this retention.

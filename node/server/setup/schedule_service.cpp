@@ -3,6 +3,7 @@
 #include "actors/gateway/access/queue_rights.hpp"
 #include "actors/replica/clock_watch.hpp"
 #include "actors/scheduler/scheduler_actor.hpp"
+#include "cluster/queue/types/retention.hpp"
 #include "node/base/node_process.hpp"
 
 #include <caf/all.hpp>

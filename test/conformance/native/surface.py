@@ -9,7 +9,7 @@ from support.assertions import eq, that
 from support.burrow_node import BINARY
 from support.matrix import Client, Node, connect
 from support.ports import free_ports
-from conformance.native.harness import JSON, check, near, want
+from conformance.native.harness import JSON, check, want
 
 
 def raw(node, data, timeout=10):

@@ -107,6 +107,7 @@ struct drawing {
     out.delivery = health();
     out.rate_due = time();
     out.schedules = small();
+    out.only_feeds_subscriptions = yes();
     out.endings = {number(), number(), time()};
     if (yes()) out.topic = topic_counts{number(), number(), number()};
     out.partition = digit();

@@ -2,6 +2,7 @@
 
 #include "actors/text/json_members.hpp"
 #include "actors/text/json_write.hpp"
+#include "cluster/queue/types/retention.hpp"
 
 namespace burrow {
 namespace {

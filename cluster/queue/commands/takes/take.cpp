@@ -210,6 +210,11 @@ bool breaks_group_order(const queue_record& queue, const take& what, bool lifo) 
   return mode != group_mode::none && (lifo || (what.match_hidden && mode == group_mode::fifo)) && is_claim(what);
 }
 
+/// Unlike a purge, it gives its messages to a client.
+bool is_by_consumer(const take& what) {
+  return is_claim(what) || (what.action == take_action::remove && !what.match_hidden && !what.returns_nothing);
+}
+
 /// Whether a hide or the wait of a group may have ended, and is not processed yet.
 bool has_due_returns(const queue_state& queue, instant now) {
   const instant due = earlier(queue.record.group_due, queue.record.group_timers.next_return(now));
@@ -271,8 +276,7 @@ take_reply take_now(work& w, queue_state& q, const take& what) {
   if (t.allowed != no_rate_limit) spend_rate(q.record, out.count, w.now());
   if (t.claims) settle_diverted(out, t.awaits_move);
   if (t.named && !out.items.empty() && w.ok()) name_claim(w, q, out.items, bounded_hide(what.hide, {}));
-  const bool consumes = t.claims || (what.action == take_action::remove && !what.match_hidden && !what.returns_nothing);
-  if (consumes && out.count > 0 && w.ok()) note_take(w, q);
+  if (is_by_consumer(what) && out.count > 0 && w.ok()) note_take(w, q);
   out.queue_exists = q.exists();
   note_what_is_left(out, q.record, w.now());
   return out;
