@@ -51,6 +51,15 @@ def check_pending(name, node):
     checks.check('its shards stay at the old version', max(machines(node)) == OLD and gauges(node) == (OLD, 1), machines(node))
 
 
+def check_schedule_guards(node: Node) -> None:
+    path, definition = '/v1.0/shop/jobs/~schedules/s', {'every': 3600, 'message': {'body': 'x'}}
+    created = node.client().call('PUT', path, definition)
+    checks.check('a schedule has no ETag yet', created.status == 201 and 'etag' not in created.headers, created)
+    for refused in (node.client().call('PUT', path, definition, {'If-None-Match': '*'}),
+                    node.client().call('POST', path + '/~run', None, {'Idempotency-Key': 'k'})):
+        checks.check('its conditions and keys need the finalization', refused.status == 503 and refused.json()['upgrade_pending'], refused)
+
+
 def check_finalized(name, node):
     write_everywhere(node)
     checks.check(f'{name} reports the newest version', state(node)['finalized'] and gauges(node) == (NEWEST, 0), state(node))
@@ -75,6 +84,7 @@ def single_node():
         node.start()
         wait(lambda: state(node)['nodes'][0]['uptime_s'] >= 2, 'the time after which auto would finalize')
         check_pending('a single node with upgrade.finalize = manual', node)
+        check_schedule_guards(node)
         checks.check('status says so', f'can go back to   {releases.PREVIOUS}' in cli(node, 'upgrade', 'status').stdout)
         checks.check('doctor mentions it', 'not finalized' in cli(node, 'doctor', '--output', 'json').stdout)
         unasked = cli(node, 'upgrade', 'finalize')

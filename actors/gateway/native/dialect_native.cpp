@@ -14,10 +14,12 @@ namespace {
 
 using native::target_path;
 
-/// Whether If-Match lets a change of this kind begin. Messages and settings have strong ETags, which the queue
-/// compares; nothing else has, a queue's being weak, and behind ~messages nothing is there before.
+/// Whether If-Match lets a change of this kind begin. Messages, settings and schedules have strong ETags, which the
+/// queue compares; nothing else has, a queue's being weak, and behind ~messages nothing is there before.
 bool may_match(const http_request& request, place_kind kind) {
-  if (is_safe(request.method) || kind == place_kind::message || kind == place_kind::settings) return true;
+  const bool has_strong_etag =
+      kind == place_kind::message || kind == place_kind::settings || kind == place_kind::schedule;
+  if (is_safe(request.method) || has_strong_etag) return true;
   const named_tags wanted(request, "if-match");
   return !wanted.given || (wanted.any && kind != place_kind::messages && kind != place_kind::raw);
 }

@@ -121,14 +121,15 @@ constexpr native_answer of_subscription_test[] = {
 constexpr native_answer of_subscription_gone[] = {{204, "Deleted", media::none, {}, out_durability}};
 constexpr native_answer of_schedules[] = {
     {200, "Schedules, ordered by name", media::json, "Schedules", out_link | out_no_store}};
-constexpr native_answer of_schedule[] = {{200, "The schedule", media::json, "Schedule", out_no_store}};
+constexpr native_answer of_schedule[] = {{200, "The schedule", media::json, "Schedule", out_etag | out_no_store}};
 constexpr native_answer of_schedule_set[] = {
-    {200, "Replaced", media::json, "Schedule", out_durability | out_no_store},
-    {201, "Created", media::json, "Schedule", out_location | out_durability | out_no_store}};
+    {200, "Replaced", media::json, "Schedule", out_etag | out_durability | out_no_store},
+    {201, "Created", media::json, "Schedule", out_etag | out_location | out_durability | out_no_store}};
 constexpr native_answer of_schedule_paused[] = {
-    {200, "The schedule, without its message", media::json, "Schedule", out_durability | out_no_store}};
+    {200, "The schedule, without its message", media::json, "Schedule", out_etag | out_durability | out_no_store}};
 constexpr native_answer of_schedule_gone[] = {{204, "Deleted", media::none, {}, out_durability}};
-constexpr native_answer of_schedule_run[] = {{201, "The message was sent", media::json, "Inserted", out_durability}};
+constexpr native_answer of_schedule_run[] = {
+    {201, "The message was sent", media::json, "Inserted", out_durability | out_replayed}};
 constexpr native_answer of_retry_jobs[] = {
     {202, "The messages are being made visible", media::none, {}, out_durability}};
 constexpr native_answer of_retry_group[] = {
@@ -212,14 +213,17 @@ constexpr problem_type for_subscription_change[] = {
     invalid_name,        invalid_parameter, invalid_json, unsupported_media_type, subscription_not_found,
     subscription_exists, quota_exceeded,    no_space,     dead_letter_loop};
 constexpr problem_type for_schedule[] = {invalid_name, invalid_parameter, schedule_not_found};
-constexpr problem_type for_schedule_set[] = {invalid_name,   invalid_parameter, invalid_json,
-                                             ttl_too_long,   body_too_large,    unsupported_media_type,
-                                             quota_exceeded, no_space,          durability_unavailable};
-constexpr problem_type for_schedule_pause[] = {invalid_name, invalid_parameter, invalid_json, unsupported_media_type,
-                                               schedule_not_found};
-constexpr problem_type for_schedule_run[] = {invalid_name, invalid_parameter, schedule_not_found,    already_exists,
-                                             queue_paused, queue_full,        quota_exceeded,        no_space,
-                                             ttl_too_long, body_too_large,    durability_unavailable};
+constexpr problem_type for_schedule_set[] = {
+    invalid_name,           invalid_parameter, invalid_json, ttl_too_long,           body_too_large,
+    unsupported_media_type, quota_exceeded,    no_space,     durability_unavailable, already_exists};
+constexpr problem_type for_schedule_gone[] = {invalid_name, invalid_parameter, schedule_not_found, already_exists};
+constexpr problem_type for_schedule_pause[] = {invalid_name,           invalid_parameter,  invalid_json,
+                                               unsupported_media_type, schedule_not_found, already_exists};
+constexpr problem_type for_schedule_run[] = {
+    invalid_name, invalid_parameter, schedule_not_found,     already_exists,
+    queue_paused, queue_full,        quota_exceeded,         no_space,
+    ttl_too_long, body_too_large,    durability_unavailable, idempotency_key_reused,
+    dedupe_full};
 constexpr problem_type for_document[] = {invalid_parameter};
 constexpr problem_type for_openapi[] = {invalid_parameter, etag_mismatch};
 constexpr problem_type for_problem[] = {not_found, not_acceptable, invalid_parameter};
@@ -368,16 +372,17 @@ constexpr native_method at_schedule[] = {
      with_detail, in_prefer, media::none, {}, of_schedule, for_schedule},
     {put, native::put_schedule, right::manage, "putSchedule",
      "Create or replace a schedule; unchanged timing keeps the next due time",
-     0, in_prefer, media::json, "ScheduleDefinition", of_schedule_set, for_schedule_set},
+     0, in_prefer | in_if_match | in_none_match, media::json, "ScheduleDefinition", of_schedule_set, for_schedule_set},
     {patch, native::patch_schedule, right::manage, "patchSchedule", "Pause or resume a schedule",
-     0, in_prefer, media::merge_patch, "SchedulePause", of_schedule_paused, for_schedule_pause},
+     0, in_prefer | in_if_match | in_none_match,
+     media::merge_patch, "SchedulePause", of_schedule_paused, for_schedule_pause},
     {delete_, native::delete_schedule, right::manage, "deleteSchedule",
      "Delete a schedule; messages that it has sent stay",
-     0, in_prefer, media::none, {}, of_schedule_gone, for_schedule}};
+     0, in_prefer | in_if_match | in_none_match, media::none, {}, of_schedule_gone, for_schedule_gone}};
 constexpr native_method at_run[] = {
     {post, native::run_schedule, right::manage, "runSchedule",
      "Send a schedule's message now; its due times stay as they are",
-     0, in_prefer, media::none, {}, of_schedule_run, for_schedule_run}};
+     0, in_prefer | in_key, media::none, {}, of_schedule_run, for_schedule_run}};
 constexpr native_method at_retry_jobs[] = {
     {post, native::retry_messages, right::manage, "retryMessages",
      "Make the messages that wait for a retry visible now",

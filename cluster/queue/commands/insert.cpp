@@ -280,8 +280,10 @@ insert_reply put_request(work& w, queue_state& q, const insert& what) {
     refuse(w, what, problem, refused);
     return refused;
   }
-  if (what.scheduled) return put_scheduled(w, q, what, *what.scheduled);
-  if (what.idempotency_key.empty()) return put_all(w, q, what);
+  const auto put_new = [&] {
+    return what.scheduled ? put_scheduled(w, q, what, *what.scheduled) : put_all(w, q, what);
+  };
+  if (what.idempotency_key.empty() || (what.scheduled && w.version() < version_0_10)) return put_new();
   insert_reply out;
   auto key = recall(w, q, what.idempotency_key);
   if (!w.ok()) return out;
@@ -309,7 +311,7 @@ insert_reply put_request(work& w, queue_state& q, const insert& what) {
     refuse(w, what, problem, out);
     return out;
   }
-  out = put_all(w, q, what);
+  out = put_new();
   if (!w.ok()) return out;
   // What was refused may be sent again with the same key, and then be stored.
   if (is_worth_remembering(out))

@@ -1,11 +1,18 @@
 #include "cluster/queue/types/version_needed.hpp"
 
+#include "cluster/queue/types/schedule_guard.hpp"
 #include "cluster/queue/types/version.hpp"
 
 namespace burrow::queue {
 
-// Only what is newer than version_oldest_served needs a case here, and no command has such a part yet.
-std::uint16_t version_needed(const action& /*command*/) { return version_first; }
+// Only what is newer than version_oldest_served needs a case here.
+std::uint16_t version_needed(const action& command) {
+  if (const auto* const change = std::get_if<change_schedule>(&command))
+    return is_conditional(*change) ? version_0_10 : version_first;
+  if (const auto* const insertion = std::get_if<insert>(&command))
+    return insertion->scheduled && !insertion->idempotency_key.empty() ? version_0_10 : version_first;
+  return version_first;
+}
 
 void remove_optional_parts(action& command) {
   std::visit(

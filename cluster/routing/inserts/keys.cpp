@@ -29,6 +29,7 @@ bool leaves_its_group(const queue::insert_item& item, shard_id shard, const queu
 
 bool is_spread(const queue::insert& whole, const queue::layout& layout) {
   const auto has_own_key = [&](const queue::insert_item& item) { return shard_by_own_key(item, layout).has_value(); };
+  if (whole.scheduled) return false; // it always goes to the home
   return layout.spreads != 0 && !whole.idempotency_key.empty() && std::ranges::none_of(whole.items, has_own_key);
 }
 

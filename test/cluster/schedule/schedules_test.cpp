@@ -3,6 +3,8 @@
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/queue/machine.hpp"
 #include "cluster/queue/rebuild.hpp"
+#include "cluster/queue/types/schedule_guard.hpp"
+#include "cluster/queue/types/version_needed.hpp"
 #include "cluster/schedule/scheduler.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"
 
@@ -249,6 +251,51 @@ TEST_CASE_FIXTURE(schedule_fixture, "schedules do what a model of their due time
     REQUIRE(shown().due == (is_paused ? no_instant : due));
     REQUIRE(check() == "");
   }
+}
+
+TEST_CASE_FIXTURE(schedule_fixture, "a conditional change needs the current revision of its schedule") {
+  run({{{}, {}, queue::set_version{queue::version_0_10}}});
+  auto command = every(10);
+  CHECK(queue::version_needed(command) == queue::version_first);
+  command.run.revision = queue::absent_schedule_revision;
+  CHECK(queue::version_needed(command) == queue::version_0_10);
+  REQUIRE(change(command) == errc::ok);
+  CHECK(change(command) == errc::etag_mismatch);
+
+  command.run.revision = shown().revision;
+  REQUIRE(set_paused(true) == errc::ok);
+  for (const auto action : {schedule_action::put, schedule_action::set_paused, schedule_action::erase}) {
+    command.action = action;
+    CHECK(change(command) == errc::etag_mismatch);
+  }
+  command.run.revision = shown().revision;
+  CHECK(change(command) == errc::ok);
+  command.action = schedule_action::put;
+  CHECK(change(command) == errc::etag_mismatch);
+  CHECK(check() == "");
+}
+
+TEST_CASE_FIXTURE(schedule_fixture, "a manual run with an idempotency key sends one message from version 13") {
+  REQUIRE(change(every(10)) == errc::ok);
+  operation request = plan_manual_run(shown(), now);
+  auto& insert = std::get<queue::insert>(request.what);
+  insert.idempotency_key = "click";
+  insert.bounds = {600s, 10, 10};
+  CHECK(queue::version_needed(insert) == queue::version_0_10);
+  const auto send = [&] { return std::get<queue::insert_reply>(perform(request).what); };
+  run({{{}, {}, queue::set_version{queue::version_0_9}}});
+  CHECK(send().items.at(0).id != send().items.at(0).id);
+
+  run({{{}, {}, queue::set_version{queue::version_0_10}}});
+  const auto first = send();
+  REQUIRE(change(every(20)) == errc::ok);
+  const auto second = send();
+  CHECK(!first.replayed);
+  CHECK(second.replayed);
+  CHECK(second.items.at(0).id == first.items.at(0).id);
+  insert.idempotency_key = "stale";
+  CHECK(send().items.at(0).problem == errc::etag_mismatch);
+  CHECK(check() == "");
 }
 
 TEST_CASE("the commands of schedules survive the log, and need version 6") {

@@ -42,6 +42,38 @@ def lifecycle(t):
         want(response, 404, 'schedule-not-found')
 
 
+@check('a conditional change neither overwrites another change nor brings a schedule back')
+def conditions(t):
+    path = t.q + '/~schedules/s'
+    first = want(t.call('PUT', path, YEARLY, {'If-None-Match': '*'}), 201).headers['etag']
+    want(t.call('POST', path + '/~run'), 201)
+    eq(want(t.get(path), 200).headers['etag'], first)
+    for tags in '*', first:
+        want(t.call('PUT', path, YEARLY, {'If-None-Match': tags}), 412, 'already-exists')
+    second = want(t.call('PUT', path, {**YEARLY, 'overlap': 'skip'}, {'If-Match': f'"0", {first}'}), 200).headers['etag']
+    for method, body in ('PUT', YEARLY), ('PATCH', {'paused': True}), ('DELETE', None):
+        for tags in first, 'W/' + second:
+            want(t.call(method, path, body, {'If-Match': tags}), 412, 'etag-mismatch')
+    third = want(t.call('PATCH', path, {'paused': True}, {'If-Match': '*'}), 200).headers['etag']
+    want(t.call('DELETE', path, None, {'If-Match': third}), 204)
+    for tags in '*', third:
+        want(t.call('PUT', path, YEARLY, {'If-Match': tags}), 412, 'etag-mismatch')
+    eq(names(t), [])
+
+
+@check('a run that is retried with its Idempotency-Key sends one message')
+def keyed_runs(t):
+    path, key = t.q + '/~schedules/s/~run', {'Idempotency-Key': 'click'}
+    want(t.call('PUT', t.q + '/~settings', {'partitions': 2}), 201)
+    for name in 's', 'other':
+        want(put(t, name, overlap='skip'), 201)
+    first, second = (want(t.call('POST', path, None, key), 201) for _ in range(2))
+    eq((second.json(), first.headers.get('idempotency-replayed'), second.headers['idempotency-replayed']), (first.json(), None, 'true'))
+    want(t.call('POST', t.q + '/~schedules/other/~run', None, key), 422, 'idempotency-key-reused')
+    refused(t.call('POST', path, None, {'Idempotency-Key': 'two words'}), 'Idempotency-Key')
+    eq(want(t.get(t.q + '/~stats'), 200).json()['visible'], 1)
+
+
 @check('a step from a weekday ends on Saturday, unless its range includes Sunday')
 def weekday_steps(t):
     for weekdays, wanted in ('fri/2', {'Fri'}), ('5-7/2', {'Fri', 'Sun'}):
@@ -112,7 +144,6 @@ def mistakes(t):
         refused(put(t, message={'body': 'x', field: 1}), f'`{field}`', 'invalid-json')
     want(t.call('PUT', t.q + '/~schedules/s', []), 400, 'invalid-json')
     want(t.call('PUT', t.q + '/~schedules/s', b'{}', {'Content-Type': 'text/xml'}), 415)
-    refused(t.call('PUT', t.q + '/~schedules/s', YEARLY, {'If-None-Match': '*'}), 'conditional')
     want(put(t, '~s'), 400, 'invalid-name')
     eq(names(t), [])
     want(put(t, cron=' 30\t2  * Jan-MAR 0,7\r\n'), 201)

@@ -1,8 +1,14 @@
 // ~schedules (native.md section 12.2). A PUT or PATCH reads the schedule afterwards, for its response.
+#include "actors/gateway/native/etags.hpp"
 #include "actors/gateway/native/handlers/handlers.hpp"
+#include "actors/gateway/native/idempotency.hpp"
+#include "actors/gateway/native/message_json.hpp"
 #include "actors/gateway/native/schedule_json.hpp"
 #include "actors/text/json_write.hpp"
 #include "actors/text/percent.hpp"
+#include "cluster/queue/types/schedule_guard.hpp"
+#include "cluster/queue/types/version.hpp"
+#include "cluster/queue/types/version_needed.hpp"
 #include "cluster/schedule/runs.hpp"
 
 namespace burrow::native {
@@ -36,8 +42,19 @@ problem schedule_refusal(errc code) {
             "The account has reached its limit of schedules, queues or stored bytes (see ~limits), or the queue has "
             "1000 schedules.",
             {}};
+  case errc::etag_mismatch:
+    return {problem_type::etag_mismatch, "The schedule has changed since you read it. Read it again and retry.", {}};
   default: return problem_from(code);
   }
+}
+
+/// A leader of the previous release would ignore the condition or the idempotency key.
+bool has_schedule_guards(const request& r) { return r.with.version >= queue::version_0_10; }
+
+http_response schedule_response(const request& r, int status, const queue::schedule& item, bool body_as_text) {
+  auto response = uncached_json(status, schedule_json(item, body_as_text));
+  if (has_schedule_guards(r)) response.fields.emplace_back("ETag", etag_of(item.revision));
+  return response;
 }
 
 std::uint32_t schedules_limit(const request& r) {
@@ -79,7 +96,7 @@ step read_schedule_back(const request& r, const queue::change_schedule& command,
     const bool is_put = command.action == queue::schedule_action::put;
     queue::schedule item = page.items.front();
     if (is_put) item.message = command.message;
-    auto response = uncached_json(is_new ? 201 : 200, schedule_json(item, false));
+    auto response = schedule_response(r, is_new ? 201 : 200, item, false);
     if (is_put && item.is_held && !command.paused)
       add_warning(response, warning_code::still_paused,
                   "An operator has paused the schedule. To resume it, set paused to false.");
@@ -94,13 +111,44 @@ step read_schedule_back(const request& r, const queue::change_schedule& command,
                     [unreadable](const error&) { return unreadable; });
 }
 
-std::optional<problem> check_unconditional(const request& r) {
-  if (r.http.field("if-match").empty() && r.http.field("if-none-match").empty()) return std::nullopt;
-  return invalid_request("A schedule has no ETag, so a change cannot be conditional.");
+step apply_schedule_change(const request& r, const queue::change_schedule& command) {
+  return perform<queue::done_reply>(r.queue, command, [&r, command](const queue::done_reply& reply) -> step {
+    if (reply.problem == errc::etag_mismatch && named_tags(r.http, "if-match").tags.empty())
+      return error{errc::busy, "The schedule has just changed, so this change was not made. Retry."};
+    if (reply.problem != errc::ok) return schedule_refusal(reply.problem);
+    if (command.action == queue::schedule_action::erase) return with_durability(empty_response());
+    return read_schedule_back(r, command, reply.changed);
+  });
+}
+
+/// `current` has the schedule, if it exists.
+std::optional<problem> check_schedule_conditions(const request& r, const queue::schedules_answer& current) {
+  const named_tags wanted(r.http, "if-match");
+  if (current.items.empty()) {
+    if (!wanted.given) return std::nullopt;
+    return refusal(problem_type::etag_mismatch, "The schedule does not exist. It may have been deleted.");
+  }
+  const auto etag = etag_of(current.items.front().revision);
+  if (wanted.given && !wanted.match(etag)) return schedule_refusal(errc::etag_mismatch);
+  if (!named_tags(r.http, "if-none-match").name(etag)) return std::nullopt;
+  return refusal(problem_type::already_exists, "The schedule exists, and matches If-None-Match.");
+}
+
+/// The command is guarded with the revision for which the request's conditions hold.
+step submit_schedule_change(const request& r, queue::change_schedule command) {
+  if (!named_tags(r.http, "if-match").given && !named_tags(r.http, "if-none-match").given)
+    return apply_schedule_change(r, command);
+  if (!has_schedule_guards(r)) return queue::upgrade_required(queue::version_0_10);
+  const auto apply = [&r, unguarded = std::move(command)](const queue::schedules_answer& current) -> step {
+    if (auto failed = check_schedule_conditions(r, current)) return *failed;
+    auto guarded = unguarded;
+    guarded.run.revision = current.items.empty() ? queue::absent_schedule_revision : current.items.front().revision;
+    return apply_schedule_change(r, guarded);
+  };
+  return perform<queue::schedules_answer>(r.queue, queue::list_schedules{.name = r.id}, apply);
 }
 
 step store_schedule(const request& r, bool is_patch) {
-  if (auto invalid = check_unconditional(r)) return *invalid;
   if (!r.has_json_type()) return refusal(problem_type::unsupported_media_type);
   auto parsed = read_schedule_change(r.http.body, r.id, is_patch, r.http.received);
   if (const auto* const invalid = std::get_if<problem>(&parsed)) return *invalid;
@@ -109,10 +157,7 @@ step store_schedule(const request& r, bool is_patch) {
   command.is_bulk_hold = command.sets_hold && r.prefers("hold-pause=bulk");
   command.fallback = r.with.options.defaults;
   command.schedules_max = r.with.options.schedules_max;
-  return perform<queue::done_reply>(r.queue, command, [&r, command](const queue::done_reply& reply) -> step {
-    if (reply.problem != errc::ok) return schedule_refusal(reply.problem);
-    return read_schedule_back(r, command, reply.changed);
-  });
+  return submit_schedule_change(r, std::move(command));
 }
 
 step respond_to_run(const queue::insert_reply& reply) {
@@ -123,7 +168,9 @@ step respond_to_run(const queue::insert_reply& reply) {
     return error{code, "The schedule has overlap = skip, and its previous message is still in the queue."};
   if (code == errc::quota_exceeded) return error{code};
   if (code != errc::ok) return schedule_refusal(code);
-  return with_durability(json_response(201, json_object_with("id", reply.items.at(0).id.text26())));
+  auto response = json_response(201, json_object_with("id", reply.items.at(0).id.text26()));
+  if (reply.replayed) add_replayed(response);
+  return with_durability(std::move(response));
 }
 
 } // namespace
@@ -147,7 +194,7 @@ step list_schedules(request& r) {
 step show_schedule(request& r) {
   return read_schedules(r, [&r](const queue::schedules_answer& found) -> step {
     if (found.items.empty()) return refusal(problem_type::schedule_not_found);
-    return uncached_json(200, schedule_json(found.items.front(), r.detail() == detail_level::full));
+    return schedule_response(r, 200, found.items.front(), r.detail() == detail_level::full);
   });
 }
 
@@ -156,19 +203,20 @@ step put_schedule(request& r) { return store_schedule(r, false); }
 step patch_schedule(request& r) { return store_schedule(r, true); }
 
 step delete_schedule(request& r) {
-  if (auto invalid = check_unconditional(r)) return *invalid;
-  const queue::change_schedule command{.action = queue::schedule_action::erase, .run = {.name = r.id}};
-  return perform<queue::done_reply>(r.queue, command, [](const queue::done_reply& reply) -> step {
-    if (reply.problem != errc::ok) return schedule_refusal(reply.problem);
-    return with_durability(empty_response());
-  });
+  return submit_schedule_change(r, {.action = queue::schedule_action::erase, .run = {.name = r.id}});
 }
 
 step run_schedule(request& r) {
+  std::string_view key;
+  if (auto invalid = key_of(r.http, key)) return *invalid;
+  if (!key.empty() && !has_schedule_guards(r)) return queue::upgrade_required(queue::version_0_10);
   const auto send = [&r](const queue::schedules_answer& found) -> step {
     if (found.items.empty()) return refusal(problem_type::schedule_not_found);
     auto run = std::make_shared<operation>(schedules::plan_manual_run(found.items.front(), found.now));
-    std::get<queue::insert>(run->what).fallback = r.with.options.defaults;
+    auto& insert = std::get<queue::insert>(run->what);
+    insert.fallback = r.with.options.defaults;
+    if (auto invalid = read_key(r.http, hash_of(r.http.body), insert)) return *invalid;
+    if (!insert.idempotency_key.empty()) insert.bounds = r.with.options.dedupe;
     return perform<queue::insert_reply>(std::move(run), respond_to_run);
   };
   step read =

@@ -5,6 +5,7 @@
 #include "cluster/queue/commands/quota.hpp"
 #include "cluster/queue/commands/redate.hpp"
 #include "cluster/queue/commands/walk.hpp"
+#include "cluster/queue/types/schedule_guard.hpp"
 
 #include <algorithm>
 
@@ -243,7 +244,10 @@ done_reply run(work& txn, queue_state& queue, const change_schedule& command) {
   }
   const auto before = load_schedule(txn, queue, command.run.name);
   if (!txn.ok()) return out;
-  if (puts)
+  const std::uint64_t revision = before ? before->item.revision : absent_schedule_revision;
+  if (txn.version() >= version_0_10 && is_conditional(command) && command.run.revision != revision)
+    out.problem = errc::etag_mismatch;
+  else if (puts)
     out.problem = put_schedule(txn, queue, command, before);
   else
     out.problem = before ? change_stored_schedule(txn, queue, *before, command) : errc::schedule_not_found;
