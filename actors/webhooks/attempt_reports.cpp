@@ -1,5 +1,6 @@
 #include "actors/webhooks/attempt_reports.hpp"
 
+#include "cluster/base/time_format.hpp"
 #include "cluster/queue/types/discard_counts.hpp"
 
 #include <algorithm>
@@ -12,6 +13,13 @@ namespace {
 constexpr duration report_every{1'000}, report_deliveries_every{10'000};
 /// A receiver that keeps failing and recovering must not fill the log.
 constexpr duration log_failure_every{600'000};
+
+/// Only the sender knows of a pause, so the last attempt says when it ends.
+std::string last_attempt_error(const attempt_outcome& outcome) {
+  if (!outcome.retry_after) return outcome.error;
+  return "the receiver asked for a pause until " +
+         format_time(outcome.ended + *outcome.retry_after, time_format::seconds);
+}
 
 } // namespace
 
@@ -34,7 +42,7 @@ duration attempt_reports::due() const {
 queue::subscribe& attempt_reports::add_change(duration now) {
   auto& change = changes_.emplace_back(queue::subscribe{.action = queue::subscribe_action::change});
   if (!unreported_) return change;
-  change.attempt = queue::delivery_attempt{.status = unreported_->status, .error = unreported_->error};
+  change.attempt = queue::delivery_attempt{.status = unreported_->status, .error = last_attempt_error(*unreported_)};
   change.attempts = std::exchange(recent_, {});
   reported_ = std::exchange(unreported_, std::nullopt);
   reported_at_ = now;

@@ -4,6 +4,7 @@
 usage: webhook_receivers_test.py [--full | CASE...]
   --full  the cases that wait for timeouts, restart a node, or need three nodes or release 0.2.0
 """
+import datetime
 import json
 import os
 import select
@@ -84,6 +85,9 @@ def early_retries(node, receiver):
         hook.send()
         wait(lambda: delivery_stats(hook)['delayed'] == 1, 'the back-off')
         checks.check(f'{name}: a retry counts as claimed', hook.show()['backlog'] == {'visible': 0, 'delayed': 0, 'claimed': 1})
+        last = hook.last_attempt()
+        pause = datetime.datetime.fromisoformat(last['error'].rpartition(' until ')[2]) - datetime.datetime.fromisoformat(last['time'])
+        checks.check(f'{name}: the last attempt says when the pause ends', 2940 < pause.total_seconds() <= 3000, last)
         hook.reply(204)
         repair(hook)
         hook.wait_until_empty()

@@ -13,7 +13,8 @@ namespace {
 delivery_obstacle obstacle_of(const queue::subscription& record) {
   if (record.options.url.empty()) return delivery_obstacle::missing_queue;
   // A sender that cannot make any request reports why as the last attempt, but not as a recent one.
-  const std::string last_error = record.last_attempt ? record.last_attempt->error : std::string{};
+  const auto& last = record.last_attempt;
+  const std::string last_error = last && last->status == 0 ? last->error : std::string{};
   if (last_error.empty() || std::ranges::count(record.recent_attempts, last_error, &queue::delivery_attempt::error) > 0)
     return delivery_obstacle::silent_url;
   return last_error.find("cannot be decrypted") != std::string::npos ? delivery_obstacle::unreadable_secrets

@@ -74,8 +74,11 @@ void print_subscription(const cli_json& subscription) {
   line("backlog",
        fmt::format("{} waiting, {} delayed, {} being sent or retried", human_count(count_in(backlog, "visible")),
                    human_count(count_in(backlog, "delayed")), human_count(count_in(backlog, "claimed"))));
-  if (const auto& attempt = subscription.at("last_attempt"); attempt.is_object())
-    line("last attempt", fmt::format("{}: {}", text_of(attempt, "time"), last_attempt_result(subscription)));
+  if (const auto& attempt = subscription.at("last_attempt"); attempt.is_object()) {
+    const bool has_remark = attempt.at("status").is_number() && attempt.at("error").is_string();
+    const std::string remark = has_remark ? "; " + text_of(attempt, "error") : "";
+    line("last attempt", fmt::format("{}: {}{}", text_of(attempt, "time"), last_attempt_result(subscription), remark));
+  }
   if (subscription.at("url").is_string()) {
     std::string target;
     if (subscription.at("dead_letter").is_string())
