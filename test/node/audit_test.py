@@ -111,6 +111,14 @@ def reading(c, owner):
     recorded(c, 'the rotated file is still read', event='key-delete', outcome='done')
     everything = json.dumps(c[0].ask('/admin/v1/audit?all_nodes=true&limit=1000', 30))
     checks.check('no secret and no label is recorded', owner['secret'] not in everything and 'private' not in everything)
+    for query in 'all_nodes=true', 'all_nodes=false':
+        whole, paged = c[0].ask(f'/admin/v1/audit?{query}&about=shop&limit=1000', 30)['entries'], []
+        page = {'next': ''}
+        while 'next' in page and len(paged) <= len(whole):
+            page = c[0].ask(f'/admin/v1/audit?{query}&about=shop&limit=2&after={page["next"]}', 30)
+            paged += page['entries']
+        checks.equal(f'with {query}, the pages add up to the log', paged, whole)
+    checks.check('a bad cursor is 400', admin(c[0]).call('GET', '/admin/v1/audit?after=5').status == 400)
     own = c[0].ask('/admin/v1/audit')
     checks.check('without all_nodes the response is as before', list(own) == ['entries']
                  and all('node' not in e and e['event'] != 'sign-in' for e in own['entries']), own)

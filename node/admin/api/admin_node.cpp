@@ -54,15 +54,21 @@ http_response serve_audit(admin_context& admin, const admin_request& request) {
   if (const auto* const wrong = std::get_if<problem>(&parsed)) return admin_response(request, *wrong);
   const auto& choice = std::get<audit_choice>(parsed);
   const auto all_nodes = query_value(request.query, "all_nodes");
-  if (all_nodes.empty() || all_nodes == "false")
-    return json_response(200, {{"entries", read_audit_entries(directory, choice)}});
+  const auto after = audit_cursor::parse(query_value(request.query, "after"));
+  if (!after) return admin_error(request, problem_type::malformed, "after must be `next` of the previous page.");
+  if (all_nodes.empty() || all_nodes == "false") {
+    nlohmann::ordered_json page{{"entries", read_audit_entries(directory, after->query_for({}, choice))}};
+    const bool is_truncated = is_audit_log_truncated(directory);
+    return json_response(200, with_audit_continuation(std::move(page), choice, *after, is_truncated));
+  }
   if (all_nodes != "true") return admin_error(request, problem_type::malformed, "all_nodes must be true or false.");
   if (choice.about.size() > audit_about_bytes_max)
     return admin_error(request, problem_type::malformed,
                        fmt::format("With all_nodes, about may have at most {} bytes.", audit_about_bytes_max));
   const auto seen = admin.cluster();
   if (!seen) return actors_timed_out(request);
-  return json_response(200, read_cluster_audit(*admin.others, *seen, admin.facts.identity.node, directory, choice));
+  return json_response(200,
+                       read_cluster_audit(*admin.others, *seen, admin.facts.identity.node, directory, choice, *after));
 }
 
 /// Only what holds nothing and was told to go may go: then nobody needs it, and the map names it no more. The word is

@@ -354,7 +354,8 @@ const admin_route admin_route_table[] = {
      .parameters = {{"since", any_time, "Only entries at or after this time"},
                     {"about", any_string, "Only entries that contain this text; ignores case"},
                     {"limit", up_to_1000, "Return only this many of the newest entries. Default: 100"},
-                    {"all_nodes", R"({"type": "boolean"})", "Merge the logs of all nodes. Default: false"}},
+                    {"all_nodes", R"({"type": "boolean"})", "Merge the logs of all nodes. Default: false"},
+                    after_position},
      .success = {200, "Audit", "The entries, newest first"},
      .problems = {malformed, overloaded}},
 

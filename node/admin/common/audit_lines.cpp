@@ -6,6 +6,7 @@
 #include "node/base/text.hpp"
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
 
 namespace burrow {
@@ -125,6 +126,18 @@ json read_audit_entries(const std::string& directory, const audit_choice& what) 
   auto out = audit_entries(newest, what);
   if (out.size() == what.limit || newest.size() < first_read_bytes) return out;
   return audit_entries(end_of_audit_log(directory, audit_read_bytes_max), what);
+}
+
+bool is_audit_log_truncated(const std::string& directory) {
+  auto paths = older_audit_files(directory);
+  paths.push_back(directory + '/' + audit_file);
+  std::uintmax_t total = 0;
+  for (const auto& path : paths) {
+    std::error_code failure;
+    const auto size = std::filesystem::file_size(path, failure);
+    if (!failure) total += size;
+  }
+  return total > audit_read_bytes_max;
 }
 
 } // namespace burrow

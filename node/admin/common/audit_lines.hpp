@@ -22,5 +22,7 @@ using audit_choice = codec::audit_query;
 [[nodiscard]] std::variant<audit_choice, problem> parse_audit_choice(std::string_view query);
 /// Reads audit.log and then its archived and renamed predecessors, up to audit_read_bytes_max in total.
 [[nodiscard]] nlohmann::ordered_json read_audit_entries(const std::string& directory, const audit_choice& what);
+/// Whether the log has older entries than read_audit_entries() reaches.
+[[nodiscard]] bool is_audit_log_truncated(const std::string& directory);
 
 } // namespace burrow

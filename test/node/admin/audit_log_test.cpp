@@ -7,6 +7,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 
 using namespace burrow;
 
@@ -66,6 +67,29 @@ TEST_CASE("audit: the logs of several nodes are merged by time") {
                                            {"n2", ordered_json::parse(R"([{"at": "2"}, {"at": "0"}])")}},
                                           3);
   CHECK(merged.dump() == R"([{"at":"3","node":"n1"},{"at":"2","node":"n2"},{"at":"1","node":"n1"}])");
+}
+
+TEST_CASE("audit: a cursor continues each node's entries within one second") {
+  using nlohmann::ordered_json;
+  const std::string time = "2026-01-31T12:00:00Z";
+  const auto entry = [](const std::string& at, const char* node) { return ordered_json{{"at", at}, {"node", node}}; };
+  audit_cursor first;
+  first.advance(ordered_json::array({entry("2026-01-31T12:00:01Z", "n2"), entry(time, "n1"), entry(time, "n1")}));
+  auto second = audit_cursor::parse(first.text()).value();
+  second.advance(ordered_json::array({entry(time, "n1"), entry(time, "n2")}));
+  CHECK(second.text() == time + ",3:n1,1:n2");
+  CHECK(second.query_for("n1", {}) == audit_choice{{}, {}, 100, time, 3});
+  CHECK(second.query_for("n3", {}) == audit_choice{{}, {}, 100, time, 0});
+  for (const auto& text : {std::string("5"), time, time + ',', time + ",n1", time + ",x:n1", time + ",1:n1,"})
+    CHECK_FALSE(audit_cursor::parse(text));
+}
+
+TEST_CASE_FIXTURE(audit_directory, "audit: a log is truncated if it is longer than what is searched") {
+  std::ofstream(path + "/audit.log") << R"({"time":"2026-01-31T12:00:00Z"})" << '\n';
+  CHECK_FALSE(is_audit_log_truncated(path));
+  std::filesystem::copy_file(path + "/audit.log", path + "/audit.log.1");
+  std::filesystem::resize_file(path + "/audit.log.1", audit_read_bytes_max);
+  CHECK(is_audit_log_truncated(path));
 }
 
 TEST_CASE("audit: an operation's line has its changes, and says if the outcome is unknown") {
