@@ -138,10 +138,26 @@ def task_ids(checks, node):
         checks.check('patterns and dashboard.bodies hide the state', page.status == 404 and b'SUCCESS' not in page.body and b'hide' in page.body, page.body)
 
 
+def finished_tasks(checks, node):
+    shop = Shop(node, 'finished')
+    shop.configure('jobs', partitions=2, keep_finished=3600)
+    for tasks in [celery_task('bill', TASK_ID), {'id': 'call-1', 'body': 'x'}], [celery_task('mail', f't{n}') for n in range(300)]:
+        shop.send('jobs', tasks)
+        for first in range(0, len(tasks), 100):
+            shop.settle('jobs', len(tasks[first:first + 100]), 'done')
+    shop.send('celery.results', [{'id': TASK_ID, 'body': 'x', 'meta': {'state': 'SUCCESS'}}])
+    shop.send('django.results', [{'id': 'call-1', 'body': 'x', 'meta': {'state': 'FAILED'}}])
+    by_task = shop.view('why', 'jobs', f'id={TASK_ID}').json()
+    checks.equal("Celery's id leads to an ending behind newer ones", (by_task['ending']['kind'], by_task['ending']['state']), ('bill', 'done'))
+    found = [shop.view('why', 'jobs', f'id={name}').json().get('task_result') for name in (TASK_ID, by_task['ending']['id'], 'call-1')]
+    checks.equal('every ending leads to its result', [one and one['state'] for one in found], ['SUCCESS', 'SUCCESS', 'FAILED'])
+    checks.check('another id has none', 'no job with this id has ended' in shop.view('why', 'jobs', f'id={OTHER_ID}').json()['detail'])
+
+
 def with_keys(checks):
     with Node(arguments=FLAGS) as node:
         node.start()
-        for part in wrappers, hints, task_ids:
+        for part in wrappers, hints, task_ids, finished_tasks:
             part(checks, node)
 
 

@@ -1,7 +1,7 @@
 #include "node/admin/messages/kind_durations.hpp"
 
-#include "cluster/routing/jobs/job_lookup.hpp"
 #include "node/admin/common/cluster_names.hpp"
+#include "node/admin/messages/ending_pages.hpp"
 
 #include <algorithm>
 
@@ -10,28 +10,13 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-constexpr std::size_t ending_pages_max = 10, timed_endings_max = ending_pages_max * queue::ending_page_items_max;
+constexpr std::size_t ending_pages_max = 10;
 
 struct finished_kind {
   std::string kind;
   std::size_t done = 0;
   std::vector<duration> times{};
 };
-
-/// Reads one page of each partition, and keeps the endings of the period that all of them cover.
-std::optional<queue::endings_answer> read_done_jobs(const shard_client& shards, const queue_partitions& partitions,
-                                                    const std::optional<queue::ending_position>& before) {
-  std::vector<shard_read> queries;
-  queries.reserve(partitions.size());
-  for (std::size_t i = 0; i < partitions.size(); ++i)
-    queries.push_back(partitions.query(i, queue::list_endings{.state = queue::job_state::done, .before = before}));
-  queue::endings_answer total;
-  const bool responded = shards.read(queries, [&](std::size_t, answer_effect& reply) {
-    if (const auto* const page = std::get_if<queue::endings_answer>(&*reply.outcome))
-      partitioning::merge_endings(total, *page, timed_endings_max);
-  });
-  return responded ? std::optional{std::move(total)} : std::nullopt;
-}
 
 /// The commonest first.
 json finished_kinds_json(const std::map<std::string, finished_kind>& by_kind) {
@@ -60,7 +45,7 @@ result<json> kind_durations(const shard_client& shards, const queue_ref& name) {
   queue::endings_answer last;
   const auto rounds = std::max<std::size_t>(1, ending_pages_max / partitions->size());
   for (std::size_t round = 0; round < rounds && (round == 0 || last.next); ++round) {
-    auto page = read_done_jobs(shards, *partitions, last.next);
+    auto page = read_ending_page(shards, *partitions, {.state = queue::job_state::done, .before = last.next});
     if (!page) return errc::not_leader;
     last = std::move(*page);
     for (const auto& [position, job] : last.items) {

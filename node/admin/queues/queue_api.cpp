@@ -224,19 +224,20 @@ queue_api::answer metered_page(result<message_page> page, const message_criteria
 problem absence_with_ending(const error& absence, const ending_lookup& job, const task_result_lookup& task,
                             const std::vector<std::string>& partial_task_queues) {
   auto out = problem_from(absence);
+  const bool has_ending = !job.ending.is_null();
   json members;
+  if (has_ending) {
+    out.detail = "The message is not in the queue.";
+    members["ending"] = job.ending;
+  }
   if (!task.stored.is_null()) {
     out.detail = task.summary + ' ' + out.detail;
     members["task_result"] = task.stored;
   }
-  if (!partial_task_queues.empty()) members["partial"] = partial_task_queues;
-  if (!job.ending.is_null()) {
-    out.detail = "The message is not in the queue.";
-    members = json{{"ending", job.ending}};
-  }
+  if (!has_ending && !partial_task_queues.empty()) members["partial"] = partial_task_queues;
   if (!members.is_null()) out.members = members.dump(-1, ' ', false, json::error_handler_t::replace);
   if (!job.summary.empty()) out.detail += ' ' + job.summary;
-  if (task.stored.is_null() && !task.summary.empty()) out.detail += ' ' + task.summary;
+  if (!has_ending && task.stored.is_null() && !task.summary.empty()) out.detail += ' ' + task.summary;
   return out;
 }
 
@@ -334,8 +335,10 @@ queue_api::answer queue_api::one_queue(std::string_view query, const viewer& of,
     return problem{problem_type::no_leader, "The queue or its dead-letter queue did not respond. Retry later.", {}};
   const survey seen = of ? part_of(found->related, *of) : found->related;
   json page = detail_of(seen, *seen.find(name));
-  if (o_.is_default_ttl_unset && seen.find(name)->summary().only_feeds_subscriptions)
-    page["originals_ttl"] = limits::default_ttl_s;
+  const auto& summary = seen.find(name)->summary();
+  page["exists"] = found->stored.has_value() || summary.is_delivery_queue ||
+                   seen.find(name)->messages() + summary.subscriptions + summary.schedules > 0;
+  if (o_.is_default_ttl_unset && summary.only_feeds_subscriptions) page["originals_ttl"] = limits::default_ttl_s;
   page.update(describe(name, found->stored));
   return page;
 }
@@ -431,7 +434,9 @@ queue_api::answer queue_api::why(std::string_view query, const viewer& of) {
   const auto job = look_up_ending(o_.shards, request);
   if (!job) return problem_from(job.error());
   if (!found) {
-    const auto task = job->ending.is_null() ? look_up_task_result(o_.shards, request) : task_result_lookup{};
+    auto of_task = request;
+    if (job->ending.contains("task_id")) of_task.id = sought_id(job->ending.at("task_id").get<std::string>());
+    const auto task = look_up_task_result(o_.shards, of_task);
     return absence_with_ending(found.error(), *job, task, lookup->partial_task_queues);
   }
   if (!job->ending.is_null()) (*found)["ending"] = job->ending;

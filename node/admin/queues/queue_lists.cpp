@@ -117,6 +117,7 @@ json queue_json(const survey& all, const surveyed_queue& q) {
            {"dead_letter_queue", dead_letters.empty() ? json() : json(dead_letters)},
            {"dead", dead_letters.empty() ? json() : json(dead_letters_of(all, q))}};
   if (q.is_topic()) row["topic"] = true;
+  if (q.summary().subscriptions > 0) row["subscriptions"] = q.summary().subscriptions;
   if (q.summary().schedules > 0) row["schedules"] = q.summary().schedules;
   if (q.summary().is_delivery_queue) row["subscription"] = subscription_row_json(all, q);
   put_discards(row, q.summary().discards, q.summary().next_expiry, all.at);
