@@ -26,7 +26,7 @@ def stores(t):
     eq(b['ttl'], 0)
     eq((c['content_type'], c['meta']), ('application/json', {'region': 'north'}))
     eq(t.get(t.q + '/c?detail=body').body, b'{"n":3,"l":[1,2500.0,null,"\\u00e9"]}')
-    eq((d['persistent'], d['priority']), (True, 0))
+    eq((d['persistent'], d['priority']), (True, 3))
 
 
 @check('bodies of a batch: every kind of JSON, strings with escapes')
