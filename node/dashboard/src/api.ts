@@ -28,7 +28,7 @@ export namespace admin {
   export type Name = string;
   export type Time = string;
   export type Document = { openapi: string; info: Record<string, unknown>; paths: Record<string, unknown>; };
-  export type Problem = { type: string; title: string; status: number; detail?: string; instance?: string; request_id: string; retryable: boolean; parameter?: string; upgrade_pending?: boolean; ending?: JobEnding; plan?: Plan; };
+  export type Problem = { type: string; title: string; status: number; detail?: string; instance?: string; request_id: string; retryable: boolean; parameter?: string; upgrade_pending?: boolean; ending?: JobEnding; task_result?: { queue: string; state: string; }; partial?: (string)[]; plan?: Plan; };
   export type MaybeTime = null | Time;
   export type Key = { id: Name; tenant: string | null; role: Role; queues: (string)[]; label: string; made_by: string; created: MaybeTime; certificate: string | null; issuer?: string | null; claims?: (string)[]; expires: MaybeTime; disabled: boolean; restored: boolean; last_used: null | Time; };
   export type Role = "reader" | "producer" | "consumer" | "worker" | "owner" | "operator" | "monitor";
@@ -86,7 +86,7 @@ export namespace admin {
   export type Settings = ({ key: Name; value: string; source: string; })[];
   export type Findings = { verdict: "ok" | "warn" | "bad"; findings: ({ severity: "ok" | "warn" | "bad"; check: Name; node: string | null; object: string; evidence: string; advice: string; })[]; };
   export type Brand = { accounts: boolean; issuers?: (string)[]; keystone?: boolean; name: string; accent: [string, string] | null; links: ([string, string])[]; };
-  export type Audit = { entries: ({ at: Time; event: string; who: string; outcome: string; request_id: string; facts: Record<string, string>; node?: string; })[]; missing?: (string)[]; };
+  export type Audit = { entries: ({ at: Time; event: string; who: string; outcome: string; request_id: string; facts: Record<string, string>; node?: string; })[]; missing?: (string)[]; next?: string; truncated?: true; };
   export type SampleMessage = { account?: string; queue: string; body?: string; meta?: Record<string, unknown>; attributes?: Record<string, unknown>; };
   export type Matches = { subscriptions: ({ id: string; matches: boolean; })[]; };
   export type CronTimes = { time_zone: string; next: (Time)[]; };
@@ -95,8 +95,8 @@ export namespace admin {
   export type DiscardNotes = (string)[];
   export type DeliveryTarget = { id: string; source: string; queue: string | null; webhook: boolean; host: string | null; dead_letter: string | null; filtered: boolean; failing: boolean; };
   export type Health = { state: string; severity: "ok" | "unknown" | "warn" | "bad"; label: string; cause: string; next_step: string | null; };
-  export type QueueDetail = { account: Name; queue: Name; as_of: Time; health: Health; problems: (Health)[]; attempts: { finished: Count; failed: Count; }; addresses: { native?: string; sqs?: string; zaqar?: string; arn?: string; }; visibility_timeout?: number; sqs_ttl?: number; originals_ttl?: number; };
-  export type Queue = { account: Name; queue: Name; visible: Count; delayed: Count; claimed: Count; moving: Count; bytes: Count; oldest_visible_age: number | null; per_second: Rates; growth: number; paused: { insert: boolean; take: boolean; }; partitions: number; topic?: true; schedules?: number; subscription?: DeliveryTarget; deliveries?: (Queue)[]; health: Health; idle: boolean; discarded: Discarded; last_discard: MaybeTime; last_unexpected_discard: MaybeTime; oldest_expires?: MaybeTime; notes: DiscardNotes; dead_letter_queue: string | null; dead: number | null; };
+  export type QueueDetail = { exists: boolean; account: Name; queue: Name; as_of: Time; health: Health; problems: (Health)[]; attempts: { finished: Count; failed: Count; }; addresses: { native?: string; sqs?: string; zaqar?: string; arn?: string; }; visibility_timeout?: number; sqs_ttl?: number; originals_ttl?: number; };
+  export type Queue = { account: Name; queue: Name; visible: Count; delayed: Count; claimed: Count; moving: Count; bytes: Count; oldest_visible_age: number | null; per_second: Rates; growth: number; paused: { insert: boolean; take: boolean; }; partitions: number; topic?: true; subscriptions?: number; schedules?: number; subscription?: DeliveryTarget; deliveries?: (Queue)[]; health: Health; idle: boolean; discarded: Discarded; last_discard: MaybeTime; last_unexpected_discard: MaybeTime; oldest_expires?: MaybeTime; notes: DiscardNotes; dead_letter_queue: string | null; dead: number | null; };
   export type Queues = { as_of: Time; complete: boolean; total: number; folded?: number; counts: { all: Count; growing: Count; old: Count; idle: Count; dead: Count; paused: Count; discarded: Count; expiring: Count; failing: Count; problem: Count; }; sum: { visible: Count; delayed: Count; claimed: Count; moving: Count; bytes: Count; oldest_visible_age: Count; per_second: Rates; }; queues: (Queue)[]; next: string | null; };
   export type Series = (number | null)[];
   export type QueueSeries = { visible: Series; delayed: Series; claimed: Series; insert: Series; claim: Series; delete: Series; dead: Series; discarded: Series; finish: Series; fail: Series; oldest: Series; };
