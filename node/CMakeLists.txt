@@ -24,7 +24,7 @@ set(dashboard ${PROJECT_BINARY_DIR}/dashboard)
 file(GLOB_RECURSE pages CONFIGURE_DEPENDS dashboard/*.ts dashboard/*.tsx dashboard/*.css dashboard/*.html dashboard/*.svg
   dashboard/*.json dashboard/build.sh)
 set(bundled ${dashboard}/main.js ${dashboard}/chunk.js ${dashboard}/operator.js ${dashboard}/app.css
-  ${dashboard}/index.html ${dashboard}/icon.svg)
+  ${dashboard}/index.html ${dashboard}/icon.svg ${dashboard}/queue_settings.json)
 add_custom_command(OUTPUT ${bundled} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/dashboard/build.sh ${dashboard}
   DEPENDS ${pages} VERBATIM)
 add_custom_target(burrow_dashboard DEPENDS ${bundled})

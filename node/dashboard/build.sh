@@ -11,8 +11,11 @@ cd "$(dirname "$0")"
 esbuild src/main.tsx --bundle --minify --format=esm --target=es2022 --jsx-factory=h --jsx-fragment=h --charset=utf8 \
   --log-level=warning --splitting --chunk-names='[name]' --outdir="$out"
 esbuild app.css --minify --log-level=warning --outfile="$out/app.css"
-cp index.html icon.svg "$out/"
-for file in index.html icon.svg main.js chunk.js operator.js app.css; do gzip -9nc "$out/$file" >"$out/$file.gz"; done
+# Only the forms of a queue's settings load queue_settings.json.
+cp index.html icon.svg src/queue_settings.json "$out/"
+for file in index.html icon.svg main.js chunk.js operator.js app.css queue_settings.json; do
+  gzip -9nc "$out/$file" >"$out/$file.gz"
+done
 
 bounded() { # bounded KIB FILE...
   local size
@@ -22,3 +25,4 @@ bounded() { # bounded KIB FILE...
 bounded 58 main.js.gz chunk.js.gz
 bounded 12 operator.js.gz
 bounded 6 app.css.gz
+bounded 3 queue_settings.json.gz

@@ -22,6 +22,8 @@ BURROW_TAKE_IN(dashboard_operator, "operator.js")
 BURROW_TAKE_IN(dashboard_operator_gzip, "operator.js.gz")
 BURROW_TAKE_IN(dashboard_style, "app.css")
 BURROW_TAKE_IN(dashboard_style_gzip, "app.css.gz")
+BURROW_TAKE_IN(dashboard_schema, "queue_settings.json")
+BURROW_TAKE_IN(dashboard_schema_gzip, "queue_settings.json.gz")
 BURROW_TAKE_IN(dashboard_icon, "icon.svg")
 BURROW_TAKE_IN(dashboard_icon_gzip, "icon.svg.gz")
 
@@ -67,7 +69,8 @@ result<std::vector<page_file>> dashboard_files(const settings& with, bool of_acc
       file("app.css", "text/css; charset=utf-8", dashboard_style(), dashboard_style_gzip()),
       file("icon.svg", "image/svg+xml", dashboard_icon(), dashboard_icon_gzip()),
       file("chunk.js", "text/javascript; charset=utf-8", dashboard_chunk(), dashboard_chunk_gzip()),
-      file("operator.js", "text/javascript; charset=utf-8", dashboard_operator(), dashboard_operator_gzip())};
+      file("operator.js", "text/javascript; charset=utf-8", dashboard_operator(), dashboard_operator_gzip()),
+      file("queue_settings.json", "application/json", dashboard_schema(), dashboard_schema_gzip())};
   const auto told = brand_json(with, of_accounts), shipped = brand_json(settings{}, false);
   auto logo = read_logo(with.dashboard_logo);
   if (!told) return told.error();

@@ -19,7 +19,7 @@ def purge(b, check, client):
     check('a purge reads "2 days"', b.shows('Delete 0 messages older than 2 d', 'dialog'))
     b.click('Delete 0 messages', 'dialog')
     closed(b)
-    check('and keeps a newer message', b.shows('deleting 0 messages', '#said') and client.call('GET', QUEUE + '/a').status == 200)
+    check('and keeps a newer message', b.shows('Deleted 0 messages', '#said') and client.call('GET', QUEUE + '/a').status == 200)
 
 
 def settings(b, check, client):

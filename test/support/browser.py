@@ -86,7 +86,7 @@ class Browser:
         """The one that begins with this text and can be seen."""
         return self.until(lambda: self.js('''
             return [...document.querySelector(arguments[1]).querySelectorAll("button, .button")].find(b =>
-              b.getClientRects().length && !b.disabled && b.textContent.trim().startsWith(arguments[0]))''',
+              b.getClientRects().length && !b.disabled && !b.ariaDisabled && b.textContent.trim().startsWith(arguments[0]))''',
                                           text, within), f'a button {text!r}')
 
     def click(self, text, within='body'):

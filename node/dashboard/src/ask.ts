@@ -4,6 +4,11 @@ import type { native } from "./api";
 import { me } from "./me";
 
 export class Refusal extends Error {
+  /** The request was a change, and may have been carried out nevertheless. */
+  isUnsure = false;
+  /** Sending it again could have a second effect. */
+  isFinal = false;
+
   constructor(
     readonly status: number,
     readonly title: string,
@@ -17,7 +22,9 @@ export class Refusal extends Error {
   }
 
   get text(): string {
-    return this.message === this.title ? this.title : `${this.title}. ${this.detail}`;
+    const text = this.message === this.title ? this.title : `${this.title}. ${this.detail}`;
+    if (!this.isUnsure) return text;
+    return `${text} The action may have been carried out. ${this.isFinal ? "Check that first." : "A retry is safe."}`;
   }
 }
 
@@ -40,6 +47,8 @@ export interface Order {
   raw?: string;
   match?: string;
   fields?: Record<string, string>;
+  /** For a change that must not be carried out twice. If it takes no Idempotency-Key, it is never retried. */
+  retry?: "with key" | "never";
 }
 const esc = encodeURIComponent;
 export const queuePath = (account: string, queue: string) => `v1.0/${esc(account)}/${esc(queue)}`;
@@ -52,21 +61,25 @@ export const admin = (what: string, query: Record<string, string | string[] | nu
 /** Opens the sign-in over the page; done when somebody is signed in. main.tsx sets it. */
 export const identity = { signIn: (): Promise<void> => Promise.reject(new Refusal(401, "Not signed in", "")) };
 
+const patienceMs = 15_000;
+
 async function send(path: string, { method = "GET", body, raw, match, fields }: Order): Promise<Response> {
   const headers: Record<string, string> = { Accept: "application/json", ...fields };
   if (body !== undefined)
     headers["Content-Type"] = method === "PATCH" ? "application/merge-patch+json" : "application/json";
   if (match) headers["If-Match"] = match;
   const over = new AbortController(),
-    timer = setTimeout(() => over.abort(), 15000);
+    timer = setTimeout(() => over.abort(), patienceMs);
   try {
-    return await fetch(`../${path}`, {
+    const response = await fetch(`../${path}`, {
       method,
       headers,
       body: raw ?? (body === undefined ? undefined : JSON.stringify(body)),
       signal: over.signal,
       cache: "no-store",
     });
+    await response.clone().blob(); // the body can stall or break off, too
+    return response;
   } catch {
     throw new Refusal(0, "No response", "The node is not responding.");
   } finally {
@@ -94,7 +107,7 @@ function showWarnings(response: Response): void {
   setTimeout(() => notice.textContent === text && notice.classList.remove("shown"), 15000);
 }
 
-export async function answer(path: string, order: Order = {}): Promise<Response> {
+async function exchange(path: string, order: Order): Promise<Response> {
   for (;;) {
     const got = await (path.startsWith("admin/") ? inTurn(() => send(path, order)) : send(path, order));
     showWarnings(got);
@@ -106,10 +119,54 @@ export async function answer(path: string, order: Order = {}): Promise<Response>
     throw await refusalOf(got);
   }
 }
+
+export const randomText = (bytes: number): string =>
+  btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(bytes))));
+
+/** The Idempotency-Key of each request that is pending, or whose outcome is unknown. The same request reuses it. */
+const openKeys = new Map<string, string>();
+
+async function exchangeWithKey(path: string, order: Order): Promise<Response> {
+  const request = path + JSON.stringify(order.body),
+    key = openKeys.get(request) ?? randomText(18);
+  openKeys.set(request, key);
+  const response = await exchange(path, { ...order, fields: { ...order.fields, "Idempotency-Key": key } });
+  openKeys.delete(request);
+  return response;
+}
+
+export async function answer(path: string, order: Order = {}): Promise<Response> {
+  try {
+    return await (order.retry === "with key" ? exchangeWithKey : exchange)(path, order);
+  } catch (error) {
+    if (!(error instanceof Refusal) || !order.method) throw error;
+    // A schedule takes no key until an upgrade is finalized.
+    if (error.problem.upgrade_pending && order.retry === "with key") return answer(path, { ...order, retry: "never" });
+    // Only the node's own problems, other than a timeout, say that nothing was done.
+    error.isUnsure = !error.status || error.status === 504 || (error.status >= 500 && !error.type);
+    error.isFinal = error.isUnsure && order.retry === "never";
+    throw error;
+  }
+}
+
 export async function ask<T>(path: string, order?: Order): Promise<T> {
   const got = await answer(path, order),
     text = await got.text();
   return (text ? JSON.parse(text) : undefined) as T;
+}
+
+/** Follows `next` to the end of a list of the admin API. */
+export async function allPages<T extends { next?: string | null }>(what: string, query = {}): Promise<T[]> {
+  const pages: T[] = [];
+  do pages.push(await ask<T>(admin(what, { ...query, after: pages.at(-1)?.next ?? "" })));
+  while (pages.at(-1)!.next);
+  return pages;
+}
+
+/** For `catch`: a 404 becomes undefined. */
+export function unlessMissing(error: Refusal): undefined {
+  if (error.status !== 404) throw error;
+  return undefined;
 }
 
 export const sleep = (ms: number): Promise<void> => new Promise(done => setTimeout(done, ms));
@@ -128,11 +185,46 @@ export async function askWithinRate<T>(path: string, order?: Order): Promise<T> 
 
 // ---- the rhythm -------------------------------------------------------------------------------------------------
 
-/** How the data is: since when it is as it is shown, and why. */
-export const pulse = { at: Date.now(), trouble: "", paused: false };
+/** One request, or a few, that a page repeats. */
+interface Loop {
+  at: number; // when its data was loaded
+  askedAt: number; // 0 between requests
+  trouble: string;
+}
+const loops = new Set<Loop>();
+export const pulse = { paused: false };
+
+/** The oldest data that could not be updated: its age in seconds, and the reason. */
+export function staleness(): [number, string] | undefined {
+  const now = Date.now();
+  const [oldest] = [...loops]
+    .filter(loop => loop.trouble || (loop.askedAt && now - loop.askedAt > patienceMs))
+    .sort((a, b) => a.at - b.at);
+  return oldest && [(now - oldest.at) / 1000, oldest.trouble || "no response"];
+}
+
 const bell = new EventTarget();
-export const again = () => bell.dispatchEvent(new Event("now"));
-document.addEventListener("visibilitychange", () => document.hidden || again());
+const ring = (name: string): void => void bell.dispatchEvent(new Event(name));
+let reloads = 0,
+  actedAt = 0;
+/** The lists of queues come from a survey, which shows a change only after some seconds. */
+const surveyLagMs = 12_000;
+
+/** Reloads the page's data, also while updates are paused. */
+export function again(): void {
+  reloads++;
+  ring("now");
+}
+/** Follows every action of the user, even one that has failed. */
+export function acted(): void {
+  actedAt = Date.now();
+  again();
+  ring("acted");
+}
+/** For data that is too expensive to load regularly. */
+export const afterActions = (end: AbortSignal, reload: () => void): void =>
+  bell.addEventListener("acted", reload, { signal: end });
+document.addEventListener("visibilitychange", () => document.hidden || ring("now"));
 
 const rest = (seconds: number, end: AbortSignal) =>
   new Promise<void>(done => {
@@ -147,6 +239,9 @@ const rest = (seconds: number, end: AbortSignal) =>
     end.addEventListener("abort", stop);
   });
 
+/** The node has decided, so the data is not merely late. */
+export const isDenial = ({ status }: Refusal): boolean => status >= 400 && status < 500 && status !== 429;
+
 /** Does it now and every so many seconds until `end`; seldom after failures, and not while nobody sees the page. */
 export async function every(
   seconds: number,
@@ -154,22 +249,27 @@ export async function every(
   what: () => Promise<void>,
   failed: (why: Refusal) => void,
 ) {
-  for (let failures = 0, fresh = true; !end.aborted;) {
-    if (!document.hidden && (!pulse.paused || fresh)) {
-      fresh = false;
+  const loop: Loop = { at: Date.now(), askedAt: 0, trouble: "" };
+  if (!end.aborted) loops.add(loop);
+  end.addEventListener("abort", () => loops.delete(loop));
+  for (let failures = 0, reloaded = -1; !end.aborted;) {
+    if (!document.hidden && (!pulse.paused || reloaded !== reloads || Date.now() < actedAt + surveyLagMs)) {
+      reloaded = reloads;
+      loop.askedAt = Date.now();
       try {
         await what();
-        if (end.aborted) return;
         failures = 0;
-        pulse.at = Date.now();
-        pulse.trouble = "";
+        loop.at = Date.now();
+        loop.trouble = "";
       } catch (e) {
         if (end.aborted) return;
         if (!(e instanceof Refusal)) throw e;
         failures++;
-        pulse.trouble = e.status ? e.title : `${me.node || "the node"} is not responding`;
+        loop.trouble = isDenial(e) ? "" : e.status ? e.title : `${me.node || "the node"} is not responding`;
         failed(e);
       }
+      loop.askedAt = 0;
+      if (reloaded !== reloads) continue; // the response may be older than the user's action
     }
     await rest(failures ? Math.min(30, 2 ** failures) * (0.75 + Math.random() / 2) : seconds, end);
   }

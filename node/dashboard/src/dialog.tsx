@@ -1,4 +1,4 @@
-import { ask, Refusal, type Order } from "./ask";
+import { acted, ask, Refusal, type Order } from "./ask";
 import { h, printable, say, type Child } from "./dom";
 import { clearRefusal, showRefusal } from "./forms/field_notes";
 import { brand } from "./me";
@@ -13,7 +13,7 @@ export function tell(text: string) {
   setTimeout(() => said.textContent === printable(text) && said.classList.remove("shown"), 6000);
 }
 
-interface Question {
+export interface Question {
   title: string;
   button?: string; // verb, number and object: never "OK"; without one it only tells
   text?: Child;
@@ -24,6 +24,25 @@ interface Question {
   line?: () => string; // of the shell that does the same, as far as the form is filled in
   // what to say afterwards; with a button and no order it stays until that is pressed
   order?: () => Promise<string | void>;
+  isStoppable?: boolean; // the order notices when the dialog closes; any other must end first
+}
+
+/** Keeps Escape from closing a dialog. Browsers let a page refuse only the first `cancel` in a row. */
+function holdOpen(dialog: HTMLDialogElement, isHeld: () => boolean, closed: () => void): void {
+  const listening = new AbortController(),
+    options = { signal: listening.signal };
+  const refuse = (event: Event): unknown => isHeld() && event.preventDefault();
+  const isTopmost = (): boolean => dialog === [...document.querySelectorAll("dialog[open]")].at(-1);
+  addEventListener("keydown", event => event.key === "Escape" && isTopmost() && refuse(event), options);
+  dialog.addEventListener("cancel", refuse);
+  dialog.addEventListener("close", () => {
+    if (isHeld()) return dialog.showModal();
+    listening.abort();
+    dialog.remove();
+    closed();
+  });
+  document.body.append(dialog);
+  dialog.showModal();
 }
 
 /** Asks before something is ordered, and stays open with the reason if it is refused. True: it was done. */
@@ -39,7 +58,8 @@ export function confirm(q: Question): Promise<boolean> {
       />
     ) as HTMLInputElement;
     const go = (
-      <button type="submit" class={q.danger ? "danger" : "main"}>
+      // The second half of a double click was meant for the dialog before this one.
+      <button type="submit" class={q.danger ? "danger" : "main"} onClick={e => e.detail > 1 && e.preventDefault()}>
         {q.button}
       </button>
     ) as HTMLButtonElement;
@@ -47,22 +67,28 @@ export function confirm(q: Question): Promise<boolean> {
       <button type="button" onClick={() => dialog.close()}>
         {q.button ? "Cancel" : "Close"}
       </button>
-    );
+    ) as HTMLButtonElement;
     const wrong = <p class="wrong" role="alert" hidden={true} />;
-    let isPreviewed = !q.preview;
+    let isReady = !q.preview,
+      isPending = false;
     const allow = () => {
-      go.disabled = !isPreviewed || (!!q.name && printable(typed.value) !== printable(q.name));
+      go.disabled = !isReady || isPending || (!!q.name && printable(typed.value) !== printable(q.name));
+      cancel.disabled = isPending && !q.isStoppable;
     };
     const refuse = (why: unknown): void => {
       if (!(why instanceof Refusal)) throw why;
       if (!dialog.open) return tell(why.text);
+      if (why.isFinal) {
+        isReady = false;
+        say(cancel, "Close");
+      }
       say(wrong, showRefusal(dialog, why));
       wrong.hidden = !wrong.textContent;
       wrong.scrollIntoView({ block: "center" });
       allow();
     };
     q.preview?.then(text => {
-      isPreviewed = !!text;
+      isReady = !!text;
       if (text) say(go, text);
       allow();
     }, refuse);
@@ -70,19 +96,14 @@ export function confirm(q: Question): Promise<boolean> {
       line = command(q.line?.() ?? "");
     let carried = false;
     const dialog = (
-      <dialog
-        aria-label={q.title}
-        onClose={() => {
-          dialog.remove();
-          done(carried);
-        }}
-      >
+      <dialog aria-label={q.title}>
         <form
           method="dialog"
           onInput={() => q.line && line.to(q.line())}
           onSubmit={async e => {
             e.preventDefault();
-            go.disabled = true;
+            isPending = true;
+            allow();
             wrong.hidden = true;
             clearRefusal(dialog);
             try {
@@ -91,7 +112,10 @@ export function confirm(q: Question): Promise<boolean> {
               if (said) tell(said);
               dialog.close();
             } catch (why) {
+              isPending = false;
               refuse(why);
+            } finally {
+              acted();
             }
           }}
         >
@@ -112,10 +136,12 @@ export function confirm(q: Question): Promise<boolean> {
         </form>
       </dialog>
     ) as HTMLDialogElement;
-    if (stays) dialog.addEventListener("cancel", e => e.preventDefault());
-    document.body.append(dialog);
     allow();
-    dialog.showModal();
+    holdOpen(
+      dialog,
+      () => !carried && (stays || cancel.disabled),
+      () => done(carried),
+    );
     (
       (!q.danger && dialog.querySelector<HTMLElement>(":is(input, select, textarea):not([hidden] *)")) ||
       (stays ? dialog.querySelector("button")! : cancel)
@@ -123,18 +149,21 @@ export function confirm(q: Question): Promise<boolean> {
   });
 }
 
-/** Orders something that needs no question; says what came of it. */
-export async function order(path: string, what: Order, done: string) {
+/** Carries out an action that needs no question, and says what came of it. */
+export async function perform(action: () => Promise<string>): Promise<void> {
   try {
-    await ask(path, what);
-    tell(done);
-    return true;
+    tell(await action());
   } catch (why) {
     if (!(why instanceof Refusal)) throw why;
     tell(why.text);
-    return false;
+  } finally {
+    acted();
   }
 }
+
+/** An action of one request. */
+export const order = (path: string, what: Order, done: string): Promise<void> =>
+  perform(() => ask(path, what).then(() => done));
 
 /** Finds the id and secret in a token, also in the whole text of a key's file. */
 export const keyToken = /(?:^|[\s="'])brw_([^_\s]+)_([^\s"'#]+)/;
@@ -147,6 +176,7 @@ export function signIn(enter: (id: string, secret: string) => Promise<void>): Pr
         <input name="password" type="password" autocomplete="current-password" required={true} />
       ) as HTMLInputElement;
     const wrong = <p class="wrong" role="alert" hidden={true} />;
+    let isSignedIn = false;
     const dialog = (
       <dialog class="sign" aria-label="Sign in">
         <form
@@ -155,9 +185,8 @@ export function signIn(enter: (id: string, secret: string) => Promise<void>): Pr
             const isKey = !!id.value.trim() || keyToken.test(secret.value);
             try {
               await enter(id.value.trim(), secret.value.trim());
+              isSignedIn = true;
               dialog.close();
-              dialog.remove();
-              done();
             } catch (why) {
               if (!(why instanceof Refusal)) throw why;
               say(
@@ -198,9 +227,7 @@ export function signIn(enter: (id: string, secret: string) => Promise<void>): Pr
         </form>
       </dialog>
     ) as HTMLDialogElement;
-    dialog.addEventListener("cancel", e => e.preventDefault());
-    document.body.append(dialog);
-    dialog.showModal();
+    holdOpen(dialog, () => !isSignedIn, done);
     id.focus();
   });
 }

@@ -2,6 +2,20 @@
 // back, so a selection, a half-written form and the scroll position survive every update.
 export type Child = Node | string | number | false | null | undefined | Child[];
 
+/** A listener that returns a promise is an action. It cannot start while it is pending, or by a double click's second
+ *  half, which may come after a quick response. */
+function oncePerClick(element: HTMLElement, listener: (event: Event) => unknown): EventListener {
+  let isAction = false;
+  return event => {
+    if (element.ariaDisabled || (isAction && (event as MouseEvent).detail > 1)) return;
+    const result = listener(event);
+    if (!(result instanceof Promise)) return;
+    isAction = true;
+    element.ariaDisabled = "true"; // unlike `disabled`, this keeps the focus
+    result.finally(() => (element.ariaDisabled = null));
+  };
+}
+
 /** `on…` are listeners, names that the element has are properties, all else attributes. Text is never markup. */
 export function h<K extends keyof HTMLElementTagNameMap>(
   tag: K,
@@ -10,7 +24,8 @@ export function h<K extends keyof HTMLElementTagNameMap>(
 ): HTMLElementTagNameMap[K] {
   const made = document.createElement(tag);
   for (const [name, value] of Object.entries(props ?? {})) {
-    if (name.startsWith("on")) made.addEventListener(name.slice(2).toLowerCase(), value as EventListener);
+    if (name === "onClick") made.addEventListener("click", oncePerClick(made, value));
+    else if (name.startsWith("on")) made.addEventListener(name.slice(2).toLowerCase(), value as EventListener);
     else if (name in made) (made as unknown as Record<string, unknown>)[name] = value;
     else if (value !== false && value != null) made.setAttribute(name, String(value));
   }

@@ -1,4 +1,4 @@
-import { admin, again, answer, ask, identity, pulse, Refusal } from "./ask";
+import { admin, again, answer, ask, identity, pulse, Refusal, staleness } from "./ask";
 import type { admin as api } from "./api";
 import { keyToken, signIn, tell } from "./dialog";
 import { h, say, tone } from "./dom";
@@ -9,7 +9,6 @@ import { dead } from "./pages/dead";
 import { flow } from "./pages/flow";
 import { queue } from "./pages/queue";
 import { queues } from "./pages/queues";
-import { dashboardOf } from "./reach";
 import { help, search, type Page } from "./search";
 import { accountChooser, finishSignIn, forgetIssuer } from "./sso";
 import { age, zone } from "./text";
@@ -30,7 +29,7 @@ const pages: Record<string, Page> = !operator
       settings: { name: "Settings", key: "s", make: operator.nodeSettings },
     };
 const parts: Record<string, [string, (at: Place) => HTMLElement]> = {
-  queue: ["queues", queue],
+  queue: ["queues", at => queue(at, operator)],
   account: [brand.accounts ? "account" : "accounts", at => account(at, operator)],
   flow: [brand.accounts ? "flow" : "accounts", flow],
   ...(operator && { node: ["cluster", operator.node] }),
@@ -69,7 +68,7 @@ const who = <span class="who" />,
       loading
     </button>
   );
-const others = <span class="others" />;
+const others = operator && new operator.OtherNodes();
 const clock = (
   <button
     type="button"
@@ -114,7 +113,7 @@ head.append(
   </button>,
   who,
   live,
-  others,
+  others?.root ?? "",
 );
 paint(localStorage.getItem("scheme") ?? "auto");
 if (brand.name) document.querySelector(".brand")!.lastChild!.textContent = brand.name;
@@ -136,47 +135,36 @@ const pause = () => {
   if (!pulse.paused) again();
   watch();
 };
-/** Old values never look alive: from 6 s on their age stands there, and the way to other nodes: to all of them, since
- *  one that is cut off takes the others for dead. */
-let members: api.Members["members"] = [];
+/** Old values never look alive: from 6 s on their age stands there, and the way to other nodes. */
 const watch = () => {
-  const old = (Date.now() - pulse.at) / 1000,
-    late = !entering && (!!pulse.trouble || old > 30);
-  const text = pulse.paused
-    ? "paused"
-    : late && old > 6
-      ? `${age(old)} old: ${pulse.trouble || "no response"}`
-      : "live";
+  const [old, trouble] = (!entering && staleness()) || [0, ""];
+  const text = pulse.paused ? "paused" : old > 6 ? `${age(old)} old: ${trouble}` : "live";
   live.hidden = !!entering;
   say(live, text);
   tone(live, pulse.paused ? "warn" : text === "live" ? "ok" : "bad");
-  document.body.classList.toggle("old", text !== "live" && !pulse.paused);
-  const wanted =
-    late && old > 6
-      ? members
-          .filter(m => m.node !== me.node && m.answers !== "left")
-          .map(m => [m.node, dashboardOf(m)] as const)
-          .filter(([, to]) => to)
-      : [];
-  const there = wanted.map(([, to]) => to + location.hash).join(" ");
-  if (others.dataset.to !== there)
-    // they lead to the same page
-    ((others.dataset.to = there),
-      others.replaceChildren(...wanted.map(([node, to]) => <a href={to + location.hash}>{node}</a>)));
+  main.classList.toggle("old", text !== "live" && !pulse.paused);
+  others?.show(old > 6);
 };
 setInterval(() => document.hidden || watch(), 1000);
-const meetOthers = () =>
-  ask<api.Members>(admin("members")).then(
-    m => {
-      members = m.members;
-    },
-    () => {},
-  );
-if (!brand.accounts) setInterval(() => document.hidden || pulse.paused || pulse.trouble || meetOthers(), 30000);
 
 // ---- who looks
+const signOut = (
+  <button
+    type="button"
+    class="quiet"
+    onClick={() => {
+      forgetIssuer();
+      return answer(admin("session"), { method: "DELETE" }).then(() => location.reload());
+    }}
+  >
+    Sign out
+  </button>
+);
 async function meet() {
-  const s = await ask<api.Session>(admin("session"));
+  const s = await ask<api.Session>(admin("session")).catch((why: Refusal) => {
+    if (why.status === 403) who.replaceChildren(signOut); // the tenant is suspended
+    throw why;
+  });
   Object.assign(me, {
     auth: s.auth,
     name: s.name ?? "",
@@ -193,20 +181,7 @@ async function meet() {
     tone(who, near ? "soft" : "bad");
   } else {
     who.title = me.name;
-    who.replaceChildren(
-      ...accountChooser(s),
-      <span>{s.user ?? me.name.replace(/ \(.*/, "")}</span>,
-      <button
-        type="button"
-        class="quiet"
-        onClick={() => {
-          forgetIssuer();
-          answer(admin("session"), { method: "DELETE" }).then(() => location.reload());
-        }}
-      >
-        Sign out
-      </button>,
-    );
+    who.replaceChildren(...accountChooser(s), <span>{s.user ?? me.name.replace(/ \(.*/, "")}</span>, signOut);
     tone(who, "soft");
   }
 }
@@ -281,7 +256,7 @@ function go() {
 addEventListener("hashchange", go);
 
 // ---- search, and keys
-const openSearch = () => search(pages, () => members);
+const openSearch = () => search(pages, () => others?.members ?? []);
 let going = 0;
 addEventListener("keydown", e => {
   const typing = (e.target as HTMLElement).closest?.("input:not([type=checkbox]):not([type=radio]), textarea, select");
@@ -297,7 +272,7 @@ addEventListener("keydown", e => {
 });
 
 addEventListener("unhandledrejection", e => {
-  if (e.reason instanceof Refusal) (e.preventDefault(), tell(e.reason.message));
+  if (e.reason instanceof Refusal) (e.preventDefault(), tell(e.reason.text));
 });
 finishSignIn()
   .then(meet)
@@ -305,5 +280,5 @@ finishSignIn()
   .finally(() => {
     go();
     watch();
-    if (!brand.accounts) meetOthers(); // while this node can still name them
+    others?.load(); // while this node can still name them
   });

@@ -21,6 +21,16 @@ export const fullName = (q: api.Queue) => `${q.account}/${shortName(q)}`;
 
 export const backlog = (q: { visible: number; delayed: number; claimed: number }) => q.visible + q.delayed + q.claimed;
 
+/** The row of one queue, with its delivery queues. */
+export async function listedQueue(account: string, queue: string): Promise<api.Queue | undefined> {
+  const query = { account, text: `${account}/${queue}`, deliveries: "nested", limit: 1 }; // the exact name comes first
+  return (await ask<api.Queues>(admin("queues", query))).queues.find(q => q.queue === queue);
+}
+
+/** Copies that were neither delivered nor moved to a dead-letter queue. */
+export const lostCopies = ({ discarded }: api.Queue): number =>
+  discarded.given_up + discarded.expired + discarded.dropped;
+
 const pagesMax = 5;
 /** The queues of an account, each with its delivery queues. `complete` is false if some are missing or out of date. */
 export async function accountQueues(account: string) {

@@ -1,9 +1,9 @@
 // Where somebody is: the page, what its address says, and what goes on until they leave. And the states that a part of
 // a page may be in: loading, empty, failed, not allowed.
-import { again, every, type Refusal } from "./ask";
+import { again, every, isDenial, type Refusal } from "./ask";
 import { h, say, type Child } from "./dom";
 import { brand } from "./me";
-import { word } from "./text";
+import { when, word } from "./text";
 
 export const link = (path: string[], query: Record<string, string | undefined> = {}) => {
   const given = new URLSearchParams(Object.entries(query).filter((one): one is [string, string] => !!one[1]));
@@ -82,11 +82,12 @@ export function command(line: string) {
 export const burrow = (...words: (string | false)[]) =>
   ["burrow", ...words.filter((w): w is string => !!w).map(word)].join(" ");
 
-/** Content that is shown once it is there. An error takes its place only if nothing was shown yet: else values stay. */
+/** Content that is shown once it is there. If an update fails, its values stay, and are marked as old. A denial, or a
+ *  failure before anything was shown, takes its place. */
 export class Part {
   private note = (<div class="note" hidden={true} />);
   root: HTMLElement;
-  private shown = false;
+  private loadedAt = 0; // 0 while the content is hidden
 
   constructor(private content: HTMLElement) {
     content.hidden = true;
@@ -96,20 +97,26 @@ export class Part {
         {content}
       </div>
     );
-    setTimeout(() => this.shown || this.note.textContent || this.tell(<p class="soft">Loading…</p>), 500);
+    setTimeout(() => this.loadedAt || this.note.textContent || this.tell(<p class="soft">Loading…</p>), 500);
   }
   private tell(...what: Child[]) {
     this.note.replaceChildren(...(what as Node[]));
     this.note.hidden = false;
   }
   ready() {
-    this.shown = true;
+    this.loadedAt = Date.now();
+    this.content.classList.remove("old");
     this.content.hidden = false;
     this.note.hidden = true;
     this.root.removeAttribute("aria-busy");
   }
   failed(why: Refusal) {
-    if (this.shown) return;
+    if (this.loadedAt && !isDenial(why)) {
+      this.content.classList.add("old");
+      return this.tell(<p data-tone="bad">{`Not updated since ${when(this.loadedAt)}. ${why.text}`}</p>);
+    }
+    this.loadedAt = 0;
+    this.content.hidden = true;
     this.root.removeAttribute("aria-busy");
     this.tell(
       <h2>{why.status === 403 ? "Access denied" : why.title}</h2>,

@@ -1,16 +1,19 @@
 // The search dialog and the list of keyboard shortcuts.
-import { admin, ask } from "./ask";
+import { admin, allPages, ask } from "./ask";
 import type { admin as api } from "./api";
 import { h } from "./dom";
 import { brand } from "./me";
 import { fullName } from "./names";
 import { link, type Place } from "./place";
+import { many } from "./text";
 
 export interface Page {
   name: string;
   key: string;
   make: (at: Place) => HTMLElement;
 }
+
+const hitsMax = 12; // of each kind
 
 export function search(pages: Record<string, Page>, members: () => api.Members["members"]) {
   const list = <ul role="listbox" id="hits" aria-label="Search results" />,
@@ -28,7 +31,8 @@ export function search(pages: Record<string, Page>, members: () => api.Members["
     ) as HTMLInputElement;
   let hits: { text: string; kind: string; href: string }[] = [],
     at = 0,
-    round = 0;
+    round = 0,
+    accounts: Promise<api.Accounts[]> | undefined;
   const dialog = (
     <dialog
       class="palette"
@@ -78,19 +82,37 @@ export function search(pages: Record<string, Page>, members: () => api.Members["
     hits = fixed;
     show();
     if (!text) return;
-    const found = await ask<api.Queues>(
-      admin("queues", { text, limit: 12, sort: "visible", deliveries: "nested" }),
-    ).catch(() => undefined);
-    if (mine !== round || !found) return;
-    const owners = [...new Set(found.queues.map(q => q.account))].filter(a => a.includes(text));
+    const query = { text, limit: hitsMax, sort: "visible", deliveries: "nested" };
+    const [found, accountPages] = await Promise.all([
+      ask<api.Queues>(admin("queues", query)).catch(() => undefined),
+      (accounts ??= allPages<api.Accounts>("accounts")).catch(() => (accounts = undefined)),
+    ]);
+    if (mine !== round) return;
+    const queues = found?.queues ?? [];
+    // The list of accounts lacks those whose queues are all empty.
+    const owners = [
+      ...new Set([...queues, ...(accountPages ?? []).flatMap(page => page.accounts)].map(a => a.account)),
+    ].filter(a => a.includes(text));
+    const rest = (page: string, isComplete: boolean | undefined, more: number) =>
+      more > 0 || !isComplete
+        ? [
+            {
+              text: more > 0 ? many(more, `more ${page}`) : `Some ${page}s could not be searched`,
+              kind: "list",
+              href: link([`${page}s`], { text }),
+            },
+          ]
+        : [];
     hits = [
-      ...found.queues.map(q => ({
+      ...queues.map(q => ({
         text: fullName(q),
         kind: q.topic ? "topic" : "queue",
         href: link(["queue", q.account, q.queue]),
       })),
-      ...owners.map(a => ({ text: a, kind: "account", href: link(["account", a]) })),
+      ...owners.slice(0, hitsMax).map(a => ({ text: a, kind: "account", href: link(["account", a]) })),
       ...fixed,
+      ...rest("queue", found?.complete, (found?.total ?? 0) - hitsMax),
+      ...rest("account", brand.accounts || accountPages?.every(page => page.exact), owners.length - hitsMax),
     ];
     show();
   };

@@ -13,3 +13,7 @@ export function idShortener(ids: string[]): (id: string) => string {
   while (new Set(ids.map(shorten)).size < distinct) kept++;
   return shorten;
 }
+
+/** The one of `ids` that a list shows as `text`. Any other text stays as it is. */
+export const wholeId = (text: string, ids: string[]): string =>
+  (text.startsWith("…") && ids.find(id => id.endsWith(text.slice(1)))) || text;

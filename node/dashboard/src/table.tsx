@@ -8,11 +8,12 @@ export interface Column<T> {
   show: (row: T) => string;
   title?: (row: T) => string; // the tooltip, if `show` shortens the text
   link?: (row: T) => string; // empty for a row that leads nowhere
-  action?: (row: T) => void; // the text is a button
+  action?: (row: T) => unknown; // the text is a button
   optional?: boolean; // left out while it is empty in all rows
   tone?: (row: T) => string; // bad, warn, soft
   text?: boolean; // left; figures stand right, one digit below the other
   wide?: boolean; // left out on narrow screens
+  isExcerpt?: boolean; // it is cut anyway, so it does not wrap
   part?: number; // of the width, beside others: 1 if not given
 }
 interface Options<T> {
@@ -22,7 +23,7 @@ interface Options<T> {
   sorted?: (by: string, down: boolean) => void;
   need?: (from: number) => void; // rows from there on are in sight and not there yet
   open?: (row: T) => void;
-  whole?: boolean; // a few hundred at most, all of them elements: then a row may have several lines
+  whole?: boolean; // up to wholeMax, all rows are elements, and their texts wrap
 }
 interface Line {
   tr: HTMLTableRowElement;
@@ -31,8 +32,11 @@ interface Line {
   at: number;
   key?: string;
 }
-const height = 36,
-  spare = 6;
+const lineHeight = 36,
+  spare = 6,
+  wholeMax = 200;
+/** A narrower table stacks the cells of each row, unless all its texts fit. */
+const stackedBelow = 640;
 /** In units of the font's size, as in app.css. */
 const headScale = 0.93,
   boxWidth = 2.4,
@@ -41,18 +45,24 @@ const headScale = 0.93,
 const shortMax = 130,
   pixelsPerPart = 30;
 
+const classOf = (c: Column<never>): string =>
+  [c.text && "text", c.wide && "wide", c.isExcerpt && "excerpt"].filter(Boolean).join(" ");
+
 const ruler = h("canvas").getContext("2d")!;
 
 /** A table of any length that scrolls with the page. Only the rows in sight are elements, and these are used again. */
 export class Table<T> {
   rows: (T | undefined)[] = [];
   readonly chosen = new Set<string>();
+  /** The numbers of the first and the last row that are drawn. */
+  inSight = [0, 0];
+  private isStacked = false;
   private lines: Line[] = [];
   private textWidths = this.columns.map(() => 0); // they only grow, so that updates seldom move a column
   private above = (<td />);
   private below = (<td />);
   private heads = this.columns.map(c => (
-    <th scope="col" class={(c.text ? "text" : "") + (c.wide ? " wide" : "")}>
+    <th scope="col" class={classOf(c)}>
       {c.sort ? (
         <button type="button" onClick={() => this.order(c.sort!)}>
           {c.name}
@@ -100,9 +110,8 @@ export class Table<T> {
     private o: Options<T>,
     end: AbortSignal,
   ) {
-    const draw = () => this.draw();
-    addEventListener("scroll", draw, { passive: true, signal: end });
-    addEventListener("resize", draw, { signal: end });
+    addEventListener("scroll", () => this.isWhole() || this.draw(), { passive: true, signal: end });
+    addEventListener("resize", () => this.draw(), { signal: end });
     // Also when the table is first shown, or a panel opens beside it.
     const observer = new ResizeObserver(() => requestAnimationFrame(() => this.fit()));
     observer.observe(this.root);
@@ -141,11 +150,18 @@ export class Table<T> {
     this.draw();
   }
 
+  private isWhole(): boolean {
+    return (this.o.whole || this.isStacked) && this.rows.length <= wholeMax;
+  }
+
   draw() {
+    this.root.classList.toggle("uniform", !this.isWhole());
     const top = this.body.getBoundingClientRect().top,
-      count = Math.ceil(innerHeight / height) + 2 * spare;
-    const first = this.o.whole ? 0 : Math.max(0, Math.min(this.rows.length - count, Math.floor(-top / height) - spare));
-    const last = this.o.whole ? this.rows.length : Math.min(this.rows.length, first + count);
+      height = (this.isStacked && this.lines[0]?.tr.getBoundingClientRect().height) || lineHeight,
+      count = this.isWhole() ? wholeMax : Math.ceil(innerHeight / height) + 2 * spare;
+    const first = Math.max(0, Math.min(this.rows.length - count, Math.floor(-top / height) - spare)),
+      last = Math.min(this.rows.length, first + count);
+    this.inSight = [first, Math.max(first, last - 1)];
     const shown = this.rows.slice(first, last),
       lines = this.linesFor(shown, first);
     lines.forEach((line, i) => this.fill(line, shown[i]));
@@ -175,7 +191,13 @@ export class Table<T> {
       return { needed: this.textWidths[i] + padding, part };
     });
     const available = tableWidth - (this.o.pick ? boxWidth * parseFloat(fontSize) : 0);
-    if (demands.reduce((sum, one) => sum + one.needed, 0) > available)
+    const needed = demands.reduce((sum, one) => sum + one.needed, 0);
+    const isStacked = tableWidth < stackedBelow && needed > available;
+    if (isStacked !== this.isStacked) {
+      this.root.classList.toggle("stacked", (this.isStacked = isStacked));
+      requestAnimationFrame(() => this.draw());
+    }
+    if (needed > available)
       for (const one of demands) one.part = one.needed <= shortMax ? one.needed : one.part * pixelsPerPart;
     columnWidths(demands, available).forEach((width, n) => {
       this.heads[shown[n]].style.width = `${(100 * width) / tableWidth}%`;
@@ -250,15 +272,17 @@ export class Table<T> {
       <tr>
         {this.o.pick && <td class="box">{box}</td>}
         {cells.map((cell, i) => (
-          <td class={(this.columns[i].text ? "text" : "") + (this.columns[i].wide ? " wide" : "")}>{cell}</td>
+          <td class={classOf(this.columns[i])} data-label={this.columns[i].name}>
+            {cell}
+          </td>
         ))}
       </tr>
     ) as HTMLTableRowElement;
     const line: Line = { tr, cells, box, at: -1 };
     return line;
   }
-  private act(line: Line, action: (row: T) => void) {
+  private act(line: Line, action: (row: T) => unknown): unknown {
     const row = this.rows[line.at];
-    if (row) action(row);
+    return row && action(row);
   }
 }

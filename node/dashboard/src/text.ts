@@ -73,6 +73,8 @@ export const when = (at: string | number | null) =>
   at == null ? none : day(at) === day(Date.now()) ? second(at) : `${day(at)}, ${hour(at)}`;
 export const full = (at: string | null) =>
   at == null ? none : `${day(at)}, ${second(at)} ${zone.local ? "local time" : "UTC"}`;
+/** A text of the node, with its times in the format and zone of the page. */
+export const withPageTimes = (text: string): string => text.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, full);
 
 /** A word of a shell's line. */
 export const word = (text: string) => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replace(/'/g, "'\\''")}'`);

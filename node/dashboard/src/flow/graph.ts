@@ -91,10 +91,10 @@ export function graphOf(queues: api.Queue[]): Graph {
             problem,
           });
       const kind = filtered ? "filtered subscription" : "subscription";
-      arrows.push({ id, from: source, to, kind, rate: delivery.per_second.delete, waiting, problem });
-      addDeadLetters(queue ? source : to, delivery, dead_letter);
+      arrows.push({ id, from: source, to, kind, rate: delivery.per_second.finish, waiting, problem });
+      addDeadLetters(queue ? source : to, delivery, dead_letter ?? delivery.dead_letter_queue);
     }
-    addDeadLetters(source, q, q.dead_letter_queue);
+    if (!q.topic) addDeadLetters(source, q, q.dead_letter_queue);
   }
   return { stations: [...stations.values()], arrows };
 }

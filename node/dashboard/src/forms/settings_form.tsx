@@ -1,8 +1,8 @@
 // The form for a queue's settings, generated from the node's table of them. It creates queues and edits them.
 import type { native } from "../api";
+import { ask } from "../ask";
 import { h } from "../dom";
 import { pairsIn } from "../fields";
-import { groups as groupTitles, properties } from "../queue_settings.json";
 import { Control, controlGroup, type Schema } from "./controls";
 
 type Setting = Schema & { "x-burrow-group": string; properties?: Record<string, Schema> };
@@ -10,18 +10,19 @@ type Fields = Record<string, unknown>;
 /** SQS keeps this attribute in a label, or in a property if the queue has too many labels. */
 const visibilityLabel = "sqs.VisibilityTimeout",
   visibilityDefault = 30;
-const settings: Record<string, Setting> = {
-  ...properties,
-  VisibilityTimeout: {
-    "x-burrow-title": "Visibility timeout",
-    "x-burrow-group": "Workers",
-    "x-burrow-unit": "seconds",
-    description: "How long an SQS client holds a message that it has received.",
-    maximum: 43_200,
-  },
+const visibilitySetting: Setting = {
+  "x-burrow-title": "Visibility timeout",
+  "x-burrow-group": "Workers",
+  "x-burrow-unit": "seconds",
+  description: "How long an SQS client holds a message that it has received.",
+  maximum: 43_200,
 };
 const maxClaimsDefault = 5; // as for `queue create --dead-letter`
 const omitted = { value: null, from: "shipped" }; // the node omits newer settings while they are unset
+
+export type SettingsTable = typeof import("../queue_settings.json");
+/** It is not bundled, because most visits open no form. */
+export const settingsTable = (): Promise<SettingsTable> => ask("ui/queue_settings.json");
 
 /** The fields of a setting that is an object. */
 function partsOf(name: string, setting: Setting): Record<string, Schema> | undefined {
@@ -57,7 +58,8 @@ export class SettingsForm {
   private labels: Fields = {};
 
   /** For a new queue, only the common settings are unfolded. Topics have a dialog of their own. */
-  constructor(isNew: boolean) {
+  constructor({ groups: groupTitles, properties }: SettingsTable, isNew: boolean) {
+    const settings: Record<string, Setting> = { ...properties, VisibilityTimeout: visibilitySetting };
     for (const title of groupTitles) {
       const members = Object.entries(settings)
         .filter(([name, setting]) => setting["x-burrow-group"] === title && !(isNew && name === "topic"))
@@ -78,13 +80,14 @@ export class SettingsForm {
     return this.controls.filter(control => control.isChanged);
   }
 
+  /** Leaves the edited controls as they are. */
   load(sources: native.SettingsSources): void {
     const { [visibilityLabel]: label, ...labels } = sources.labels.value as Fields;
     const stored = sources.dialect_data?.value as { properties?: Fields } | undefined;
     const timeout = stored?.properties?.[visibilityLabel] ?? label;
     const visibility = { value: Number(timeout ?? visibilityDefault), from: timeout ? "queue" : "shipped" };
-    this.labels = labels;
-    for (const control of this.controls) {
+    if (!this.control("labels").isChanged) this.labels = labels;
+    for (const control of this.controls.filter(one => !one.isChanged)) {
       const [name, part] = control.name.split(".");
       const { value, from } = name === "VisibilityTimeout" ? visibility : (sources[name] ?? omitted);
       if (name === "labels") control.load(Object.entries(this.labels).map(labelLine).join("\n"));

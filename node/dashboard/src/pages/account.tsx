@@ -1,6 +1,7 @@
-import { admin, ask } from "../ask";
+import { admin, ask, unlessMissing } from "../ask";
 import type { admin as api, native } from "../api";
 import { h, Rows, say, tone } from "../dom";
+import { tiles } from "../fields";
 import { brand, me } from "../me";
 import { burrow, command, link, Part, type Place } from "../place";
 import { reasons, refusals } from "../refusals";
@@ -68,36 +69,14 @@ export function account(at: Place, operator?: typeof import("../operator")) {
   });
   const state = <span class="state" data-tone="bad" />,
     refused = <p />,
-    tiles = Object.fromEntries(
-      ["Messages", "Queues and subscriptions", "Size", "Rejected (1 h)"].map(title => [title, <b>–</b>]),
-    );
-  const now = new Part(
-    <div>
-      <div class="tiles small">
-        {Object.entries(tiles).map(([title, b]) => (
-          <div class="tile">
-            <span>{title}</span>
-            {b}
-          </div>
-        ))}
-      </div>
-      {refused}
-    </div>,
-  );
+    totals = tiles(["Messages", "Queues and subscriptions", "Size", "Rejected (1 h)"]),
+    now = new Part(<div>{[totals.root, refused]}</div>);
   at.keep(5, now, async () => {
-    const mine = (
-      await ask<api.Accounts>(admin("accounts", { account: name })).catch(e => {
-        if (e.status === 404) return { accounts: [] };
-        throw e;
-      })
-    ).accounts[0];
+    const page = await ask<api.Accounts>(admin("accounts", { account: name })).catch(unlessMissing),
+      mine = page?.accounts[0];
     say(state, mine?.deleted ? "being deleted" : mine?.suspended ? "suspended" : "");
-    [
-      count(mine?.messages ?? 0),
-      count(mine?.queues ?? 0),
-      size(mine?.bytes ?? 0),
-      count(mine ? refusals(mine) : 0),
-    ].forEach((text, i) => say(Object.values(tiles)[i], text));
+    const usage = [count(mine?.messages ?? 0), count(mine?.queues ?? 0), size(mine?.bytes ?? 0)];
+    totals.set([...usage.map(text => (page?.exact === false ? `≥ ${text}` : text)), count(mine ? refusals(mine) : 0)]);
     const all = mine
       ? reasons.filter(([why]) => mine.refused[why]).map(([why, text]) => `${count(mine.refused[why])} ${text}`)
       : [];

@@ -1,7 +1,8 @@
-import { admin, again, ask } from "../ask";
+import { admin, allPages, ask } from "../ask";
 import type { admin as api } from "../api";
 import { confirm } from "../dialog";
 import { h, say } from "../dom";
+import { nameIn, textField } from "../fields";
 import { me } from "../me";
 import { burrow, command, empty, link, Part, type Place } from "../place";
 import { refusals } from "../refusals";
@@ -13,6 +14,8 @@ export const orderTenant = (body: api.TenantOrder) =>
   ask<api.TenantChanged>(admin("tenants"), { method: "POST", body });
 export const late = (missing: string[]) =>
   missing.length ? `; the change will reach ${missing.join(", ")} shortly` : "";
+export const allKeys = async (tenant = ""): Promise<api.Key[]> =>
+  (await allPages<api.Keys>("keys", { tenant })).flatMap(page => page.keys);
 
 export function accounts(at: Place) {
   const seen = <span class="soft" />,
@@ -63,7 +66,8 @@ export function accounts(at: Place) {
     },
     at.end,
   );
-  let all: Row[] = [];
+  let all: Row[] = [],
+    isExact = true;
   const show = () => {
     const by = (at.get("sort") || "messages") as "messages",
       sign = at.get("order") === "up" ? 1 : -1,
@@ -73,7 +77,7 @@ export function accounts(at: Place) {
         .filter(a => a.account.includes(at.get("text")))
         .sort((a, b) => (figure(a) < figure(b) ? -sign : figure(a) > figure(b) ? sign : 0)),
     );
-    say(seen, many(table.rows.length, "account"));
+    say(seen, many(table.rows.length, "account") + (isExact ? "" : "; some shards did not respond, so more may exist"));
   };
   const field = (
     <input
@@ -92,17 +96,16 @@ export function accounts(at: Place) {
       type="button"
       class="main"
       onClick={() => {
-        const name = (<input type="text" required={true} aria-label="Name" />) as HTMLInputElement;
+        const name = textField("tenant", "", "", true);
         return confirm({
           title: "New account",
           button: "Create account",
           text: "You can then create keys on the account's page.",
           form: <label>Name{name}</label>,
-          line: () => burrow("tenant", "create", name.value || "NAME"),
+          line: () => burrow("tenant", "create", name.value.trim() || "NAME"),
           order: async () => {
-            const done = await orderTenant({ action: "create", tenant: name.value });
-            again();
-            return `Created ${name.value}${late(done.missing)}`;
+            const done = await orderTenant({ action: "create", tenant: nameIn(name) });
+            return `Created ${done.tenant}${late(done.missing)}`;
           },
         });
       }}
@@ -119,24 +122,13 @@ export function accounts(at: Place) {
     );
   if (keys)
     at.keep(60, new Part(<i />), async () => {
-      const found: api.Key[] = [];
-      for (let after = "", pages = 0; pages < 20; ++pages) {
-        const page = await ask<api.Keys>(admin("keys", { after }));
-        found.push(
-          ...page.keys.filter(
-            k =>
-              k.expires &&
-              !k.disabled &&
-              Date.parse(k.expires) < Date.now() + 14 * 86400e3 &&
-              Date.parse(k.expires) > Date.now(),
-          ),
-        );
-        if (!page.next) break;
-        after = page.next;
-      }
+      const found = (await allKeys()).filter(k => {
+        const left = Date.parse(k.expires ?? "") - Date.now();
+        return !k.disabled && left > 0 && left < 14 * 86400e3;
+      });
       found.sort((a, b) => (a.expires! < b.expires! ? -1 : 1));
       ending.replaceChildren(
-        ...found.slice(0, 8).map(k => (
+        ...found.map(k => (
           <li>
             <time class="soft">{when(k.expires)}</time>
             <span>
@@ -158,16 +150,11 @@ export function accounts(at: Place) {
     </div>,
   );
   at.keep(10, part, async () => {
-    const found: Row[] = [];
-    for (let after = ""; found.length < 20000;) {
-      const page = await ask<api.Accounts>(admin("accounts", { after }));
-      found.push(...page.accounts);
-      if (!page.next) break;
-      after = page.next;
-    }
-    all = found;
+    const pages = await allPages<api.Accounts>("accounts");
+    all = pages.flatMap(page => page.accounts);
+    isExact = pages.every(page => page.exact);
     table.root.hidden = !all.length;
-    nothing.hidden = all.length > 0;
+    nothing.hidden = all.length > 0 || !isExact;
     show();
   });
   return (

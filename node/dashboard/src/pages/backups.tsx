@@ -1,5 +1,5 @@
 // The backup panel of the cluster page: the running job, the last success and the schedule.
-import { admin, again, ask } from "../ask";
+import { admin, ask } from "../ask";
 import type { admin as api } from "../api";
 import { confirm } from "../dialog";
 import { h, say, tone } from "../dom";
@@ -33,8 +33,7 @@ function startBackup(configured: string) {
     form: <label>Target{where}</label>,
     line: () => burrow("backup", "create", where.value || example),
     order: async () => {
-      await ask(admin("backup"), { method: "POST", body: { directory: where.value } });
-      again();
+      await ask(admin("backup"), { method: "POST", body: { directory: where.value }, retry: "never" });
       return "Backup started";
     },
   });
@@ -48,7 +47,6 @@ function cancelJob() {
     line: () => burrow("backup", "cancel"),
     order: async () => {
       await ask(admin("backup"), { method: "DELETE" });
-      again();
       return "Cancellation requested";
     },
   });
@@ -70,16 +68,14 @@ export function backups(at: Place) {
       </button>
     );
   const part = new Part(
-    (
-      <section>
-        <h2>Backup</h2>
-        {last}
-        {job}
-        {schedule}
-        {start}
-        {cancel}
-      </section>
-    ),
+    <section>
+      <h2>Backup</h2>
+      {last}
+      {job}
+      {schedule}
+      {start}
+      {cancel}
+    </section>,
   );
   at.keep(5, part, async () => {
     const b = await ask<api.Backup>(admin("backup"));

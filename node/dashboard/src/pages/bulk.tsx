@@ -1,8 +1,8 @@
 // Redrives, retries, releases or deletes many messages, after a preview of them. The preview collects the ids and their
 // stamps, so a message that arrives or is replaced afterwards is left alone.
-import { admin, again, ask, askWithinRate, queuePath, Refusal, sleep } from "../ask";
+import { admin, ask, askWithinRate, queuePath, Refusal, sleep } from "../ask";
 import type { admin as api, native } from "../api";
-import { confirm } from "../dialog";
+import { confirm, type Question } from "../dialog";
 import { h, say } from "../dom";
 import { quantityIn, textField } from "../fields";
 import { checkReference, resolveName } from "../forms/references";
@@ -25,6 +25,7 @@ export interface Selection {
 }
 /** What one request handles. */
 type Batch = Selection & { size: number; newest?: number };
+type Verb = "Move" | "Retry" | "Release" | "Run" | "Delete";
 type RetryMode = { worker?: string; run_now?: true };
 type Collected = { batches: Batch[]; isCutShort?: boolean };
 
@@ -59,9 +60,9 @@ function batchesOf({ account, queue }: Selection, messages: MessageRef[]): Batch
 }
 
 class BulkAction {
-  readonly status = (<p role="status">Counting…</p>);
-  readonly digest = (<div class="soft" />);
-  readonly closed = new AbortController();
+  private status = (<p role="status">Counting…</p>);
+  private digest = (<div class="soft" />);
+  private closed = new AbortController();
   private batches: Batch[] = [];
   private total = 0;
   private claimed = 0;
@@ -74,8 +75,19 @@ class BulkAction {
   private done = 0;
   private skipped = 0;
 
+  /** Shows the preview above the question's text. Closing the dialog stops the action. */
+  confirm(verb: Verb, selections: Selection[], question: Question): Promise<boolean> {
+    return confirm({
+      ...question,
+      button: `${verb} messages`,
+      text: [this.status, this.digest, question.text && <p>{question.text}</p>],
+      preview: this.preview(verb, selections),
+      isStoppable: true,
+    }).finally(() => this.closed.abort());
+  }
+
   /** Returns the text of the button. */
-  async preview(verb: "Move" | "Retry" | "Release" | "Run" | "Delete", selections: Selection[]): Promise<string> {
+  private async preview(verb: Verb, selections: Selection[]): Promise<string> {
     if (verb === "Move" && selections[0].taskSize) return this.previewTask(selections[0]);
     for (const parts of byQueue(selections)) {
       const needsSorting = verb === "Move" && (parts.length > 1 || parts[0].isUnsorted);
@@ -123,7 +135,7 @@ class BulkAction {
       const path = queuePath(account, queue),
         to = target ? (await resolveName(account, "target", target)).name : null,
         body = { ...(ids ? { ids, stamps } : filter), to, max_per_second };
-      const task = await askWithinRate<native.Task>(`${path}/~redrive`, { method: "POST", body });
+      const task = await askWithinRate<native.Task>(`${path}/~redrive`, { method: "POST", body, retry: "with key" });
       if (needsNoPage) return;
       const isExplained = this.skipped > 0;
       await this.follow(`${path}/~tasks/${task.task}`, task);
@@ -212,7 +224,6 @@ class BulkAction {
       this.batches.shift();
       this.showProgress(verb, this.done);
     }
-    again();
   }
 
   /** A queue runs one task at a time. Closing the dialog cancels it. */
@@ -247,14 +258,11 @@ export function redriveDialog(subject: string, selections: Selection[]): Promise
     to = textField("to", "", "the queue that each came from"),
     speed = textField("max_per_second", "100");
   checkReference(to, "target", selections[0].account);
-  return confirm({
+  return action.confirm("Move", selections, {
     title: `Redrive ${subject}`,
-    button: "Move messages",
-    text: [action.status, action.digest],
     form: [<label>Move to{to}</label>, <label>Messages per second{speed}</label>],
-    preview: action.preview("Move", selections),
     order: () => action.move(to.value.trim(), quantityIn(speed, "count", "Messages per second")),
-  }).finally(() => action.closed.abort());
+  });
 }
 
 /** A filter has one state, so `backoff` may replace only a state that includes it. Any other has no job to retry. */
@@ -267,13 +275,11 @@ function onlyBackOff(selection: Selection): Selection {
 export function retryDialog(subject: string, selections: Selection[]): Promise<boolean> {
   const action = new BulkAction(),
     inBackOff = selections.map(onlyBackOff);
-  return confirm({
+  return action.confirm("Retry", inBackOff, {
     title: `Retry ${subject}`,
-    button: "Retry messages",
-    text: [action.status, action.digest, <p>Only the jobs that wait in back-off are retried.</p>],
-    preview: action.preview("Retry", inBackOff),
+    text: "Only the jobs that wait in back-off are retried.",
     order: () => action.retry("Retried", "gone, changed or not in back-off"),
-  }).finally(() => action.closed.abort());
+  });
 }
 
 /** Each selection's filter names the same worker. The node releases only the jobs that this worker still holds. */
@@ -283,14 +289,12 @@ export function releaseDialog(subject: string, selections: Selection[]): Promise
   const warning =
     "Other workers will receive these jobs at once. If this worker is alive, they run twice. " +
     "A release uses an attempt, so a job on its last attempt becomes a dead letter.";
-  return confirm({
+  return action.confirm("Release", selections, {
     title: `Release ${subject}`,
-    button: "Release messages",
     danger: true,
-    text: [action.status, action.digest, <p>{warning}</p>],
-    preview: action.preview("Release", selections),
+    text: warning,
     order: () => action.retry("Released", "no longer held by this worker", { worker }),
-  }).finally(() => action.closed.abort());
+  });
 }
 
 /** A filter keeps a state of its own. The node then skips the messages that are not delayed. */
@@ -302,23 +306,19 @@ export function runNowDialog(subject: string, selections: Selection[]): Promise<
   const action = new BulkAction();
   const note =
     "Delayed jobs run now, whenever they were due. A Celery worker of 0.8.0 or earlier postpones them again.";
-  return confirm({
+  return action.confirm("Run", selections.map(onlyDelayed), {
     title: `Run ${subject} now`,
-    button: "Run messages",
-    text: [action.status, action.digest, <p>{note}</p>],
-    preview: action.preview("Run", selections.map(onlyDelayed)),
+    text: note,
     order: () => action.retry("Ended the delay of", "gone, changed or not delayed", { run_now: true }),
-  }).finally(() => action.closed.abort());
+  });
 }
 
 export function deleteDialog(subject: string, selections: Selection[]): Promise<boolean> {
   const action = new BulkAction();
-  return confirm({
+  return action.confirm("Delete", selections, {
     title: `Delete ${subject}`,
-    button: "Delete messages",
     danger: true,
-    text: [action.status, action.digest, <p>This cannot be undone.</p>],
-    preview: action.preview("Delete", selections),
+    text: "This cannot be undone.",
     order: () => action.remove(),
-  }).finally(() => action.closed.abort());
+  });
 }

@@ -1,5 +1,5 @@
 // Changes of the cluster, each by its plan: what a dialog says first is what the command's --dry-run shows.
-import { admin, again, ask, Refusal } from "../ask";
+import { admin, ask, Refusal } from "../ask";
 import type { admin as api } from "../api";
 import { confirm, tell } from "../dialog";
 import { h } from "../dom";
@@ -51,7 +51,6 @@ export async function change({ title, what, words, name }: Change) {
       form: forced && <label>Reason (recorded in the audit log){reason}</label>,
       order: async () => {
         const done = await order(forced ? { ...what, force: true, reason: reason.value } : what);
-        again();
         return done.begun ? `${title}: started` : done.summary;
       },
     });

@@ -11,20 +11,21 @@ import { safety } from "./overview";
 import { shards } from "./shards";
 
 type Member = api.Members["members"][0];
-const words: Record<api.NodeState, [string, string]> = {
+const words: Record<Member["answers"], [string, string]> = {
   ok: ["up", "ok"],
   suspect: ["not responding", "warn"],
   dead: ["down", "bad"],
   left: ["stopped", "bad"],
   unknown: ["not seen yet", "warn"],
-  draining: ["draining", "warn"],
-  leaving: ["decommissioning", "warn"],
 };
 
-/** A member's state in a word, and its tone. */
-export function stateOf({ state, disk, leads }: Member): [string, string] {
-  if (disk && disk !== "ok") return [`disk ${disk}`, disk === "low" ? "warn" : "bad"];
-  return state === "draining" && !leads ? ["drained", "warn"] : words[state];
+/** A member's state in a word or two, and its tone. */
+export function stateOf({ answers, role, disk, leads }: Member): [string, string] {
+  const task = role === "storage" ? "" : role === "leaving" ? "decommissioning" : leads ? "draining" : "drained";
+  const hasDiskTrouble = answers === "ok" && disk && disk !== "ok";
+  const [health, kind] = hasDiskTrouble ? [`disk ${disk}`, disk === "low" ? "warn" : "bad"] : words[answers];
+  if (!task) return [health, kind];
+  return kind === "ok" ? [task, "warn"] : [`${task}, ${health}`, kind];
 }
 
 const figures = [
@@ -197,7 +198,6 @@ export function cluster(at: Place) {
     <div>
       <div class="title">
         <h1>Cluster</h1>
-        <span class="soft" />
         <div class="actions">{rebalance}</div>
       </div>
       {safe}

@@ -34,14 +34,13 @@ const columns: Column<Group>[] = [
     text: true,
     part: 2.1,
     show: g => (g.reason === "max_claims" ? "too many claims" : (g.reason ?? "–")),
-    wide: true,
   },
   { name: "Error", text: true, part: 4.5, show: errorText, link: g => groupLink(g.account, g.queue, g) },
-  { name: "Kinds", text: true, part: 3, show: g => kindsText(g.kinds), wide: true, optional: true },
+  { name: "Kinds", text: true, part: 3, show: g => kindsText(g.kinds), optional: true },
   { name: "Count", show: g => count(g.count) },
   { name: "First", part: 1.7, show: g => when(g.first), wide: true },
   { name: "Last", part: 1.7, show: g => when(g.last), wide: true },
-  { name: "Sample", text: true, part: 2, show: g => preview(g.sample), wide: true },
+  { name: "Sample", text: true, part: 2, show: g => preview(g.sample), isExcerpt: true, wide: true },
 ];
 
 /** The dialog collects the messages of the group, and touches no others. */
@@ -86,7 +85,8 @@ const noteList = (): Rows<[string, string]> =>
 
 export function dead(at: Place): HTMLElement {
   let view: api.DeadLetters;
-  const table = new Table<Group>("Dead letters", columns, { key, pick: may("take") ? updateBar : undefined }, at.end);
+  const pick = may("take") ? updateBar : undefined,
+    table = new Table<Group>("Dead letters", columns, { key, pick, whole: true }, at.end);
   const chosen = (): Group[] => view.groups.filter(g => table.chosen.has(key(g)));
   const redriven = new Set<string>(); // queues that may be empty now, but whose tasks are still of interest
   let queues: string[] = [];

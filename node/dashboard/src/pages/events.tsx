@@ -1,9 +1,11 @@
-import { admin, again, ask } from "../ask";
+import { admin, again, allPages, ask } from "../ask";
 import type { admin as api } from "../api";
-import { h, say } from "../dom";
+import { perform } from "../dialog";
+import { h, Rows, say } from "../dom";
+import { flag } from "../fields";
 import { burrow, command, Part, type Place } from "../place";
 import { Table } from "../table";
-import { many, when } from "../text";
+import { count, many, when } from "../text";
 
 interface Entry {
   at: string;
@@ -21,6 +23,38 @@ const order = (e: api.Audit["entries"][0]): Entry => ({
     .map(([name, value]) => ` ${name === "method" || name === "path" ? value : `${name}=${value}`}`)
     .join("")}: ${e.outcome}`,
 });
+
+/** For the few latest events, on other pages. */
+export const eventList = (): Rows<api.Events["events"][0]> =>
+  new Rows(
+    <ul class="events" />,
+    e => e.at + e.text,
+    e => ({
+      element: (
+        <li>
+          <time class="soft">{when(e.at)}</time>
+          <span>{e.text}</span>
+        </li>
+      ),
+      fill: () => {},
+    }),
+  );
+
+const shownMax = 200;
+const unreadText = (nodes: string[]): string =>
+  nodes.length ? `; the audit log of ${nodes.join(", ")} could not be read` : "";
+
+async function exportAudit(): Promise<string> {
+  const pages = await allPages<api.Audit>("audit", { limit: 1000, all_nodes: "true" }),
+    entries = pages.flatMap(page => page.entries),
+    missing = [...new Set(pages.flatMap(page => page.missing ?? []))],
+    { truncated } = pages.at(-1)!;
+  const href = URL.createObjectURL(new Blob([JSON.stringify({ entries, missing, truncated })]));
+  h("a", { href, download: "burrow-audit.json" }).click();
+  URL.revokeObjectURL(href);
+  const cut = truncated ? "; older ones are only in the nodes' files" : "";
+  return `Exported ${many(entries.length, "entry")}${cut}${unreadText(missing)}`;
+}
 
 /** What the cluster did and who ordered what, in one list: the cause often stands right below its consequence. */
 export function events(at: Place) {
@@ -67,14 +101,14 @@ export function events(at: Place) {
   );
   at.keep(5, part, async () => {
     const about = at.get("about"),
-      happened = await ask<api.Events>(admin("events", { limit: 200, about })),
-      ordered = await ask<api.Audit>(admin("audit", { limit: 200, about, all_nodes: "true" }));
+      happened = await ask<api.Events>(admin("events", { limit: shownMax, about })),
+      ordered = await ask<api.Audit>(admin("audit", { limit: shownMax, about, all_nodes: "true" }));
     const all = [
       ...happened.events.map(e => ({ at: e.at, node: "", who: "", text: e.text, bad: false })),
       ...ordered.entries.map(order),
     ]
-      .sort((a, b) => (b.at < a.at ? -1 : 1))
-      .slice(0, 200);
+      .sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
+      .slice(0, shownMax);
     table.set(all);
     table.root.hidden = !all.length;
     nothing.hidden = all.length > 0;
@@ -82,10 +116,11 @@ export function events(at: Place) {
       why,
       about ? "No events match this filter." : "No events yet. Cluster events and audit log entries appear here.",
     );
-    const missing = ordered.missing?.join(", ");
-    say(seen, many(all.length, "entry") + (missing ? `; the audit log of ${missing} could not be read` : ""));
-    did.to(burrow("events", ...(about ? ["--about", about] : [])));
-    line.to(burrow("audit", "--all-nodes", ...(about ? ["--about", about] : [])));
+    const extent = all.length < shownMax ? many(all.length, "entry") : `The newest ${count(shownMax)} entries`;
+    const cut = ordered.truncated ? "; older ones were not searched" : "";
+    say(seen, extent + cut + unreadText(ordered.missing ?? []));
+    did.to(burrow("events", ...flag("about", about)));
+    line.to(burrow("audit", "--all-nodes", ...flag("about", about)));
   });
   return (
     <div>
@@ -95,13 +130,9 @@ export function events(at: Place) {
       </div>
       <div class="filters">
         {field}
-        <a
-          class="button"
-          download="burrow-audit.json"
-          href={`../${admin("audit", { limit: 1000, all_nodes: "true" })}`}
-        >
+        <button type="button" onClick={() => perform(exportAudit)}>
           Export audit log
-        </a>
+        </button>
       </div>
       {part.root}
       <p class="as soft">

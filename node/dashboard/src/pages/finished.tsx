@@ -1,18 +1,18 @@
 // The Finished tab of a queue: the endings that it keeps, newest first.
-import { answer, queuePath, type Refusal } from "../ask";
+import { again, answer, queuePath } from "../ask";
 import type { admin as api, native } from "../api";
-import { tell } from "../dialog";
 import { h, say } from "../dom";
 import { parseExactly, type JsonNode } from "../exact_json";
 import { flag } from "../fields";
 import { me } from "../me";
 import { burrow, command, empty, link, Part, type Place } from "../place";
-import { idShortener } from "../short_ids";
+import { idShortener, wholeId } from "../short_ids";
 import { Table, type Column } from "../table";
 import { age, count, duration, full, many, when } from "../text";
-import { endingStates, jobEnding, omissionText } from "./job_ending";
-import { chips, Pager } from "./list_controls";
+import { endingStates, omissionText } from "./job_ending";
+import { chips, Pager, searchField, searchForm } from "./list_controls";
 import { hiddenWhy } from "./message_detail";
+import { MessagePanel } from "./message_panel";
 
 type Ending = api.JobEnding;
 type Page = Omit<native.FinishedJobs, "jobs"> & { jobs: Ending[] };
@@ -38,13 +38,14 @@ const columns: Column<Ending>[] = [
   { name: "Ended", part: 1.8, show: job => when(job.ended) },
   { name: "Ran for", show: job => (job.running_ms == null ? "" : duration(job.running_ms)), optional: true },
   { name: "Attempts", part: 1.2, show: job => count(job.attempts), wide: true },
-  { name: "Result", text: true, part: 3.5, show: resultPreview, wide: true, optional: true },
+  { name: "Result", text: true, part: 3.5, show: resultPreview, isExcerpt: true, wide: true, optional: true },
   {
     name: "Last error",
     text: true,
     part: 3,
     show: job => job.last_error?.text ?? "",
     tone: () => "bad",
+    isExcerpt: true,
     wide: true,
     optional: true,
   },
@@ -86,7 +87,7 @@ function summaryOf({ jobs, next, keep_finished, kept_since }: Page): string {
 
 class FinishedTab {
   private name = `${this.account}/${this.queue}`;
-  private loads = 0; // only the latest is shown
+  private ids: string[] = []; // as the application knows them
   private shortId = idShortener([]);
   private table: Table<Ending> = new Table<Ending>(
     "Finished jobs",
@@ -95,16 +96,16 @@ class FinishedTab {
         name: "Id",
         text: true,
         part: 2.5,
-        show: job => job.task_id ?? this.shortId(job.id),
+        show: job => this.shortId(job.task_id ?? job.id),
         title: job => job.task_id ?? job.id,
       },
       ...columns,
     ],
-    { key: job => `${job.id} ${job.ended}`, open: job => this.open(job), whole: true },
+    { key: job => `${job.id} ${job.ended}`, open: job => this.panel.openEnding(job), whole: true },
     this.at.end,
   );
-  private pager = new Pager(this.at, () => this.reload());
-  private side = (<aside class="detail" hidden={true} aria-label="Finished job" />);
+  private pager = new Pager(this.at, again);
+  private panel = new MessagePanel(this.at, this.account, this.queue);
   private summary = (<p class="soft" role="status" />);
   private turnedOff = empty(
     "This queue does not keep finished jobs. Turn that on in its settings.",
@@ -120,9 +121,12 @@ class FinishedTab {
     private queue: string,
   ) {
     const states = Object.fromEntries(["", ...endingStates].map(state => [state, state || "all"]));
+    const id = searchField(at, "open", "Id of a job or task");
+    const lookUp = (): unknown => id.value.trim() && this.panel.open(wholeId(id.value.trim(), this.ids));
     this.root = (
       <div>
-        <div class="filters">
+        <div class="filters finder">
+          {searchForm(id, "Look up", lookUp)}
           {chips(at, "state", "State", states, state => this.choose(state))}
           {at.get("kind") && (
             <a class="chip" href={link(at.path)} title="Show all kinds">
@@ -130,52 +134,30 @@ class FinishedTab {
             </a>
           )}
         </div>
-        <div class="beside">{[this.part.root, this.side]}</div>
+        <div class="beside">{[this.part.root, this.panel.root]}</div>
         <p class="as soft">CLI equivalent: {this.line}</p>
       </div>
     );
-    this.side.addEventListener("keydown", event => event.key === "Escape" && this.close());
     at.keep(30, this.part, () => this.load());
   }
 
   private choose(state: string): void {
     this.at.set("state", state);
     this.pager.rewind();
-    this.reload();
-  }
-
-  /** Also while the page's updates are paused. */
-  private reload(): void {
-    this.load().then(
-      () => this.part.ready(),
-      (error: Refusal) => tell(error.message),
-    );
+    again();
   }
 
   private async load(): Promise<void> {
-    const state = this.at.get("state"),
-      number = ++this.loads;
+    const state = this.at.get("state");
     this.line.to(burrow("queue", "finished", this.name, ...flag("state", state)));
     const page = await readPage(queuePath(this.account, this.queue), state, this.at.get("kind"), this.at.get("after"));
-    if (number !== this.loads) return;
     this.turnedOff.hidden = page.keep_finished > 0;
     say(this.summary, page.keep_finished ? summaryOf(page) : "");
-    this.shortId = idShortener(page.jobs.map(job => job.id));
+    this.ids = page.jobs.map(job => job.task_id ?? job.id);
+    this.shortId = idShortener(this.ids);
     this.table.root.hidden = !page.jobs.length;
     this.table.set(page.jobs);
     this.pager.set(page.next);
-  }
-
-  private open(job: Ending): void {
-    const close = (): void => this.close();
-    this.side.hidden = false;
-    this.side.replaceChildren(jobEnding(this.account, this.queue, job, close, () => this.reload()));
-    this.side.querySelector("button")!.focus({ preventScroll: true });
-    this.side.scrollIntoView({ block: "nearest" });
-  }
-
-  private close(): void {
-    this.side.hidden = true;
   }
 }
 

@@ -1,6 +1,6 @@
 // The Flow page of an account: a diagram or a table, of the whole account or of one queue's neighbours.
 import { again, ask, queuePath } from "../ask";
-import type { native } from "../api";
+import type { admin as api, native } from "../api";
 import { h, Rows, say, tone } from "../dom";
 import { Diagram } from "../flow/diagram";
 import { graphOf, neighbourhood, severity, type Arrow, type Graph, type Station } from "../flow/graph";
@@ -44,19 +44,30 @@ class ScheduleCache {
   }
 }
 
-/** The arrows, and a row for the workers of each queue and for each topic without subscriptions. */
+/** Those that the key's patterns do not cover. */
+const hiddenSubscriptions = (row?: api.Queue): number => (row?.subscriptions ?? 0) - (row?.deliveries?.length ?? 0);
+
+/** A verdict that only repeats that of a subscription belongs to its arrow, and not to the source's other paths. */
+const ownProblem = ({ row, problem }: Station): Station["problem"] =>
+  row?.deliveries && row.health.state.startsWith("subscription_") ? undefined : problem;
+
+/** The arrows, and a row for the workers of each queue and for the subscriptions of a topic that have no arrow. */
 function tableRows({ stations, arrows }: Graph): Arrow[] {
   const ends = stations.flatMap((from): Arrow[] => {
-    const { row, problem } = from;
-    if (!row || (row.topic && row.deliveries)) return [];
-    const to = { ...from, name: row.topic ? "(no subscriptions)" : "(workers)" };
-    return [{ id: from.id, from, to, kind: "workers", rate: row.per_second.delete, waiting: backlog(row), problem }];
+    const { row } = from;
+    if (!row) return [];
+    const end = { id: from.id, from, kind: "workers", problem: ownProblem(from) } as const,
+      hidden = hiddenSubscriptions(row);
+    if (!row.topic)
+      return [{ ...end, to: { ...from, name: "(workers)" }, rate: row.per_second.delete, waiting: backlog(row) }];
+    if (hidden) return [{ ...end, to: { ...from, name: `(${many(hidden, "hidden subscription")})` } }];
+    return row.deliveries ? [] : [{ ...end, to: { ...from, name: "(no subscriptions)" } }];
   });
   const hasOwnRow = new Set(ends.map(end => end.from));
   const paths = arrows.map(arrow =>
     arrow.problem || hasOwnRow.has(arrow.from) || arrow.kind === "dead letters"
       ? arrow
-      : { ...arrow, problem: arrow.from.problem },
+      : { ...arrow, problem: ownProblem(arrow.from) },
   );
   return [...paths, ...ends].sort((a, b) => severity(b) - severity(a) || a.from.id.localeCompare(b.from.id));
 }
@@ -79,7 +90,7 @@ const flowTable = (at: Place, pageOf: (station: Station) => string) =>
 /** Worst first. A subscription between two queues is found at its source. */
 function stuckPlaces({ stations, arrows }: Graph) {
   return [
-    ...stations.map(({ id, name, problem }) => ({ key: id, id, name, problem })),
+    ...stations.map(s => ({ key: s.id, id: s.id, name: s.name, problem: ownProblem(s) })),
     ...arrows
       .filter(a => a.to.id !== a.id)
       .map(a => ({ key: a.id, id: a.from.id, name: `${a.from.name} → ${a.to.name}`, problem: a.problem })),
@@ -149,9 +160,9 @@ export function flow(at: Place) {
       defaultCentre = (places[0] ?? whole.arrows[0]?.from ?? whole.stations[0]).id;
     const centre = find(at.get("queue")) ?? (needsCentre ? find(defaultCentre) : undefined),
       shown = centre ? neighbourhood(whole, centre) : whole;
-    none.hidden = whole.stations.length > 0;
-    diagram.root.hidden = asTable || !none.hidden;
-    table.root.hidden = !asTable || !none.hidden;
+    none.hidden = whole.stations.length > 0 || !complete;
+    diagram.root.hidden = asTable || !whole.stations.length;
+    table.root.hidden = !asTable || !whole.stations.length;
     if (asTable) table.set(tableRows(whole).filter(a => !centre || a.from === centre || a.to === centre));
     else diagram.set(shown, centre);
     options.set([
@@ -162,10 +173,12 @@ export function flow(at: Place) {
     for (const view of views) view.setAttribute("aria-pressed", String(!!view.value === asTable));
     stuck.set(places.slice(0, stuckMax));
     say(verdict, places.length ? `${many(places.length, "problem")}:` : complete ? "No problems found." : "");
+    const hidden = whole.stations.reduce((sum, { row }) => sum + hiddenSubscriptions(row), 0);
     say(
       summary,
       (centre ? `The neighbours of ${centre.name}. ` : "") +
         "Rates are averages of the last minute." +
+        (hidden > 0 ? ` This key's patterns hide ${many(hidden, "subscription")}.` : "") +
         (complete ? "" : " Some queues are missing or out of date."),
     );
     return shown;

@@ -1,15 +1,14 @@
 // Shows the node's verdict on a queue. The dashboard has no rules of its own for health.
-import { admin, again, ask, queuePath } from "../ask";
+import { admin, ask, queuePath } from "../ask";
 import type { admin as api } from "../api";
 import { order } from "../dialog";
 import { h, Rows, say, tone, type Child } from "../dom";
 import { may } from "../me";
 import { fullName, sourceName } from "../names";
 import { link, Part, type Place } from "../place";
-import { full } from "../text";
+import { withPageTimes } from "../text";
 
-/** With its times in the format and zone of the page. */
-export const causeOf = ({ cause }: api.Health): string => cause.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, full);
+export const causeOf = ({ cause }: api.Health): string => withPageTimes(cause);
 
 /** What does the next step without a terminal. */
 function remedy(state: string, account: string, queue: string): Child {
@@ -17,13 +16,12 @@ function remedy(state: string, account: string, queue: string): Child {
   const mark = (text: string, workers: string | null): Child => {
     const path = `${queuePath(account, queue)}/~settings`;
     const onClick = () =>
-      order(path, { method: "PATCH", body: { labels: { workers } } }, `Saved settings of ${account}/${queue}`).then(
-        again,
-      );
+      order(path, { method: "PATCH", body: { labels: { workers } } }, `Saved settings of ${account}/${queue}`);
     return h("button", { type: "button", onClick }, text);
   };
   if (state.endsWith("dead_letters")) return button("Show dead letters", link(["dead"], { account }));
-  if (state === "stranded" || state === "stuck") return button("Show messages", link(["queue", account, queue, "messages"]));
+  if (state === "stranded" || state === "stuck")
+    return button("Show messages", link(["queue", account, queue, "messages"]));
   if (!may("manage")) return null;
   if (state === "no_workers")
     return [
@@ -67,7 +65,7 @@ export const verdictList = (account: string, queue: string): Rows<api.Health> =>
 /** The queues with the worst verdicts, of one account or of all. */
 export function problemNotice(at: Place, account: string): HTMLElement {
   const rows = new Rows<api.Queue>(
-    <div class="why" hidden={true} />,
+    <div />,
     row => `${row.account}/${row.queue}`,
     first => {
       const name = <a href={link(["queue", first.account, first.queue])} />,
@@ -79,11 +77,15 @@ export function problemNotice(at: Place, account: string): HTMLElement {
       return { element: <p>{[name, " ", cause]}</p>, fill };
     },
   );
+  const more = <a href={link(["queues"], { account, where: "problem" })}>More problems</a>,
+    root = h("div", { class: "why", hidden: true }, rows.root, more);
   at.keep(5, new Part(<i />), async () => {
-    const { queues } = await ask<api.Queues>(admin("queues", { account, where: "problem", sort: "health", limit: 3 }));
+    const query = { account, where: "problem", sort: "health", limit: 3 };
+    const { queues, total } = await ask<api.Queues>(admin("queues", query));
     rows.set(queues);
-    rows.root.hidden = !queues.length;
-    tone(rows.root, queues[0]?.health.severity ?? "");
+    more.hidden = total <= queues.length;
+    root.hidden = !queues.length;
+    tone(root, queues[0]?.health.severity ?? "");
   });
-  return rows.root;
+  return root;
 }

@@ -1,5 +1,5 @@
 // The groups that a released job holds, and the way to end one hold.
-import { again, ask, queuePath } from "../ask";
+import { ask, queuePath } from "../ask";
 import type { native } from "../api";
 import { confirm } from "../dialog";
 import { h, Rows, say } from "../dom";
@@ -20,7 +20,6 @@ export const retryGroup = (account: string, queue: string, group: string): Promi
     line: () => burrow("queue", "retry", `${account}/${queue}`, "--group", group),
     order: async () => {
       await ask(`${queuePath(account, queue)}/~retry-group?group=${encodeURIComponent(group)}`, { method: "POST" });
-      again();
       return `Retrying the group ${group}`;
     },
   });

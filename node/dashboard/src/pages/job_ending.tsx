@@ -1,13 +1,14 @@
 // What became of a job that has left its queue, beside a list.
-import { ask, queuePath } from "../ask";
-import type { admin as api } from "../api";
+import { admin, ask, queuePath, type Refusal } from "../ask";
+import type { admin as api, native } from "../api";
 import { confirm } from "../dialog";
-import { h } from "../dom";
+import { flat, h, type Child } from "../dom";
 import { may } from "../me";
 import { burrow, command } from "../place";
 import { count, duration, full } from "../text";
 import { button } from "./list_controls";
-import { detailTitle, errorFact, factList, hiddenWhy } from "./message_detail";
+import { body } from "./message_body";
+import { detailTitle, errorFact, factList, hiddenWhy, messageLink, textMax } from "./message_detail";
 
 const stateTexts: Record<api.JobEnding["state"], string> = {
   done: "A worker has finished this job.",
@@ -40,19 +41,43 @@ const eraseDialog = (account: string, queue: string, id: string): Promise<boolea
     },
   });
 
+type StoredResult = api.Problem["task_result"] | null;
+
+/** Celery and Django store a result as a message of another queue. If `stored` is undefined, it is looked up. */
+async function taskResult(account: string, queue: string, job: api.JobEnding, stored?: StoredResult): Promise<Child[]> {
+  if (stored === undefined)
+    await ask(admin("why", { account, queue, id: job.id })).catch((error: Refusal) => {
+      if (error.status !== 404) throw error;
+      stored = error.problem.task_result as StoredResult;
+    });
+  if (!stored) return [];
+  const place = { queue: stored.queue, id: job.task_id ?? job.id },
+    path = `${queuePath(account, place.queue)}/${encodeURIComponent(place.id)}?detail=full`,
+    result = await ask<native.MessageFull>(path);
+  return [
+    <p>
+      <b>Result: {stored.state}</b>, in <a href={messageLink(account, place)}>{place.queue}</a>
+    </p>,
+    result.body.length <= textMax && body(result),
+  ];
+}
+
 export function jobEnding(
   account: string,
   queue: string,
   job: api.JobEnding,
   close: () => void,
-  erased?: () => void,
+  stored?: StoredResult,
 ): HTMLElement {
   const { last_error: failure, dead_letter: letter, result_omitted: omission } = job;
   async function erase(): Promise<void> {
-    if (!(await eraseDialog(account, queue, job.id))) return;
-    close();
-    erased?.();
+    if (await eraseDialog(account, queue, job.id)) close();
   }
+  const result = <div />;
+  if (job.kind && !job.result_json)
+    taskResult(account, queue, job, stored)
+      .catch((error: Refusal) => [<p>Whether it has a result is unknown. {error.text}</p>])
+      .then(content => result.append(...flat(content)));
   return (
     <div>
       {detailTitle(job.kind ?? job.id, close)}
@@ -76,6 +101,7 @@ export function jobEnding(
           <pre>{job.result_json}</pre>
         </div>,
       ]}
+      {result}
       {may("manage") && <div class="actions">{button("Erase…", erase, "danger")}</div>}
       {factList([
         ["Message id", job.task_id && job.id],

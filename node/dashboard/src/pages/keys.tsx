@@ -1,13 +1,16 @@
-import { admin, again, ask } from "../ask";
+import { admin, ask, unlessMissing } from "../ask";
 import type { admin as api } from "../api";
-import { confirm, tell } from "../dialog";
+import { confirm, perform } from "../dialog";
 import { h, Rows, say, tone } from "../dom";
-import { durationIn, quantityIn } from "../fields";
+import { choice, durationIn, flag, quantityIn } from "../fields";
 import { burrow, command, Part, type Place } from "../place";
 import { age, when } from "../text";
-import { late } from "./accounts";
+import { allKeys, late } from "./accounts";
 
-const orderKey = (body: api.KeyOrder) => ask<api.KeyChanged>(admin("keys"), { method: "POST", body });
+function orderKey(body: api.KeyOrder): Promise<api.KeyChanged> {
+  const retry = body.action === "create" || body.action === "rotate" ? "never" : undefined;
+  return ask(admin("keys"), { method: "POST", body, retry });
+}
 
 /** A secret is shown this once, and stays until somebody says that they have it. */
 const reveal = (made: api.KeyChanged, text: string) =>
@@ -34,7 +37,6 @@ function rotate(k: api.Key) {
     order: async () => {
       const left = quantityIn(overlap, "seconds", "Invalid expiry for the old key");
       made = await orderKey({ action: "rotate", id: k.id, overlap_s: left });
-      again();
     },
   }).then(done =>
     done && made
@@ -43,16 +45,11 @@ function rotate(k: api.Key) {
   );
 }
 
+const details = ["Label", "Role", "Queues", "Last used"];
 const roles = ["reader", "producer", "consumer", "worker", "owner"];
 export function keyList(at: Place, tenant: string) {
   const make = () => {
-    const role = (
-        <select aria-label="Role">
-          {roles.map(r => (
-            <option selected={r === "consumer"}>{r}</option>
-          ))}
-        </select>
-      ) as HTMLSelectElement,
+    const role = choice("role", Object.fromEntries(roles.map(name => [name, name])), "consumer"),
       label = (<input type="text" placeholder="who uses this key" aria-label="Label" />) as HTMLInputElement,
       ends = (
         <input type="text" placeholder="90d, or empty for never" aria-label="Expires after" />
@@ -76,8 +73,8 @@ export function keyList(at: Place, tenant: string) {
           tenant,
           "--role",
           role.value,
-          ...(label.value ? ["--label", label.value] : []),
-          ...(ends.value ? ["--expires", ends.value] : []),
+          ...flag("label", label.value),
+          ...flag("expires", ends.value),
         ),
       order: async () => {
         made = await orderKey({
@@ -87,7 +84,6 @@ export function keyList(at: Place, tenant: string) {
           label: label.value,
           expires_s: durationIn(ends, "Expires after"),
         });
-        again();
       },
     }).then(done => done && made && reveal(made, "Save this key now. It will not be shown again."));
   };
@@ -95,16 +91,10 @@ export function keyList(at: Place, tenant: string) {
     <tbody />,
     k => k.id,
     k => {
-      const cells = [<td class="text" />, <td class="text wide" />, <td class="text wide" />],
-        state = <td class="text" />;
+      const cells = details.map(title => <td class="text" data-label={title} />),
+        state = <td class="text" data-label="State" />;
       const change = (action: "disable" | "enable" | "delete", said: string) =>
-        orderKey({ action, id: k.id }).then(
-          done => {
-            again();
-            tell(`${k.id} ${said}${late(done.missing)}`);
-          },
-          (e: Error) => tell(e.message),
-        );
+        perform(async () => `${k.id} ${said}${late((await orderKey({ action, id: k.id })).missing)}`);
       let off = false;
       const toggle = (
         <button type="button" onClick={() => (off ? change("enable", "is enabled") : change("disable", "is disabled"))}>
@@ -122,11 +112,7 @@ export function keyList(at: Place, tenant: string) {
               danger: true,
               text: `Requests that use the key ${k.label || k.id} will be rejected.`,
               line: () => burrow("key", "delete", k.id),
-              order: () =>
-                orderKey({ action: "delete", id: k.id }).then(() => {
-                  again();
-                  return `Deleted ${k.id}`;
-                }),
+              order: () => orderKey({ action: "delete", id: k.id }).then(() => `Deleted ${k.id}`),
             })
           }
         >
@@ -155,9 +141,8 @@ export function keyList(at: Place, tenant: string) {
         fill: now => {
           off = now.disabled;
           const label = now.issuer ? `${now.label} (${now.issuer}: ${now.claims?.join(" ")})` : now.label;
-          [now.role, label || "–", now.last_used ? when(now.last_used) : "no use recorded"].forEach((text, i) =>
-            say(cells[i], text),
-          );
+          const used = now.last_used ? when(now.last_used) : "no use recorded";
+          [label || "–", now.role, now.queues.join(", ") || "all", used].forEach((text, i) => say(cells[i], text));
           const left = now.expires ? (Date.parse(now.expires) - Date.now()) / 1000 : Infinity;
           say(
             state,
@@ -172,24 +157,14 @@ export function keyList(at: Place, tenant: string) {
   const none = <p class="soft">This account has no keys.</p>,
     part = new Part(
       <div class="log">
-        <table class="keys" aria-label="Keys">
+        <table class="records keys" aria-label="Keys">
           <thead>
             <tr>
-              <th class="text" scope="col">
-                Key
-              </th>
-              <th class="text" scope="col">
-                Role
-              </th>
-              <th class="text wide" scope="col">
-                Label
-              </th>
-              <th class="text wide" scope="col">
-                Last used
-              </th>
-              <th class="text" scope="col">
-                State
-              </th>
+              {["Key", ...details, "State"].map(title => (
+                <th class="text" scope="col">
+                  {title}
+                </th>
+              ))}
               <th />
             </tr>
           </thead>
@@ -199,10 +174,7 @@ export function keyList(at: Place, tenant: string) {
       </div>,
     );
   at.keep(5, part, async () => {
-    const { keys } = await ask<api.Keys>(admin("keys", { tenant })).catch(e => {
-      if (e.status === 404) return { keys: [], next: null };
-      throw e;
-    });
+    const keys = (await allKeys(tenant).catch(unlessMissing)) ?? [];
     rows.set(keys);
     none.hidden = keys.length > 0;
   });

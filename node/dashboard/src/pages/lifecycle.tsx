@@ -6,7 +6,7 @@ import { h } from "../dom";
 import { endingsText } from "../endings";
 import { choice, invalidField, nameIn, textField } from "../fields";
 import { checkReference, resolveName } from "../forms/references";
-import { SettingsForm } from "../forms/settings_form";
+import { SettingsForm, settingsTable } from "../forms/settings_form";
 import { me } from "../me";
 import { accountQueues, backlog, shortName, snsSuffix, topicName } from "../names";
 import { burrow, link } from "../place";
@@ -60,9 +60,9 @@ function commonFields(accountName: string) {
   };
 }
 
-export function createQueue(account: string) {
+export async function createQueue(account: string) {
   const common = commonFields(account),
-    settings = new SettingsForm(true);
+    settings = new SettingsForm(await settingsTable(), true);
   checkReference(settings.control("dead_letter.queue").input, "dead_letter", common.account);
   return confirm({
     title: "New queue",
@@ -170,7 +170,7 @@ export async function deleteQueue(account: string, queue: string) {
     ),
     line: () => burrow(kind, "delete", `${account}/${name}`, name !== queue && "--sns"),
     order: async () => {
-      await ask(`${path}/~settings?purge=true`, { method: "DELETE" });
+      await ask(`${path}/~settings?purge=true`, { method: "DELETE", retry: "never" });
       location.hash = link(["queues"], { account });
       return `Deleted the ${kind} ${name}`;
     },

@@ -2,8 +2,20 @@
 import { h } from "../dom";
 import type { Place } from "../place";
 
-export const button = (text: string, onClick: () => void, style = ""): HTMLButtonElement =>
+export const button = (text: string, onClick: () => unknown, style = ""): HTMLButtonElement =>
   h("button", { type: "button", class: style, onClick }, text);
+
+/** A search field with its button. */
+export function searchForm(input: HTMLElement, verb: string, submit: () => void): HTMLElement {
+  const onSubmit = (event: Event): void => {
+    event.preventDefault();
+    submit();
+  };
+  return h("form", { class: "actions", onSubmit }, input, <button type="submit">{verb}</button>);
+}
+
+export const searchField = (at: Place, name: string, label: string): HTMLInputElement =>
+  h("input", { type: "search", name, placeholder: label, "aria-label": label, value: at.get(name) });
 
 /** One button for each value of the parameter `name`. */
 export function chips(

@@ -1,7 +1,7 @@
 // One message beside the list. It is only read, so nothing is claimed.
-import { admin, again, answer, ask, queuePath } from "../ask";
+import { admin, answer, ask, queuePath } from "../ask";
 import type { admin as api, native } from "../api";
-import { confirm, tell } from "../dialog";
+import { confirm, perform } from "../dialog";
 import { h } from "../dom";
 import { may, me } from "../me";
 import { command, link } from "../place";
@@ -12,7 +12,7 @@ import { retryGroup } from "./held_groups";
 import { button } from "./list_controls";
 import { body } from "./message_body";
 
-const textMax = 1024 * 1024;
+export const textMax = 1024 * 1024;
 
 export const hiddenWhy = (account: string) =>
   `Message bodies are hidden from operators (dashboard.bodies), and so are kinds. Use a key for ${account} to read them.`;
@@ -90,11 +90,10 @@ const curl = (path: string, flags = ""): string =>
 async function makeVisible(account: string, { queue, id }: api.Why, path: string, etag: string): Promise<void> {
   const release = async (): Promise<string> => {
     await ask(`${path}?hide=0`, { method: "POST", match: etag });
-    again();
     return `${account}/${queue}/${id} is now visible`;
   };
   const { state } = await ask<api.Why>(admin("why", { account, queue, id }));
-  if (state !== "claimed") return tell(await release());
+  if (state !== "claimed") return perform(release);
   await confirm({
     title: `Make ${id} visible`,
     button: "Run it again",
@@ -105,13 +104,7 @@ async function makeVisible(account: string, { queue, id }: api.Why, path: string
   });
 }
 
-export async function detail(
-  account: string,
-  why: api.Why,
-  row: api.MessageSeen | undefined,
-  close: () => void,
-  deleted: () => void,
-) {
+export async function detail(account: string, why: api.Why, row: api.MessageSeen | undefined, close: () => void) {
   const { queue, id } = why,
     one = `${queuePath(account, queue)}/${encodeURIComponent(id)}`,
     name = `${account}/${queue}/${id}`;
@@ -124,7 +117,7 @@ export async function detail(
     etag = got.headers.get("etag") ?? "";
   const from = why.dead_letter,
     failure = why.last_error,
-    claims = seen ?? m;
+    claims = whole ? m : (seen ?? m);
   const kind = why.kind ?? seen?.task;
   const leadingFacts: Fact[] = [
     ["Id", why.task_id ?? (kind && id)],
@@ -159,16 +152,13 @@ export async function detail(
       line: () => curl(one, "-X DELETE "),
       order: async () => {
         await ask(one, { method: "DELETE", match: etag });
-        deleted();
         close();
         return `Deleted ${name}`;
       },
     });
-  const release = () => makeVisible(account, why, one, etag).catch((error: Error) => tell(error.message));
+  const release = () => makeVisible(account, why, one, etag);
   const act = (dialog: typeof redriveDialog) => async (): Promise<void> => {
-    if (!(await dialog(name, [{ account, queue, ...stampedIds([{ id, stamp: seen?.stamp }]) }]))) return;
-    deleted();
-    close();
+    if (await dialog(name, [{ account, queue, ...stampedIds([{ id, stamp: seen?.stamp }]) }])) close();
   };
   // If Celery's task is only made visible, its worker postpones it again, unless it was in back-off.
   const isDelayedTask = !!why.task_id && why.state === "delayed" && !why.reasons.some(r => r.reason === "backoff");

@@ -3,7 +3,7 @@
 import { admin, askWithinRate, Refusal, sleep } from "../ask";
 import type { admin as api } from "../api";
 import { h, say } from "../dom";
-import { count, many } from "../text";
+import { count, many, when } from "../text";
 
 export type Filter = Record<string, string | string[] | undefined>;
 
@@ -44,6 +44,7 @@ export class MessageSearch {
 
   private query: Filter = {};
   private matches: api.MessageSeen[] = [];
+  private startedAt = 0;
   private examined = 0;
   private total = 0;
   private unreadable = 0;
@@ -55,6 +56,7 @@ export class MessageSearch {
 
   start(query: Filter): void {
     this.query = query;
+    this.startedAt = Date.now();
     this.examined = this.total = this.unreadable = 0;
     this.hints = new Hints();
     this.next = "";
@@ -100,7 +102,10 @@ export class MessageSearch {
       ? `all ${many(this.examined, "message")}`
       : `${count(this.examined)} of ${many(this.total, "message")} so far`;
     const notes = unreadableText(this.unreadable) + (this.matches.length || this.running ? "" : this.hints.text());
-    const result = this.next === "" ? "" : `Found ${count(this.matches.length)} in ${extent}.${notes} `;
+    const result =
+      this.next === ""
+        ? ""
+        : `Found ${count(this.matches.length)} in ${extent}, as of ${when(this.startedAt)}.${notes} `;
     say(this.status, result + (this.running ? "Searching…" : failure));
     say(this.button, this.running ? "Stop" : "Continue search");
     this.progress.value = this.examined / Math.max(1, this.total);

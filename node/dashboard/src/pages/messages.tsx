@@ -1,5 +1,5 @@
 // The Messages tab of a queue: a live list, or the results of a search.
-import { admin, again, ask, Refusal } from "../ask";
+import { admin, afterActions, again, ask } from "../ask";
 import type { admin as api } from "../api";
 import { tell } from "../dialog";
 import { h, say } from "../dom";
@@ -7,14 +7,14 @@ import { flag } from "../fields";
 import { may, me } from "../me";
 import { burrow, command, empty, link, Part, type Place } from "../place";
 import { messageKey, stampedIds, type StampedIds } from "../queue_order";
-import { idShortener } from "../short_ids";
+import { idShortener, wholeId } from "../short_ids";
 import { Table, type Column } from "../table";
 import { age, count, many, size, when } from "../text";
 import { deleteDialog, redriveDialog, releaseDialog, retryDialog, runNowDialog } from "./bulk";
-import { jobEnding } from "./job_ending";
-import { button, chips, Pager } from "./list_controls";
-import { detail, hiddenWhy, messageLink } from "./message_detail";
+import { button, chips, Pager, searchField, searchForm } from "./list_controls";
+import { hiddenWhy } from "./message_detail";
 import { exactFilter, exactFilterBar, ignoredCriterion } from "./message_filter";
+import { MessagePanel } from "./message_panel";
 import { MessageSearch, type Filter } from "./message_search";
 import { redriveProgress } from "./tasks";
 
@@ -62,7 +62,7 @@ const columns: Column<Seen>[] = [
   { name: "Claims", show: m => count(m.claims), tone: m => (m.claims > 2 ? "warn" : ""), wide: true },
   { name: "Type", text: true, show: m => (m.task_id ? "" : format(m.type)), wide: true, optional: true },
   { name: "Size", show: m => size(m.size), wide: true },
-  { name: "Body", text: true, part: 3.5, show: preview, wide: true },
+  { name: "Body", text: true, isExcerpt: true, part: 3.5, show: preview, wide: true },
   {
     name: "Progress or error",
     text: true,
@@ -83,11 +83,11 @@ class MessagesTab {
   private table: Table<Seen> = new Table<Seen>(
     "Messages",
     [{ name: "Id", text: true, part: 2.8, show: m => this.shortId(usersId(m)), title: usersId }, ...columns],
-    { key: messageKey, open: m => this.open(m.id), pick: may("take") ? () => this.updateActions() : undefined },
+    { key: messageKey, open: m => this.panel.open(m.id), pick: may("take") ? () => this.updateActions() : undefined },
     this.at.end,
   );
   private search = new MessageSearch(matches => this.show(matches));
-  private side = (<aside class="detail" hidden={true} aria-label="Message" />);
+  private panel = new MessagePanel(this.at, this.account, this.queue, (why, id) => this.rowOf(why, id));
   private summary = (<span class="soft" />);
   private nothing = empty("No messages.", burrow("queue", "put", `${this.account}/${this.queue}`, "a message"));
   private line = command("");
@@ -114,16 +114,15 @@ class MessagesTab {
           <div class="actions bulk">{[this.release, this.runNow, this.retry, this.redrive, this.remove]}</div>
         </div>
         {redriveProgress(at, () => [{ account, queue }])}
-        <div class="beside">{[part.root, this.side]}</div>
+        <div class="beside">{[part.root, this.panel.root]}</div>
         {!me.bodies && <p class="soft">{hiddenWhy(account)}</p>}
         <p class="as soft">CLI equivalent: {this.line}</p>
       </div>
     );
-    this.side.addEventListener("keydown", event => event.key === "Escape" && this.close());
+    afterActions(at.end, () => this.isSearch() && this.search.start(this.query()));
     at.end.addEventListener("abort", () => this.search.stop());
     this.restart();
     at.keep(3, part, () => this.readPage());
-    if (at.get("open")) this.open(at.get("open"));
   }
 
   private filter(): Filter {
@@ -133,7 +132,7 @@ class MessagesTab {
   private query(): Filter {
     return { account: this.account, queue: this.queue, ...this.filter(), order: this.at.get("order") };
   }
-  /** A search is expensive, so its results are not refreshed. */
+  /** A search is expensive, so it is repeated only after an action. */
   private isSearch(): boolean {
     return Object.keys(this.filter()).some(name => name !== "state");
   }
@@ -141,23 +140,15 @@ class MessagesTab {
   private filterBar(): HTMLElement {
     const choice = (label: string, name: string, options: Record<string, string>): HTMLElement =>
       chips(this.at, name, label, options, value => this.change(name, value));
-    const field = (name: string, label: string): HTMLInputElement =>
-      h("input", { type: "search", name, placeholder: label, "aria-label": label, value: this.at.get(name) });
-    const form = (input: HTMLElement, verb: string, submit: () => void): HTMLElement => {
-      const onSubmit = (event: Event): void => {
-        event.preventDefault();
-        submit();
-      };
-      return h("form", { class: "actions", onSubmit }, input, <button type="submit">{verb}</button>);
-    };
-    const text = field("text", "Body, metadata or error"),
-      id = field("id", "Id, prefix or MessageId");
+    const text = searchField(this.at, "text", "Body, metadata or error"),
+      id = searchField(this.at, "id", "Id, prefix or MessageId");
+    const lookUp = (): unknown => id.value.trim() && this.panel.open(wholeId(id.value.trim(), this.list.map(usersId)));
     text.addEventListener("input", () => text.value || this.change("text", ""));
-    id.addEventListener("input", () => this.change("id", id.value.trim()));
+    id.addEventListener("input", () => this.change("id", id.value.trim().replace(/^….*/, "")));
     return (
       <div class="filters finder">
-        {me.bodies && form(text, "Search", () => this.change("text", text.value))}
-        {form(id, "Look up", () => id.value.trim() && this.open(id.value.trim()))}
+        {me.bodies && searchForm(text, "Search", () => this.change("text", text.value))}
+        {searchForm(id, "Look up", lookUp)}
         {choice("State", "state", { "": "all", visible: "visible", claimed: "claimed", delayed: "delayed" })}
         {choice("Order", "order", { "": "Oldest first", newest: "Newest first" })}
         {this.at.get("error_group") && (
@@ -258,55 +249,16 @@ class MessagesTab {
       selected = { ...this.tickedIds(), filter: { worker: filter.worker } };
     const chosen = { selected, matching: { filter }, all: { taskSize: this.total } }[scope];
     if (!(await dialog(`${scope} messages of ${account}/${queue}`, [{ account, queue, ...chosen }]))) return;
-    this.close();
-    this.restart();
+    this.panel.close();
+    this.table.clear();
   }
 
-  /** Takes every form of id. If the message has moved on, its current queue is opened. */
-  private async open(id: string): Promise<void> {
-    const { account, queue, side, at } = this;
-    const close = (): void => this.close(),
-      isCurrent = (): boolean => !at.end.aborted && at.get("open") === id;
-    at.set("open", id);
-    side.hidden = false;
-    side.replaceChildren(<p class="soft">Loading…</p>);
-    let content: HTMLElement[];
-    try {
-      const why = await ask<api.Why>(admin("why", { account, queue, id }));
-      if (why.ending && why.ending.state !== "dead") {
-        const other = <a href={messageLink(account, why)}>{why.queue}</a>;
-        content = [jobEnding(account, queue, why.ending, close), <p>Another message with this id is in {other}.</p>];
-      } else if (why.queue !== queue && isCurrent()) {
-        close(); // or Back would lead forward again
-        location.hash = messageLink(account, why);
-        return tell(`The message is now in ${account}/${why.queue}`);
-      } else {
-        const row = this.list.find(m => m.id === why.id);
-        // Celery's id is no prefix of the message's, so the list would be empty.
-        if (!row && why.kind && at.get("id") === id && why.id.length === generatedIdLength) this.change("id", why.id);
-        content = [await detail(account, why, row, close, () => this.restart())];
-      }
-    } catch (error) {
-      const ending = error instanceof Refusal && (error.problem.ending as api.JobEnding | undefined);
-      const partial = (error instanceof Refusal && (error.problem.partial as string[] | undefined)) || [];
-      const searches = partial.map(holder => (
-        <p>
-          <a href={link(["queue", account, holder, "messages"], { meta: `task-id=${id}` })}>Search all of {holder}</a>
-        </p>
-      ));
-      content = ending
-        ? [jobEnding(account, queue, ending, close)]
-        : [<h2>{id}</h2>, <p>{(error as Error).message}</p>, ...searches, button("Close", close)];
-    }
-    if (!isCurrent()) return;
-    side.replaceChildren(...content);
-    side.querySelector("button")?.focus({ preventScroll: true });
-    side.scrollIntoView({ block: "nearest" }); // on narrow screens it is above the list
-  }
-
-  private close(): void {
-    this.at.set("open", "");
-    this.side.hidden = true;
+  private rowOf(why: api.Why, id: string): Seen | undefined {
+    const row = this.list.find(m => m.id === why.id);
+    // Celery's id is no prefix of the message's, so the list would be empty.
+    if (!row && why.kind && this.at.get("id") === id && id !== why.id && why.id.length === generatedIdLength)
+      this.change("id", why.id);
+    return row;
   }
 }
 

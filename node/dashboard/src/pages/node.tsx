@@ -1,35 +1,20 @@
 import { admin, ask } from "../ask";
 import type { admin as api } from "../api";
 import { Chart, marksOf, Range, type Mark } from "../chart";
-import { h, Rows, say, tone } from "../dom";
+import { h, say, tone } from "../dom";
+import { tiles } from "../fields";
 import { burrow, command, link, Part, type Place } from "../place";
-import { age, count, diskPerCent, rate, size, when } from "../text";
+import { age, count, diskPerCent, rate, size } from "../text";
 import { stateOf } from "./cluster";
+import { eventList } from "./events";
 
 /** One node: how it is, what it did and used, and what happened to it. */
 export function node(at: Place) {
   const [, name] = at.path,
     state = <span class="state" />,
     about = <p class="soft" />;
-  const tiles = Object.fromEntries(
-    ["Shards led", "Replicas", "Connections", "Waiting workers", "Memory", "Disk used", "Uptime"].map(title => [
-      title,
-      <b>–</b>,
-    ]),
-  );
-  const now = new Part(
-    <div>
-      {about}
-      <div class="tiles small">
-        {Object.entries(tiles).map(([title, b]) => (
-          <div class="tile">
-            <span>{title}</span>
-            {b}
-          </div>
-        ))}
-      </div>
-    </div>,
-  );
+  const totals = tiles(["Shards led", "Replicas", "Connections", "Waiting workers", "Memory", "Disk used", "Uptime"]),
+    now = new Part(<div>{[about, totals.root]}</div>);
   at.keep(3, now, async () => {
     const { nodes } = await ask<api.Load>(admin("load")),
       { members } = await ask<api.Members>(admin("members"));
@@ -45,7 +30,7 @@ export function node(at: Place) {
             (members.length > 1 ? ` Cluster address: ${mine.cluster}.` : "")
         : "",
     );
-    const shown = [
+    totals.set([
       count(mine?.leads),
       count(load?.replicas),
       count(load?.connections),
@@ -53,8 +38,7 @@ export function node(at: Place) {
       size(load?.resident),
       load ? `${diskPerCent(load)} %` : "–",
       age(load?.uptime_s, true),
-    ];
-    Object.values(tiles).forEach((b, i) => say(b, shown[i]));
+    ]);
   });
 
   const range: Range = new Range(at, () => read().catch(() => {})),
@@ -88,19 +72,7 @@ export function node(at: Place) {
   at.keep(5, charts, read);
 
   const quiet = <p class="soft">No recent events mention this node.</p>;
-  const events = new Rows<api.Events["events"][0]>(
-    <ul class="events" />,
-    e => e.at + e.text,
-    e => ({
-      element: (
-        <li>
-          <time class="soft">{when(e.at)}</time>
-          <span>{e.text}</span>
-        </li>
-      ),
-      fill: () => {},
-    }),
-  );
+  const events = eventList();
   const happened = new Part(
     <section>
       <h2>Recent events</h2>

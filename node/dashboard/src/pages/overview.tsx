@@ -1,10 +1,11 @@
-import { admin, ask } from "../ask";
+import { admin, ask, type Refusal } from "../ask";
 import type { admin as api } from "../api";
 import { Chart, marksOf, Range, type Mark } from "../chart";
 import { h, Rows, say, tone } from "../dom";
 import { fullName } from "../names";
 import { command, empty, link, Part, type Place } from "../place";
-import { age, count, diskPerCent, many, rate, short, when } from "../text";
+import { age, count, diskPerCent, many, rate, short } from "../text";
+import { eventList } from "./events";
 import { causeOf } from "./health";
 import { largestQueues, shortList } from "./short_list";
 
@@ -69,7 +70,7 @@ const shownMax = 8;
 /** These checks repeat the verdicts on queues, with the lower severity that they have for the cluster. */
 const verdictChecks = ["queues", "subscriptions", "discarded", "expiring"];
 
-function queueTroubles({ queues, complete }: api.Queues): Trouble[] {
+function queueTroubles({ queues, complete }: Pick<api.Queues, "queues" | "complete">): Trouble[] {
   const found = queues.map((q): Trouble => ({
     tone: q.health.severity === "bad" ? "bad" : "warn",
     text: `${fullName(q)}: ${q.health.label}`,
@@ -181,19 +182,7 @@ export function overview(at: Place) {
   );
   const busy = shortList();
   const quiet = <p class="soft">No events yet.</p>;
-  const events = new Rows<api.Events["events"][0]>(
-    <ul class="events" />,
-    e => e.at + e.text,
-    e => ({
-      element: (
-        <li>
-          <time class="soft">{when(e.at)}</time>
-          <span>{e.text}</span>
-        </li>
-      ),
-      fill: () => {},
-    }),
-  );
+  const events = eventList();
   const first = empty(
     "There are no messages yet. Send one, then take it:",
     "burrow queue put demo/jobs 'first message'",
@@ -248,16 +237,19 @@ export function overview(at: Place) {
   first.hidden = found.root.hidden = true;
 
   const traffic = new Traffic();
-  let findings: api.Findings["findings"] | undefined,
-    problems: api.Queues | undefined,
+  // Undefined before the first response, and null after a failure.
+  let findings: api.Findings["findings"] | null | undefined,
+    problems: api.Queues | null | undefined,
+    outage = "", // the doctor is slow then, and may not get to report it
     marks: Mark[] = [];
   const judge = () => {
-    if (!findings) return;
     // While shards are down the queues cannot be listed, which must not hide the reason.
-    const all = problems
-      ? [...troubles(findings.filter(f => !verdictChecks.includes(f.check))), ...queueTroubles(problems)]
-      : troubles(findings);
-    if (!problems && !all.length) return;
+    const all = troubles(findings?.filter(f => !problems || !verdictChecks.includes(f.check)) ?? []);
+    if (problems !== undefined) all.push(...queueTroubles(problems ?? { queues: [], complete: false }));
+    if (outage) all.unshift({ tone: "bad", check: "metadata", text: outage, advice: "burrow doctor" });
+    else if (findings === null)
+      all.unshift({ tone: "bad", text: "The checks could not be run", advice: "burrow doctor" });
+    else if (!findings || (!problems && !all.length)) return;
     all.sort(severe);
     const total = all.length + (problems ? problems.total - problems.queues.length : 0);
     const isBad = all.some(t => t.tone === "bad");
@@ -283,10 +275,18 @@ export function overview(at: Place) {
   };
 
   at.keep(2, now, async () => {
-    const load = await ask<api.Load>(admin("load"));
+    const load = await ask<api.Load>(admin("load")).catch((error: Refusal) => {
+      outage = `The cluster's state is unknown: ${error.message}`;
+      say(safe, "");
+      judge();
+      throw error;
+    });
     traffic.add(load);
     const there = load.nodes.flatMap(n => n.load ?? []),
       zones = new Set(load.nodes.map(n => n.zone)).size;
+    const silent = load.nodes.length - there.length;
+    outage = silent > there.length ? `${silent} of ${load.nodes.length} nodes are not responding` : "";
+    judge();
     const [lose, kind] = safety(load);
     say(
       safe,
@@ -319,14 +319,11 @@ export function overview(at: Place) {
     const about = grown.complete ? "" : "at least ";
     say(tiles.Messages, about + short(sum.visible + sum.delayed + sum.claimed));
     say(tiles["Longest wait"], sum.visible ? age(sum.oldest_visible_age) : "–");
-    first.hidden = counts.all > 0 || !!grown.folded;
+    first.hidden = counts.all > 0 || !!grown.folded || !grown.complete;
   });
   at.keep(2, new Part(<i />), async () => {
     const query = { where: "problem", sort: "health", limit: shownMax };
-    problems = await ask<api.Queues>(admin("queues", query)).catch(error => {
-      problems = undefined;
-      throw error;
-    });
+    problems = await ask<api.Queues>(admin("queues", query)).catch(() => null);
     judge();
   });
   at.keep(5, lines, history);
@@ -335,7 +332,9 @@ export function overview(at: Place) {
     marks = marksOf({ events: all });
     events.set(all.slice(-8).reverse());
     quiet.hidden = all.length > 0;
-    ({ findings } = await ask<api.Findings>(admin("doctor")));
+  });
+  at.keep(10, new Part(<i />), async () => {
+    findings = (await ask<api.Findings>(admin("doctor")).catch(() => null))?.findings ?? null;
     judge();
   });
   return root;

@@ -1,8 +1,8 @@
-import { admin, again, ask, queuePath } from "../ask";
+import { admin, ask, queuePath } from "../ask";
 import type { admin as api, native } from "../api";
 import { Chart, marksOf, Range, type Mark } from "../chart";
-import { order, tell } from "../dialog";
-import { h, say } from "../dom";
+import { order, perform } from "../dialog";
+import { h, say, type Child } from "../dom";
 import { tiles } from "../fields";
 import { sourceNotice } from "../forms/references";
 import { brand, may } from "../me";
@@ -15,9 +15,8 @@ import { verdictList } from "./health";
 import { heldGroups } from "./held_groups";
 import { kindTable } from "./kinds";
 import { deleteQueue } from "./lifecycle";
-import { pause } from "./queues";
+import { isGone, pause } from "./queues";
 import { messages } from "./messages";
-import { leader } from "./queue_leader";
 import { partitions } from "./queue_partitions";
 import { settings } from "./queue_settings";
 import { purgeDialog, put } from "./queue_dialogs";
@@ -38,28 +37,24 @@ const tabs: [string, string][] = [
   ["settings", "Settings"],
 ];
 
-export function queue(at: Place) {
+export function queue(at: Place, operator?: typeof import("../operator")) {
   const [, account, name, tab = ""] = at.path,
     path = queuePath(account, name),
     full = `${account}/${name}`;
   const state = <span class="state" />,
     take = (
-      <button
-        type="button"
-        onClick={() => pause([{ account, queue: name }], say_pause()).then(tell, (e: Error) => tell(e.message))}
-      >
+      <button type="button" onClick={() => perform(() => pause([{ account, queue: name }], !paused))}>
         Pause takes
       </button>
     );
   let paused = false;
-  const say_pause = () => !paused;
   const purge = (
     <button type="button" class="danger" onClick={() => purgeDialog(account, name)}>
       Purge…
     </button>
   );
   /** Celery's retries are not in back-off, so ~retry would leave them waiting. */
-  async function retryJobs(): Promise<boolean> {
+  async function retryJobs(): Promise<unknown> {
     const filter = { state: "retrying" };
     const list = await ask<api.Messages>(admin("messages", { account, queue: name, ...filter, limit: 20 }));
     const delayed = list.messages.filter(m => m.state === "delayed");
@@ -69,7 +64,7 @@ export function queue(at: Place) {
     return order(`${path}/~retry`, { method: "POST", body: {} }, "Retrying the jobs in back-off");
   }
   const retry = (
-    <button type="button" hidden={true} onClick={() => retryJobs().then(again)}>
+    <button type="button" hidden={true} onClick={retryJobs}>
       Retry now
     </button>
   );
@@ -119,7 +114,7 @@ export function queue(at: Place) {
     </nav>
   );
   /** Offers only what applies to a queue, a topic or the backlog of a subscription. */
-  const adapt = (now: native.Stats) => {
+  const adapt = (now: native.Stats, exists: boolean) => {
     isTopic = !!now.topic;
     const storesNothing = isTopic && !backlog(now),
       unused = delivery ? ["subscriptions", "schedules"] : storesNothing ? ["messages", "subscriptions"] : [];
@@ -132,12 +127,20 @@ export function queue(at: Place) {
       state.append(<a href={link(["queue", account, delivery.subscription!.source, "subscriptions"])}>subscription</a>);
     say(send, isTopic ? "Publish a message" : "Send a message");
     say(remove, isTopic ? "Delete topic…" : "Delete queue…");
-    take.hidden = isTopic || !!delivery;
-    purge.hidden = storesNothing;
-    send.hidden = remove.hidden = neighbours.hidden = !!delivery;
+    take.hidden = isTopic || !!delivery || !exists;
+    purge.hidden = storesNothing || !exists;
+    send.hidden = !!delivery;
+    remove.hidden = neighbours.hidden = !!delivery || !exists;
+    absence.hidden = exists;
     actions.hidden = false;
   };
 
+  const absence = (
+    <p class="why" data-tone="warn">
+      <b>This queue does not exist.</b> It was deleted, or it is empty and has no settings. A message or a setting
+      creates it.
+    </p>
+  );
   const author = <p class="soft" />,
     verdicts = verdictList(account, name),
     facts = queueFacts();
@@ -148,7 +151,7 @@ export function queue(at: Place) {
       last = entries.find(e => e.event === "queue-settings" && e.outcome === "done" && e.facts.tenant === account);
     say(author, last ? `The settings were last changed by ${last.who.replace(/ \(.*?\)/, "")}, ${when(last.at)}.` : "");
   };
-  const part = new Part(<div>{[verdicts.root, author]}</div>);
+  const part = new Part(<div>{[absence, verdicts.root, author]}</div>);
   at.keep(2, part, async () => {
     const [now, detail, set] = await Promise.all([
       ask<native.Stats>(`${path}/~stats`),
@@ -159,8 +162,9 @@ export function queue(at: Place) {
       delivery ??= (await ask<api.Queues>(admin("queues", { account, text: full, limit: 1 }))).queues.find(
         q => q.queue === name && q.subscription,
       );
-    adapt(now);
-    verdicts.set(detail.problems.length && !page ? detail.problems : [detail.health]);
+    const exists = !isGone(detail, now);
+    adapt(now, exists);
+    verdicts.set(!exists || (detail.problems.length && !page) ? detail.problems : [detail.health]);
     if (set && set.paused.take !== paused)
       set.paused.take && !brand.accounts ? told().catch(() => {}) : say(author, "");
     paused = !!set?.paused.take;
@@ -169,7 +173,9 @@ export function queue(at: Place) {
     retry.hidden = now.delayed === 0 || isTopic || !!delivery;
     if (page) return;
     if (!first) {
-      first = (isTopic ? topicOverview : queueOverview)(at, account, name);
+      first = isTopic
+        ? topicOverview(at, account, name)
+        : queueOverview(at, account, name, operator?.leader(at, account, name));
       body.append(first.root);
       if (!delivery) first.root.lastChild!.before(facts.root); // above the CLI equivalent
     }
@@ -191,7 +197,7 @@ export function queue(at: Place) {
   );
 }
 
-function queueOverview(at: Place, account: string, name: string) {
+function queueOverview(at: Place, account: string, name: string, leader?: HTMLElement) {
   const figures = tiles(["Visible", "Delayed", "Claimed", "Moving", "Waiting workers", "Oldest", "Size"]),
     errors = retryErrors(at, account, name),
     holds = heldGroups(account, name),
@@ -207,11 +213,11 @@ function queueOverview(at: Place, account: string, name: string) {
     byPartition.set(s);
   };
   const tables = [workerTable(at, account, name), kindTable(at, account, name), byPartition.root];
-  const parts = [errors.root, holds.root, figures.root, ...tables];
+  const parts = [errors.root, holds.root, figures.root, ...tables, leader];
   return { root: overview(at, account, name, parts), set };
 }
 
-function overview(at: Place, account: string, queue: string, figures: HTMLElement[]) {
+function overview(at: Place, account: string, queue: string, figures: Child[]) {
   const range = new Range(at, () => read().catch(() => {}));
   const depth = new Chart(
     "Messages",
@@ -272,7 +278,7 @@ function overview(at: Place, account: string, queue: string, figures: HTMLElemen
   const tasks = taskList();
   const moves = (
     <section hidden={true}>
-      <h2>Moves and purges</h2>
+      <h2>Latest moves and purges</h2>
       {tasks.root}
     </section>
   );
@@ -291,7 +297,6 @@ function overview(at: Place, account: string, queue: string, figures: HTMLElemen
   return (
     <div>
       {figures}
-      {!brand.accounts && leader(at, account, queue)}
       {charts.root}
       {moves}
       <p class="as soft">CLI equivalent: {command(burrow("queue", "show", `${account}/${queue}`))}</p>

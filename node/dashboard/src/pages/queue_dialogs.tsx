@@ -1,4 +1,4 @@
-import { admin, again, ask, queuePath } from "../ask";
+import { admin, ask, queuePath, sleep } from "../ask";
 import type { admin as api, native } from "../api";
 import { confirm } from "../dialog";
 import { h, say } from "../dom";
@@ -53,6 +53,7 @@ export function put(path: string, full: string, isTopic: boolean) {
       // Sent as a batch of one: ~messages would read a JSON body as a batch itself.
       await ask(`${path}/~messages${isTopic ? "?publish=true" : ""}`, {
         method: "POST",
+        retry: "with key",
         body: {
           atomic: true,
           messages: [
@@ -66,10 +67,17 @@ export function put(path: string, full: string, isTopic: boolean) {
           ],
         },
       });
-      again();
       return `Sent 1 message to ${topicName(full)}`;
     },
   });
+}
+
+/** Waits briefly, so that the page then shows the result. The queue's page follows a longer purge. */
+async function endOfPurge({ account, queue, task }: api.PurgeTask): Promise<api.PurgeTask | undefined> {
+  for (const until = Date.now() + 3000; Date.now() < until; await sleep(200)) {
+    const now = (await ask<api.Purges>(admin("purge", { account, queue }))).tasks.find(one => one.task === task);
+    if (now?.state !== "running") return now;
+  }
 }
 
 /** All, or what is older than a while: that goes in steps on the server, which first says how many. */
@@ -112,9 +120,11 @@ export async function purgeDialog(account: string, queue: string) {
     form: <label>Only messages older than (such as 1h or 2d; leave empty for all){older}</label>,
     line: () => burrow("queue", "purge", full, ...flag("older-than", older.value.trim())),
     order: async () => {
-      const begun = await ask<api.PurgeBegun>(admin("purge"), { method: "POST", body: request() });
-      again();
-      return `Task ${begun.task!.task} is deleting ${many(begun.messages!, "message")} from ${full}`;
+      const begun = await ask<api.PurgeBegun>(admin("purge"), { method: "POST", body: request(), retry: "never" });
+      const ended = await endOfPurge(begun.task!).catch(() => undefined);
+      return ended?.state === "done"
+        ? `Deleted ${many(ended.removed, "message")} from ${full}`
+        : `Task ${begun.task!.task} has begun to delete ${many(begun.messages!, "message")} from ${full}`;
     },
   });
 }

@@ -1,5 +1,5 @@
 // The Settings tab of a queue.
-import { again, answer, ask, queuePath, Refusal } from "../ask";
+import { acted, again, answer, ask, queuePath, Refusal } from "../ask";
 import type { native } from "../api";
 import { confirm, tell } from "../dialog";
 import { h, say } from "../dom";
@@ -7,7 +7,7 @@ import { changesEndingLimit, erasureWarning } from "../endings";
 import type { Control } from "../forms/controls";
 import { clearRefusal, showRefusal } from "../forms/field_notes";
 import { checkReference } from "../forms/references";
-import { SettingsForm } from "../forms/settings_form";
+import { SettingsForm, settingsTable, type SettingsTable } from "../forms/settings_form";
 import { burrow, command, Part, type Place } from "../place";
 import { many } from "../text";
 
@@ -32,27 +32,45 @@ const differences = (changes: Control[]): HTMLElement => (
   </table>
 );
 
-async function erasureBy(patch: native.SettingsChange, path: string): Promise<string> {
+async function erasureBy(patch: native.SettingsChange, path: string, table: SettingsTable): Promise<string> {
   if (!changesEndingLimit(patch)) return "";
   try {
     const before = await ask<native.SettingsValues>(`${path}/~settings`);
-    return erasureWarning(before, patch, (await ask<native.Stats>(`${path}/~stats`)).finished);
+    const { finished } = await ask<native.Stats>(`${path}/~stats`);
+    return erasureWarning(before, patch, finished, table.properties.keep_finished_bytes.default);
   } catch {
     return "This may erase the results of finished jobs, which could not be counted.";
   }
 }
 
+/** Without what the buttons above the form change; `dialect_data` marks an operator's pause. That is no conflict,
+ *  because a save sends only the edits. */
+function comparable({ paused, dialect_data, labels, ...others }: native.SettingsSources): string {
+  return JSON.stringify([others, { ...(labels.value as object), workers: undefined }]);
+}
+
 const conflict = "The settings changed while you were editing. Click Undo to load the current values.";
 
-export function settings(at: Place, account: string, queue: string): HTMLElement {
+function settingsEditor(table: SettingsTable, account: string, queue: string) {
   const path = `${queuePath(account, queue)}/~settings`,
     full = `${account}/${queue}`;
-  const form = new SettingsForm(false);
+  const form = new SettingsForm(table, false);
   checkReference(form.control("dead_letter.queue").input, "dead_letter", account);
   const saveButton = h("button", { type: "submit", class: "main" }),
     undoButton = h("button", { type: "button", onClick: undo }, "Undo"),
     failure = <span data-tone="bad" role="alert" />;
-  let etag = ""; // of the values that the edits started from
+  // Of the values that the edits started from.
+  let etag = "",
+    base = "";
+
+  async function load(): Promise<void> {
+    const response = await answer(`${path}?detail=full`),
+      sources = await response.json();
+    if (form.changes().length && comparable(sources) !== base) return;
+    etag = response.headers.get("etag") ?? "";
+    base = comparable(sources);
+    form.load(sources);
+  }
 
   function updateButtons(): void {
     const changed = form.changes().length;
@@ -69,7 +87,7 @@ export function settings(at: Place, account: string, queue: string): HTMLElement
   async function save(): Promise<void> {
     const body = form.patch(),
       changes = form.changes(),
-      erasure = await erasureBy(body, queuePath(account, queue));
+      erasure = await erasureBy(body, queuePath(account, queue), table);
     // The request is sent after the dialog has closed, so that a refusal can be seen beside its field.
     const isConfirmed = await confirm({
       title: `Change settings of ${full}`,
@@ -81,41 +99,56 @@ export function settings(at: Place, account: string, queue: string): HTMLElement
     });
     if (!isConfirmed) return;
     const sent = changes.map(control => control.text);
+    await load();
     const response = await answer(path, { method: "PATCH", body, match: etag });
     etag = response.headers.get("etag") ?? "";
     changes.forEach((control, i) => (control.loaded = sent[i]));
     updateButtons();
-    again();
+    acted();
     tell(`Saved settings of ${full}`);
   }
-  function submit(event: Event): void {
+  let isSaving = false;
+  async function submit(event: Event): Promise<void> {
     event.preventDefault();
+    if (isSaving) return;
+    isSaving = true;
     clearRefusal(form.root);
-    save().catch(error => {
+    try {
+      await save();
+    } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       say(failure, error.status === 412 ? conflict : showRefusal(form.root, error));
-    });
+    } finally {
+      isSaving = false;
+    }
   }
 
-  const part = new Part(
+  const root = (
     <form onSubmit={submit} onInput={updateButtons}>
       <p class="soft">Write durations and sizes with a unit, such as 90 s, 4 days or 64 MiB.</p>
       {form.root}
       <div class="actions save">{[saveButton, undoButton, failure]}</div>
-    </form>,
+    </form>
   );
   updateButtons();
+  return { root, load };
+}
+
+export function settings(at: Place, account: string, queue: string): HTMLElement {
+  const content = <div />,
+    part = new Part(content);
+  let editor: ReturnType<typeof settingsEditor> | undefined;
   at.keep(5, part, async () => {
-    const response = await answer(`${path}?detail=full`),
-      sources = await response.json();
-    if (form.changes().length) return;
-    etag = response.headers.get("etag") ?? "";
-    form.load(sources);
+    if (!editor) {
+      editor = settingsEditor(await settingsTable(), account, queue);
+      content.append(editor.root);
+    }
+    await editor.load();
   });
   return (
     <div>
       {part.root}
-      <p class="as soft">CLI equivalent: {command(burrow("queue", "settings", full))}</p>
+      <p class="as soft">CLI equivalent: {command(burrow("queue", "settings", `${account}/${queue}`))}</p>
     </div>
   );
 }

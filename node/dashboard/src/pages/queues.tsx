@@ -1,6 +1,6 @@
-import { admin, again, ask, queuePath } from "../ask";
+import { admin, again, answer, ask, queuePath, Refusal } from "../ask";
 import type { admin as api, native } from "../api";
-import { confirm, tell } from "../dialog";
+import { confirm, perform } from "../dialog";
 import { h, say } from "../dom";
 import { purgeNote } from "../endings";
 import { brand, may, me } from "../me";
@@ -43,14 +43,16 @@ const discardedTotal = (counts: api.Discarded): number => Object.values(counts).
 const kindSuffix = (q: api.Queue): string =>
   !q.topic ? "" : q.queue.endsWith(snsSuffix) ? " (SNS topic)" : " (topic)";
 
+/** A queue without settings is in use while workers wait for it, although it stores nothing. */
+export const isGone = (detail: api.QueueDetail, stats: native.Stats): boolean => !detail.exists && !stats.waiters;
+
 export async function pause(queues: { account: string; queue: string }[], take: boolean) {
-  for (const q of queues)
-    await ask(`${queuePath(q.account, q.queue)}/~settings`, {
-      method: "PATCH",
-      body: { paused: { take } },
-      fields: { Prefer: "hold-pause" },
-    });
-  again();
+  for (const q of queues) {
+    const path = queuePath(q.account, q.queue);
+    if (isGone(await ask(admin("queue", q)), await ask(`${path}/~stats`)))
+      throw new Refusal(404, `The queue ${name(q)} does not exist.`, ""); // and the setting would create it
+    await ask(`${path}/~settings`, { method: "PATCH", body: { paused: { take } }, fields: { Prefer: "hold-pause" } });
+  }
   return (
     `${take ? "Paused" : "Resumed"} takes from ` +
     (queues.length === 1 ? name(queues[0]) : many(queues.length, "queue"))
@@ -120,6 +122,7 @@ export function queues(at: Place) {
     ],
     {
       key: name,
+      whole: true,
       pick: may("take") ? () => chosen() : undefined,
       sort: {
         by: at.get("sort") || "name",
@@ -177,6 +180,8 @@ export function queues(at: Place) {
     const n = held.reduce((sum, s) => sum + s.visible + s.delayed + s.claimed, 0),
       claimed = held.reduce((sum, s) => sum + s.claimed, 0);
     const what = all.length === 1 ? name(all[0]) : many(all.length, "queue");
+    const left = [...all]; // a retry continues with the queue that failed
+    let deleted = 0;
     const done = await confirm({
       title: `Delete all messages in ${what}`,
       danger: true,
@@ -194,18 +199,21 @@ export function queues(at: Place) {
           .map(q => burrow("queue", "purge", name(q)))
           .join("\n"),
       order: async () => {
-        for (const q of all)
-          await ask(`${queuePath(q.account, q.queue)}?match_hidden=true&on_empty=200`, { method: "DELETE" });
-        return `Deleted ${many(n, "message")} from ${what}`;
+        for (; left.length; left.shift()) {
+          const path = `${queuePath(left[0].account, left[0].queue)}?match_hidden=true&on_empty=200`;
+          deleted += Number((await answer(path, { method: "DELETE", retry: "never" })).headers.get("Burrow-Count"));
+        }
+        return `Deleted ${many(deleted, "message")} from ${what}`;
       },
     });
-    if (done) (table.clear(), again());
+    if (done) table.clear();
   };
   const set = (take: boolean) => () =>
-    pause(picked(), take).then(
-      said => (table.clear(), tell(said)),
-      (e: Error) => tell(e.message),
-    );
+    perform(async () => {
+      const said = await pause(picked(), take);
+      table.clear();
+      return said;
+    });
   const bar = (
     <div class="bar" hidden={true}>
       {picks}
@@ -218,7 +226,7 @@ export function queues(at: Place) {
         </button>,
         <i class="apart" />,
       ]}
-      <button type="button" class="danger" onClick={() => purge().catch((e: Error) => tell(e.message))}>
+      <button type="button" class="danger" onClick={purge}>
         Purge…
       </button>
       <button type="button" class="quiet" onClick={() => table.clear()}>
@@ -274,8 +282,9 @@ export function queues(at: Place) {
       `${got.complete ? "" : "At least "}${many(got.total, "queue")}, ` +
         `updated ${age((Date.now() - Date.parse(got.as_of)) / 1000)} ago`,
     );
-    nothing.hidden = got.total > 0 || (!got.counts.all && !got.folded && !at.get("text") && !account);
-    first.hidden = got.total > 0 || !nothing.hidden;
+    const isEmpty = !got.total && got.complete;
+    nothing.hidden = !isEmpty || (!got.counts.all && !got.folded && !at.get("text") && !account);
+    first.hidden = !isEmpty || !nothing.hidden;
     table.root.hidden = !got.total;
     line.to(
       burrow(
@@ -300,7 +309,7 @@ export function queues(at: Place) {
   };
   const anew = () => {
     round++;
-    read(0).catch(() => {});
+    again();
   };
   const part = new Part(
     <div>
@@ -310,9 +319,8 @@ export function queues(at: Place) {
       {foldLine}
     </div>,
   );
-  at.keep(3, part, () => {
-    const top = -table.root.getBoundingClientRect().top / 36;
-    return read(Math.max(0, Math.min(Math.floor(top / page) * page, Math.max(0, rows.length - 1))));
+  at.keep(3, part, async () => {
+    for (const from of new Set(table.inSight.map(row => Math.floor(row / page) * page))) await read(from);
   });
   return (
     <div>

@@ -51,7 +51,8 @@ export function retryErrors(at: Place, account: string, queue: string) {
       const view = await ask<api.RetryErrors>(admin("errors", { account, queue }));
       const { groups, released = [], waiting, complete, looked_at } = view;
       const subject = released.length && !waiting ? "Released jobs" : `${many(waiting, "job")} waiting to retry`;
-      say(title, subject + (complete ? "" : `, of ${count(looked_at)} examined`));
+      const cut = Math.max(groups.length, released.length) > groupsMax ? `; the ${groupsMax} commonest causes` : "";
+      say(title, subject + (complete ? "" : `, of ${count(looked_at)} examined`) + cut);
       releases.set(released.slice(0, groupsMax));
       releases.root.hidden = !released.length;
       table.set(groups.slice(0, groupsMax));

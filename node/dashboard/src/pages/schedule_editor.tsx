@@ -1,5 +1,5 @@
 // The dialog that creates or edits a schedule, with a preview of its next runs.
-import { admin, again, ask, Refusal } from "../ask";
+import { admin, answer, ask, Refusal, unlessMissing } from "../ask";
 import type { admin as api, native } from "../api";
 import { confirm } from "../dialog";
 import { h } from "../dom";
@@ -118,10 +118,34 @@ function messageFields(stored: native.ScheduledMessage) {
   };
 }
 
+const conflict = "The schedule was changed or deleted while you were editing. Cancel to see how it is now.";
+
+const definitionOf = (s?: native.Schedule): string => JSON.stringify(s && { ...s, next: 0, last: 0, missed: 0 });
+
+/** False if the schedule is no longer as it was `stored`. Until an upgrade is finalized, the node takes no conditions,
+ *  so it is compared here. */
+async function putUnlessChanged(path: string, body: object, stored?: native.Schedule, match?: string) {
+  try {
+    if (!stored || match) {
+      await ask(path, { method: "PUT", body, match, fields: stored ? {} : { "If-None-Match": "*" } });
+      return true;
+    }
+  } catch (error) {
+    if ((error as Refusal).status === 412) return false;
+    if (!(error as Refusal).problem.upgrade_pending) throw error;
+  }
+  const current = await ask<native.Schedule>(`${path}?detail=full`).catch(unlessMissing);
+  if (definitionOf(current) !== definitionOf(stored)) return false;
+  await ask(path, { method: "PUT", body });
+  return true;
+}
+
 /** `owner` has ACCOUNT/QUEUE and the path of its schedules. Without `existing`, a schedule is created. */
 export async function editSchedule(owner: { name: string; path: string }, existing?: string) {
   const pathOf = (name: string) => `${owner.path}/${encodeURIComponent(name)}`;
-  const stored = existing ? await ask<native.Schedule>(`${pathOf(existing)}?detail=full`) : undefined;
+  const read = existing ? await answer(`${pathOf(existing)}?detail=full`) : undefined,
+    stored: native.Schedule | undefined = await read?.json(),
+    match = read?.headers.get("etag") ?? undefined;
   const name = textField("name", existing, "", true),
     overlap = choice("overlap", { allow: "Send another", skip: "Skip the run" }, stored?.overlap),
     timing = timingFields(stored),
@@ -153,16 +177,16 @@ export async function editSchedule(owner: { name: string; path: string }, existi
       ),
     order: async () => {
       const saved = existing ?? nameIn(name);
-      const current = (await ask<native.Schedules>(`${owner.path}?detail=attributes`)).find(s => s.name === saved);
-      if (current && !existing) throw invalidField(name, "The name is taken", `Edit the schedule ${saved} instead.`);
       const body = {
         ...timing.value(),
         message: message.value(),
         overlap: overlap.value,
-        paused: current?.paused || undefined,
+        paused: stored?.paused || undefined,
       };
-      await ask(pathOf(saved), { method: "PUT", body });
-      again();
+      if (!(await putUnlessChanged(pathOf(saved), body, stored, match)))
+        throw existing
+          ? new Refusal(412, conflict, "")
+          : invalidField(name, "The name is taken", `Edit the schedule ${saved} instead.`);
       return `Saved the schedule ${saved}`;
     },
   });

@@ -1,5 +1,5 @@
 // The Schedules tab of a queue.
-import { again, ask, queuePath } from "../ask";
+import { ask, queuePath } from "../ask";
 import type { native } from "../api";
 import { confirm, order } from "../dialog";
 import { h, Rows, say, tone } from "../dom";
@@ -29,7 +29,6 @@ const remove = (owner: Owner, s: Schedule) =>
     line: () => burrow("schedule", "delete", owner.name, s.name),
     order: async () => {
       await ask(pathOf(owner, s), { method: "DELETE" });
-      again();
       return `Deleted the schedule ${s.name}`;
     },
   });
@@ -39,16 +38,17 @@ function row(owner: Owner, first: Schedule, deleted: () => void) {
   const [timing, wait, lastTime] = [0, 1, 2].map(() => <small />);
   const next = <span />,
     result = <span />,
-    missed = <td />;
+    missed = <td data-label="Missed" />;
   const setPaused = (paused: boolean) =>
     order(
       pathOf(owner, s),
       { method: "PATCH", body: { paused }, fields: { Prefer: "hold-pause" } },
       `${paused ? "Paused" : "Resumed"} ${s.name}`,
     );
-  const run = () => order(`${pathOf(owner, s)}/~run`, { method: "POST", body: {} }, `Sent the message of ${s.name}`);
-  const running = <button type="button" onClick={() => run().then(again)} />;
-  const toggle = <button type="button" onClick={() => setPaused(!s.paused).then(again)} />,
+  const run = () =>
+    order(`${pathOf(owner, s)}/~run`, { method: "POST", retry: "with key" }, `Sent the message of ${s.name}`);
+  const running = <button type="button" onClick={run} />;
+  const toggle = <button type="button" onClick={() => setPaused(!s.paused)} />,
     deleting = <button type="button" class="danger" onClick={() => remove(owner, s).then(done => done && deleted())} />;
   const editing = <button type="button" onClick={() => editSchedule(owner, s.name)} />;
   const label = (element: HTMLElement, text: string) => {
@@ -61,11 +61,11 @@ function row(owner: Owner, first: Schedule, deleted: () => void) {
         {s.name}
         {timing}
       </td>
-      <td class="text">
+      <td class="text" data-label="Next run">
         {next}
         {wait}
       </td>
-      <td class="text">
+      <td class="text" data-label="Last run">
         {result}
         {lastTime}
       </td>
@@ -100,7 +100,7 @@ export function schedules(at: Place, account: string, queue: string) {
     s => row(owner, s, () => heading.focus()),
   );
   const table = (
-    <table class="schedules" aria-label="Schedules">
+    <table class="records schedules" aria-label="Schedules">
       <thead>
         <tr>
           {["Schedule", "Next run", "Last run", "Missed", "Actions"].map((text, i) => (

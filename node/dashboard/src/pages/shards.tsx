@@ -2,6 +2,7 @@ import { admin, ask } from "../ask";
 import type { admin as api } from "../api";
 import { confirm } from "../dialog";
 import { h, say } from "../dom";
+import { choice } from "../fields";
 import { Part, type Place } from "../place";
 import { Table } from "../table";
 import { count, many, size } from "../text";
@@ -33,13 +34,7 @@ function ways(s: Shard, nodes: string[]): Change[] {
 
 function choose(s: Shard, nodes: string[]) {
   const all = ways(s, nodes),
-    what = (
-      <select aria-label="Change">
-        {all.map((w, i) => (
-          <option value={String(i)}>{w.title}</option>
-        ))}
-      </select>
-    ) as HTMLSelectElement;
+    what = choice("change", Object.fromEntries(all.map((way, i) => [i, way.title])));
   const copies = (
     <dl>
       {[...s.members]

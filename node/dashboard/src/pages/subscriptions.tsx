@@ -1,13 +1,13 @@
 // The Subscriptions tab of a queue.
-import { admin, again, answer, ask, queuePath } from "../ask";
+import { answer, ask, queuePath, randomText } from "../ask";
 import type { admin as api, native } from "../api";
 import { confirm, order } from "../dialog";
 import { h, Rows, say, tone } from "../dom";
 import { parseExactly } from "../exact_json";
 import { SubscriptionForm, type Subscription } from "../forms/subscription_form";
-import { topicName } from "../names";
+import { listedQueue, lostCopies, topicName } from "../names";
 import { burrow, command, empty, link, Part, type Place } from "../place";
-import { count, full, many, rate, when } from "../text";
+import { count, full, many, rate, when, withPageTimes } from "../text";
 
 interface Source {
   account: string;
@@ -23,7 +23,9 @@ const deadLettersOf = (s: Subscription): string => `moved to queue ${s.dead_lett
 
 function fateOfFailed(s: Subscription): string {
   if (s.dead_letter) return deadLettersOf(s);
-  return s.format === "raw" && !s.max_backlog ? `moved to queue ${s.source.replace(/(\.fifo)?$/, "-dead$1")}` : "dropped";
+  return s.format === "raw" && !s.max_backlog
+    ? `moved to queue ${s.source.replace(/(\.fifo)?$/, "-dead$1")}`
+    : "dropped";
 }
 const backlogOf = ({ backlog }: Subscription) => backlog.visible + backlog.delayed + backlog.claimed;
 
@@ -58,10 +60,11 @@ async function edit(source: Source, stored?: Subscription): Promise<void> {
     form: form.root,
     line: () => burrow("subscription", stored ? "set" : "create", source.name, stored?.id ?? "", ...form.words()),
     order: async () => {
-      const path = stored ? pathOf(source, stored) : source.path;
-      const saved = await ask<Subscription>(path, { method: stored ? "PATCH" : "POST", body: form.patch() });
+      const body = form.patch();
+      const saved = await (stored
+        ? ask<Subscription>(pathOf(source, stored), { method: "PATCH", body })
+        : ask<Subscription>(source.path, { method: "POST", body, retry: "never" }));
       secret = saved.secret;
-      again();
       return `${stored ? "Saved the subscription of" : "Subscribed"} ${targetOf(saved)}`;
     },
   });
@@ -69,6 +72,7 @@ async function edit(source: Source, stored?: Subscription): Promise<void> {
 }
 
 async function rotate(source: Source, s: Subscription) {
+  const body = { secret: `whsec_${randomText(32)}` }; // rotating to the current secret changes nothing
   let rotated: Subscription | undefined;
   await confirm({
     title: "Rotate the secret",
@@ -78,15 +82,14 @@ async function rotate(source: Source, s: Subscription) {
       "If the current secret cannot be decrypted, only the new one signs; in that case, pause the webhook first.",
     line: () => burrow("subscription", "rotate", source.name, s.id),
     order: async () => {
-      rotated = await ask<Subscription>(`${pathOf(source, s)}/~rotate`, { method: "POST", body: {} });
-      again();
+      rotated = await ask<Subscription>(`${pathOf(source, s)}/~rotate`, { method: "POST", body });
     },
   });
-  if (!rotated?.secret) return;
+  if (!rotated) return;
   const advice = rotated.previous_secret_expires
     ? "Give this secret to the receiver within 24 hours."
     : "Give this secret to the receiver now. The old secret cannot be decrypted, so it does not sign.";
-  await showSecret(rotated.secret, advice);
+  await showSecret(body.secret, advice);
 }
 
 const remove = (source: Source, s: Subscription) =>
@@ -98,7 +101,6 @@ const remove = (source: Source, s: Subscription) =>
     line: () => burrow("subscription", "delete", source.name, s.id),
     order: async () => {
       await ask(pathOf(source, s), { method: "DELETE" });
-      again();
       return `Deleted the subscription of ${targetOf(s)}`;
     },
   });
@@ -141,7 +143,7 @@ const showAttempts = (source: Source, s: Subscription) =>
   });
 
 const retry = (source: Source, s: Subscription) =>
-  order(`${pathOf(source, s)}/~retry`, { method: "POST", body: {} }, `Retrying ${targetOf(s)}`).then(again);
+  order(`${pathOf(source, s)}/~retry`, { method: "POST", body: {} }, `Retrying ${targetOf(s)}`);
 
 /** The second line of a target: where failed messages go, and what ends soon. */
 const notesOf = (s: Subscription) =>
@@ -161,17 +163,26 @@ const notesOf = (s: Subscription) =>
     .filter(Boolean)
     .join(" · ");
 
+/** Several subscriptions can share a dead-letter queue. */
+const lossesOf = (delivery: api.Queue): string =>
+  [
+    lostCopies(delivery) && `${count(lostCopies(delivery))} dropped`,
+    delivery.dead && `${delivery.dead_letter_queue} holds ${many(delivery.dead, "message")}`,
+  ]
+    .filter(Boolean)
+    .join(", ");
+
 function row(source: Source, first: Subscription, deleted: () => void) {
   let s = first;
   // A URL is never a link: a tenant chose it, and an operator may be reading.
   const target = s.queue === null ? <span /> : <a href={link(["queue", source.account, s.queue])} />;
-  const [notes, attemptTime, backlogParts, delivered] = [0, 1, 2, 3].map(() => <small />);
+  const [notes, attemptTime, backlogParts, delivered, losses] = [0, 1, 2, 3, 4].map(() => <small />);
   const state = <span />,
     attempt = <span />,
     backlog = <a href={link(["queue", source.account, s.delivery_queue, "messages"])} />;
   const setPaused = (paused: boolean) =>
     order(pathOf(source, s), { method: "PATCH", body: { paused } }, `${paused ? "Paused" : "Resumed"} ${targetOf(s)}`);
-  const toggle = <button type="button" onClick={() => setPaused(!s.paused).then(again)} />,
+  const toggle = <button type="button" onClick={() => setPaused(!s.paused)} />,
     attempts = <button type="button" hidden={s.url === null} onClick={() => showAttempts(source, s)} />,
     retrying = <button type="button" onClick={() => retry(source, s)} />,
     editing = <button type="button" onClick={() => edit(source, s)} />,
@@ -189,15 +200,16 @@ function row(source: Source, first: Subscription, deleted: () => void) {
         {target}
         {notes}
       </td>
-      <td class="text">
+      <td class="text" data-label="State">
         {state}
         {delivered}
+        {losses}
       </td>
-      <td class="text">
+      <td class="text" data-label="Last attempt">
         {attempt}
         {attemptTime}
       </td>
-      <td>
+      <td data-label="Backlog">
         {backlog}
         {backlogParts}
       </td>
@@ -224,15 +236,18 @@ function row(source: Source, first: Subscription, deleted: () => void) {
     tone(state, waiting ? "warn" : (delivery?.health.severity ?? "unknown"));
     state.title = delivery?.health.cause ?? "";
     say(attempt, last ? resultOf(last) : "–");
-    say(attemptTime, last ? when(last.time) : "");
+    const remark = last?.status && last.error ? `; ${withPageTimes(last.error)}` : "";
+    say(attemptTime, last ? when(last.time) + remark : "");
     name(backlog, many(backlogOf(s), "message"));
     say(backlogParts, s.backlog.claimed ? `${count(s.backlog.claimed)} being sent or retried` : "");
-    retrying.hidden = s.url === null || s.paused || !s.backlog.claimed;
+    // After a Retry-After, the messages wait without being claimed.
+    retrying.hidden = s.url === null || s.paused || !(s.backlog.claimed || (s.backlog.visible && s.failing_since));
     name(retrying, "Retry now");
     name(attempts, "Attempts…");
     name(toggle, s.paused ? "Resume" : "Pause");
     const rates = delivery?.per_second;
-    say(delivered, rates ? `${rate(rates.insert)} in, ${rate(rates.delete)} out` : "");
+    say(delivered, rates ? `${rate(rates.insert)} in, ${rate(rates.finish)} delivered` : "");
+    say(losses, delivery ? lossesOf(delivery) : "");
     name(editing, "Edit…");
     name(rotating, "Rotate…");
     name(deleting, "Delete…");
@@ -254,7 +269,7 @@ export function subscriptionList(at: Place, account: string, queue: string) {
     s => row(source, s, () => add.focus()),
   );
   const table = (
-    <table class="subscriptions" aria-label="Subscriptions">
+    <table class="records subscriptions" aria-label="Subscriptions">
       <thead>
         <tr>
           {["Target", "State", "Last attempt", "Backlog", "Actions"].map((text, i) => (
@@ -281,9 +296,7 @@ export function subscriptionList(at: Place, account: string, queue: string) {
     const all = await readSubscriptions(source);
     if (add.hidden) source.isTopic = !!(await ask<native.Stats>(`${base}/~stats`)).topic;
     add.hidden = false;
-    const query = { account, text: source.name, deliveries: "nested", limit: 1 }; // the exact name comes first
-    const listed = all.length ? await ask<api.Queues>(admin("queues", query)).catch(() => undefined) : undefined;
-    source.listed = listed?.queues.find(q => q.queue === queue);
+    source.listed = all.length ? await listedQueue(account, queue).catch(() => undefined) : undefined;
     rows.set(all);
     table.hidden = !all.length;
     none.hidden = all.length > 0;

@@ -1,5 +1,5 @@
 // The progress of redrives and purges.
-import { admin, again, ask, queuePath, type Refusal } from "../ask";
+import { admin, ask, queuePath, unlessMissing } from "../ask";
 import type { admin as api, native } from "../api";
 import { order } from "../dialog";
 import { h, Rows, say } from "../dom";
@@ -58,7 +58,7 @@ export const taskList = (): Rows<Task> =>
         time = <time class="soft" />,
         text = <span />;
       const stop = (
-        <button type="button" onClick={() => order(t.stop[0], t.stop[1], `Stopping ${t.task}`).then(again)}>
+        <button type="button" onClick={() => order(t.stop[0], t.stop[1], `Stopping ${t.task}`)}>
           Stop
         </button>
       );
@@ -90,10 +90,7 @@ const recentMs = 600_000;
 export function redriveProgress(at: Place, queues: () => { account: string; queue: string }[]): HTMLElement {
   const list = taskList();
   async function latest({ account, queue }: { account: string; queue: string }): Promise<Task[]> {
-    const [task] = await ask<native.Tasks>(`${queuePath(account, queue)}/~tasks`).catch((error: Refusal) => {
-      if (error.status === 404) return [];
-      throw error;
-    });
+    const [task] = (await ask<native.Tasks>(`${queuePath(account, queue)}/~tasks`).catch(unlessMissing)) ?? [];
     if (!task || Date.now() - Date.parse(task.finished ?? "") > recentMs) return [];
     const row = redriveTask(account, queue, task);
     return [{ ...row, text: `${account}/${queue}: ${row.text}` }];

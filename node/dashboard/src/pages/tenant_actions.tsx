@@ -1,7 +1,7 @@
 // An operator's buttons on the page of an account.
-import { admin, again, ask } from "../ask";
+import { admin, ask } from "../ask";
 import type { admin as api } from "../api";
-import { confirm, tell } from "../dialog";
+import { confirm, perform } from "../dialog";
 import { h, say } from "../dom";
 import { quantityIn } from "../fields";
 import { burrow, Part, type Place } from "../place";
@@ -22,12 +22,8 @@ export function tenantActions(at: Place, name: string) {
       class="danger"
       onClick={() =>
         mine?.suspended
-          ? orderTenant({ action: "resume", tenant: name }).then(
-              done => {
-                again();
-                tell(`Resumed ${name}${late(done.missing)}`);
-              },
-              (e: Error) => tell(e.message),
+          ? perform(
+              async () => `Resumed ${name}${late((await orderTenant({ action: "resume", tenant: name })).missing)}`,
             )
           : confirm({
               title: `Suspend ${name}`,
@@ -38,7 +34,6 @@ export function tenantActions(at: Place, name: string) {
               line: () => burrow("tenant", "suspend", name),
               order: async () => {
                 const done = await orderTenant({ action: "suspend", tenant: name });
-                again();
                 return `Suspended ${name}${late(done.missing)}`;
               },
             })
@@ -109,7 +104,6 @@ function changeLimits(now: api.Tenant) {
         Object.assign(body, { [id]: value });
       });
       const done = await orderTenant(body);
-      again();
       return `Changed limits for ${now.tenant}${late(done.missing)}`;
     },
   });

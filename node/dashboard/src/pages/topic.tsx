@@ -5,6 +5,7 @@ import { Chart, Range } from "../chart";
 import { h } from "../dom";
 import { attributesIn, choice, textArea, tiles } from "../fields";
 import { may } from "../me";
+import { listedQueue, lostCopies } from "../names";
 import { burrow, command, Part, type Place } from "../place";
 import { count, many, rate } from "../text";
 import { subscriptionList } from "./subscriptions";
@@ -83,7 +84,7 @@ function filterTester(account: string, queue: string) {
 }
 
 export function topicOverview(at: Place, account: string, queue: string) {
-  const totals = tiles(["Publish rate", "Published", "Copies filtered out", "Copies dropped"]);
+  const totals = tiles(["Publish rate", "Published", "Copies filtered out", "Copies dropped", "Dead letters"]);
   const range = new Range(at, () => read().catch(() => {})),
     chart = new Chart(
       "Message rate",
@@ -95,6 +96,25 @@ export function topicOverview(at: Place, account: string, queue: string) {
     chart.set(range.cut(await ask<api.History>(admin("history", { account, queue, span: range.seconds }))), []);
   const history = new Part(<section>{[range.root, chart.root]}</section>);
   at.keep(5, history, read);
+  let deliveries: api.Queue[] | undefined; // unknown while it is undefined
+  let stats: native.Stats;
+  at.keep(3, new Part(<i />), async () => {
+    const row = await listedQueue(account, queue).catch(() => undefined),
+      listed = row?.deliveries ?? [];
+    deliveries = row && listed.length >= (row.subscriptions ?? 0) ? listed : undefined;
+    showTotals();
+  });
+  function showTotals(): void {
+    const { per_second, topic } = stats,
+      holders = new Map(deliveries?.filter(d => d.dead).map(d => [d.dead_letter_queue, d.dead!]));
+    // The topic's own count has the copies that did not fit into a backlog, also those of deleted subscriptions.
+    const lost = deliveries?.reduce((sum, d) => sum + lostCopies(d) - d.discarded.dropped, topic?.dropped ?? 0),
+      dead = deliveries && [...holders.values()].reduce((sum, n) => sum + n, 0);
+    totals.set(
+      [rate(per_second.insert), ...[topic?.published, topic?.filtered, lost, dead].map(count)],
+      ["", "", "", "", holders.size ? `in ${[...holders.keys()].join(", ")}` : ""],
+    );
+  }
   return {
     root: (
       <div>
@@ -108,7 +128,9 @@ export function topicOverview(at: Place, account: string, queue: string) {
         <p class="as soft">CLI equivalent: {command(burrow("topic", "show", `${account}/${queue}`))}</p>
       </div>
     ),
-    set: ({ per_second, topic }: native.Stats) =>
-      totals.set([rate(per_second.insert), count(topic?.published), count(topic?.filtered), count(topic?.dropped)]),
+    set(now: native.Stats): void {
+      stats = now;
+      showTotals();
+    },
   };
 }

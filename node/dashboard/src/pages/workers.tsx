@@ -122,7 +122,6 @@ class WorkerTable {
         title: ofJob(job => job.task_id ?? job.id),
         link: ofJob(job => messageLink(this.account, job)),
         optional: true,
-        wide: true,
       },
       { name: "Claimed", show: ofJob(job => age(job.claimed_s, true)), optional: true, wide: true },
       { name: "Running", show: ofJob(job => age(job.running_s, true)), optional: true },
