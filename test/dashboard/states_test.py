@@ -1,0 +1,118 @@
+#!/usr/bin/env -S test/python --debian
+"""The dashboard shows the current state, and says what it could not load or leaves out."""
+import json
+import os
+import sys
+import time
+
+from selenium.webdriver.common.keys import Keys
+
+from support.burrow_node import Checks
+from owner_pages import submit
+from slow_link import Site, run_on_site
+
+TASK_ID = '4f2c9a1e-7b3d-4c58-9e06-2d1f8a5b7c34'
+
+
+def open_message(checks: Checks, site: Site) -> None:
+    b = site.browser
+    site.send('panel', id='a', hide=3600)
+    site.send('panel', id='b')
+    b.open('#queue/shop/panel/messages?open=a')
+    b.shows('is delayed', '.detail')
+    b.find('.live').click()
+    b.click('Make visible')
+    b.until(lambda: 'is delayed' not in b.text('.detail') and 'delayed' not in b.text('table'), 'the panel and the list to follow')
+    b.click('Delete', '.detail')
+    submit(b, 'Delete message')
+    checks.equal('a message that was made visible can be deleted, also while updates are paused', site.visible('panel'), 1)
+    b.open('#queue/shop/panel/messages?text=job&open=b')
+    b.shows('Found 1 in all')
+    b.shows('Delivery status', '.detail')
+    b.click('Purge')
+    b.type('dialog [aria-label^=Type]', 'shop/panel')
+    submit(b, 'Delete 1 message')
+    checks.check('a purge updates the search', b.shows('Found 0 in all') and b.shows('Deleted 1 message', '#said'))
+    checks.check('and the open message', b.until(lambda: 'Delivery status' not in b.text('.detail'), 'the panel to follow'))
+
+
+def failed_update(checks: Checks, site: Site) -> None:
+    b = site.browser
+    site.call('PUT', 'partly/~schedules/hourly', {'every': 3600, 'message': {'body': 'job'}})
+    b.open('#queue/shop/partly/schedules')
+    site.link.rules['~schedules'] = 503
+    b.again()
+    checks.check('a part that fails is marked, although others load', b.shows('Not updated since') and 'hourly' in b.text('.old'))
+    site.link.rules.clear()
+    b.again()
+    checks.check('until it loads again', b.until(lambda: 'Not updated' not in b.text('main'), 'the update'))
+
+
+def deleted_queue(checks: Checks, site: Site) -> None:
+    b = site.browser
+    site.call('PUT', 'doomed/~settings', {})
+    b.open('#queue/shop/doomed')
+    b.click('Delete queue')
+    b.type('dialog [aria-label^=Type]', 'doomed')
+    submit(b, 'Delete queue')
+    b.shows('Queues', 'h1')
+    b.driver.back()
+    checks.check('a deleted queue is gone', b.shows('This queue does not exist') and 'Pause takes' not in b.text('main'), b.text('main'))
+
+
+def purge_count(checks: Checks, site: Site) -> None:
+    b = site.browser
+    site.send('filling', 12)
+    b.open('#queues?text=filling')
+    b.tick('shop/filling')
+    b.click('Purge', '.bar')
+    b.type('dialog [aria-label^=Type]', 'shop/filling')
+    site.send('filling', 13)
+    submit(b, 'Delete 12 messages')
+    checks.check('a purge reports what it has deleted', b.shows('Deleted 25 messages', '#said'))
+
+
+def finished_tasks(checks: Checks, site: Site) -> None:
+    b = site.browser
+    site.call('PUT', 'tasks/~settings', {'keep_finished': 3600})
+    site.send('tasks', meta={'task': 'celery.add', 'task-id': TASK_ID})
+    site.send('tasks', id='call-1', meta={'task': 'django.add'})
+    site.settle('tasks', 'done', running_ms=1500)
+    site.send('celery.results', id=TASK_ID, body='forty-two', meta={'state': 'SUCCESS'})
+    site.send('django.results', id='call-1', body='forty-three', meta={'state': 'SUCCESSFUL'})
+    b.open('#queue/shop/tasks/finished')
+    for name, result in (TASK_ID, 'forty-two'), ('call-1', 'forty-three'), ('…' + TASK_ID[-8:], 'forty-two'):
+        b.type('.finder input', name + Keys.ENTER)
+        checks.check(f'{name} leads to its ending, time and result',
+                     b.shows(result, '.detail') and all(text in b.text('.detail') for text in ('Ended as done', '1.5 s')), b.text('.detail'))
+    b.click('call-1', 'table')
+    checks.check('so does a row', b.shows('forty-three', '.detail'))
+
+
+def audit_export(checks: Checks, site: Site) -> None:
+    b = site.browser
+    now = time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime(time.time() - 3600))
+    with open(site.node.data + '/audit.log.1', 'w', encoding='utf-8') as log:
+        log.writelines(json.dumps({'time': now, 'event': 'old', 'request_id': str(n)}, separators=(',', ':')) + '\n' for n in range(2211))
+    b.driver.execute_cdp_cmd('Browser.setDownloadBehavior', {'behavior': 'allow', 'downloadPath': b.profile})
+    b.open('#events')
+    checks.check('the list says that it is a part', b.shows('The newest 200 entries'))
+    b.click('Export audit log')
+    path = b.profile + '/burrow-audit.json'
+    b.until(lambda: os.path.exists(path) and os.path.getsize(path), 'the download')
+    with open(path, encoding='utf-8') as export:
+        numbers = [int(entry['request_id']) for entry in json.load(export)['entries'] if entry['event'] == 'old']
+    checks.check('the export has every line once', numbers == list(range(2210, -1, -1)), len(numbers))
+
+
+def search(checks: Checks, site: Site) -> None:
+    b = site.browser
+    site.admin.call('POST', '/admin/v1/tenants', {'action': 'create', 'tenant': 'newcomer'})
+    b.open('#accounts')
+    b.click('Search')
+    b.type('.palette input', 'newc')
+    checks.check('the search finds an account without queues', b.shows('newcomer', '.palette'))
+
+
+if __name__ == '__main__':
+    sys.exit(run_on_site([open_message, failed_update, deleted_queue, purge_count, finished_tasks, audit_export, search]))
