@@ -1,6 +1,6 @@
 #include "cluster/queue/types/version_needed.hpp"
 
-#include "cluster/queue/types/schedule_guard.hpp"
+#include "cluster/queue/types/jobs/schedule_guard.hpp"
 #include "cluster/queue/types/version.hpp"
 
 namespace burrow::queue {

@@ -3,7 +3,7 @@
 #include "cluster/codec/log_codec.hpp"
 #include "cluster/queue/machine.hpp"
 #include "cluster/queue/rebuild.hpp"
-#include "cluster/queue/types/schedule_guard.hpp"
+#include "cluster/queue/types/jobs/schedule_guard.hpp"
 #include "cluster/queue/types/version_needed.hpp"
 #include "cluster/schedule/scheduler.hpp"
 #include "test/cluster/queue/machine_fixture.hpp"

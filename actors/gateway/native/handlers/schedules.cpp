@@ -6,7 +6,7 @@
 #include "actors/gateway/native/schedule_json.hpp"
 #include "actors/text/json_write.hpp"
 #include "actors/text/percent.hpp"
-#include "cluster/queue/types/schedule_guard.hpp"
+#include "cluster/queue/types/jobs/schedule_guard.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/queue/types/version_needed.hpp"
 #include "cluster/schedule/runs.hpp"

@@ -5,7 +5,7 @@
 #include "cluster/queue/commands/quota.hpp"
 #include "cluster/queue/commands/redate.hpp"
 #include "cluster/queue/commands/walk.hpp"
-#include "cluster/queue/types/schedule_guard.hpp"
+#include "cluster/queue/types/jobs/schedule_guard.hpp"
 
 #include <algorithm>
 
