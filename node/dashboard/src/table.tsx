@@ -36,7 +36,7 @@ const lineHeight = 36,
   spare = 6,
   wholeMax = 200;
 /** A narrower table stacks the cells of each row, unless all its texts fit. */
-const stackedBelow = 640;
+const stackedBelow = 520;
 /** In units of the font's size, as in app.css. */
 const headScale = 0.93,
   boxWidth = 2.4,
