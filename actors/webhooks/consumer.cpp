@@ -347,7 +347,7 @@ disposition consumer::settle_failure(const queue::message& message, const attemp
   const bool is_kept = options.format == queue::delivery_format::raw && options.controls.max_backlog == 0;
   if (is_last && options.dead_letter.empty() && is_kept) {
     settlements_.reject(message, to_->dead_letters, outcome.describe());
-    return disposition::dead_lettered;
+    return disposition::rejected;
   }
   if (is_last && (options.dead_letter.empty() || is_confirmation)) {
     settlements_.give_up(message);

@@ -40,7 +40,8 @@ struct claimed_message {
 };
 
 /// After `paused` and `throttled` the request does not count as an attempt.
-enum class disposition : std::uint8_t { delivered, retried, dead_lettered, dropped, paused, throttled };
+/// `rejected`: only the shard's reply tells whether the message is dead-lettered or dropped.
+enum class disposition : std::uint8_t { delivered, retried, rejected, dead_lettered, dropped, paused, throttled };
 
 /// All durations named `now` are steady time.
 class consumer {

@@ -27,6 +27,17 @@ bool needs_retry(const result<queue::reply>& outcome) {
   return changed != nullptr && changed->problem == errc::busy;
 }
 
+/// Adds what has become of the messages that the command rejected.
+void add_rejections(const queue::command& command, const queue::targets_reply& reply, std::vector<disposition>& out) {
+  const auto* const batch = std::get_if<queue::settle>(&command.what);
+  if (batch == nullptr) return;
+  for (std::size_t i = 0; i < std::min(batch->targets.size(), reply.items.size()); ++i) {
+    if (batch->targets[i].outcome != queue::job_outcome::reject) continue;
+    if (reply.items[i].problem == errc::ok) out.push_back(disposition::dead_lettered);
+    if (reply.items[i].problem == errc::no_dead_letter) out.push_back(disposition::dropped);
+  }
+}
+
 } // namespace
 
 void sender::assign(const std::string& source, const std::vector<destination_ptr>& destinations, duration now) {
@@ -123,6 +134,7 @@ void sender::end_call(std::uint64_t number, reply_effect* reply, const clock_rea
   }
   const auto* const targets = std::get_if<queue::targets_reply>(outcome);
   owner.state.command_ended(*command, targets);
+  if (targets != nullptr) add_rejections(*command, *targets, effects_.settled);
   owner.state.notice(targets != nullptr && targets->visible_left, at.steady);
 }
 
