@@ -7,6 +7,7 @@ import json
 import sys
 
 from support import old_data
+from support.backup_drills import metric
 from support.burrow_cluster import Cluster
 from support.burrow_node import Node
 from support.cases import run_cases
@@ -116,6 +117,10 @@ def failing_webhooks(checks, shop, is_finalized=True):
             receiver.replies['/down'] = 500
 
 
+def counts_of_failures(node):
+    return [metric(node, f'burrow_webhook_given_up_total{{action="{action}"}}') for action in ('dead_letter', 'dropped')]
+
+
 def repeated_ids(checks, shop):
     def is_visible_after(queue, claim, query='', **headers):
         shop.change('PUT', queue + '/a', 'old')
@@ -129,6 +134,9 @@ def repeated_ids(checks, shop):
     checks.equal('a repeated id waits for the running job', shop.call('GET', 'again').status, 404)
     shop.settle('again', job, 'done')
     checks.equal('and runs after it', shop.claim('again')['body'], 'new')
+    shop.change('PUT', 'steps/a', 'first')
+    shop.change('PUT', 'steps/a', 'second', {'Burrow-Receipt': shop.claim('steps')['receipt']})
+    checks.equal("a worker's own PUT does not wait", shop.call('GET', 'steps').status, 200)
     checks.check('a PUT waits too', not is_visible_after('put', 'detail=full'))
     checks.check('a claim without receipts is replaced', is_visible_after('classic', 'detail=all'))
     checks.check('so is any with if_claimed=replace', is_visible_after('forced', 'detail=full', 'if_claimed=replace'))
@@ -146,6 +154,8 @@ def fifo_names(checks, shop):
         shop.change('PUT', 'sent.fifo/' + name, 'x', {'Burrow-Group': 'one'})
     shop.claim('sent.fifo')
     checks.equal('a grouped message orders a new queue', shop.call('POST', 'sent.fifo?hide=60').status, 404)
+    checks.equal('and counts as its first settings if others would lose the order',
+                 shop.call('PUT', 'sent.fifo/~settings', {'priorities': 10}, {'If-None-Match': '*'}).status, 412)
     checks.equal('which can still be created', shop.call('PUT', 'sent.fifo/~settings', {}, {'If-None-Match': '*'}).status, 201)
     queues = [{'queue': 'shop/file.fifo', 'settings': {'groups': None}}, {'queue': 'shop/lifo.fifo', 'settings': {'order': 'lifo'}}]
     file = json.dumps({'burrow_definitions': 1, 'queues': queues})
@@ -195,6 +205,9 @@ def topic_ttl(checks, shop):
     for queue, wanted in *((name, 1500) for name in (*readers, webhook)), ('store', 7800):
         left = shop.arrivals(queue)[0]['ttl']
         checks.check(f'the ttl of the copy in {queue[:7]} starts after its delay', wanted - 60 < left <= wanted, left)
+    batch = {'messages': [{'body': 'x', 'hide': 600, 'ttl': 60}]}
+    checks.equal('so it may be shorter than the delay',
+                 (shop.call('POST', 'news/~raw?ttl=60&hide=600', 'x').status, shop.change('POST', 'news/~messages', batch).json()['failed']), (201, 0))
 
 
 def traces(checks, shop):
@@ -271,6 +284,7 @@ def upgrade(checks):
         checks.equal('before finalization, the ttl is four days', (shop.ttl_of_insert('old/a'), shop.setting('old', 'priorities')), (FOUR_DAYS, 1))
         checks.equal('a rejection needs a rule', shop.settle('old', shop.claim('old'), 'reject')['status'], 409)
         failing_webhooks(checks, shop, is_finalized=False)
+        checks.equal('a refused rejection counts as dropped', counts_of_failures(node), [0, 2])
         shop.change('PUT', 'ruled/~settings', {'dead_letter': {'queue': 'letters', 'max_claims': 1}})
         shop.change('PUT', 'old.fifo/~settings', {})
         traced = ('POST', 'traced/~messages', {'messages': [{'body': 'x', 'traceparent': TRACES[0]}]}, {'Idempotency-Key': 'old'})

@@ -375,7 +375,7 @@ std::variant<receipt_batch, problem> read_receipt_batch(std::string_view text, b
         }
         if (member != "receipt") {
           const bool known = raw_message{}.member(member) != nullptr || is_shown(member) || member == "body_encoding";
-          if (!known && entry.unknown.empty()) entry.unknown = unknown_receipt_member(member);
+          if (!known && *value != "null" && entry.unknown.empty()) entry.unknown = unknown_receipt_member(member);
           return true;
         }
         entry.receipt.reset();

@@ -157,7 +157,7 @@ bool set(parameter_set bit, std::string& value, parameter_set known, parameters&
   case with_group: out.group = std::move(value); return true;
   case with_prefix: out.prefix = std::move(value); return true;
   case with_include_empty: return set_bool(value, out.include_empty);
-  case with_take: return set_bool(value, out.take);
+  case with_take: out.has_take = true; return set_bool(value, out.take);
   case with_purge: return set_bool(value, out.purge);
   case with_copies: return set_bool(value, out.copies);
   case with_keep_origin: return set_bool(value, out.keep_origin);

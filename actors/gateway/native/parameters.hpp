@@ -70,7 +70,7 @@ struct parameters {
   std::uint8_t priority = 0;
   bool empty_is_ok = false; ///< on_empty=200
   bool include_empty = false;
-  bool take = false;
+  bool take = false, has_take = false;
   bool purge = false;
   bool copies = true;
   bool keep_origin = false;

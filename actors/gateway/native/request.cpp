@@ -22,7 +22,7 @@ parameter_set tolerated_parameters(const request& r, place_kind place) {
   // Clients add one query to all their reads, and a read changes nothing.
   if (is_safe(r.http.method))
     return ~parameter_set{with_name | with_role | with_id | with_state | with_group | with_run_now};
-  if (r.query.take) return with_on_empty; // its response is always that of on_empty=200
+  if (r.query.has_take) return with_on_empty; // its response is always that of on_empty=200
   const bool is_classic = place == place_kind::service || place == place_kind::account || place == place_kind::queue ||
                           place == place_kind::message;
   return is_classic ? classic_parameters : 0;
@@ -38,7 +38,7 @@ strictness strictness_of(const request& r) {
 std::optional<problem> read_query(request& r, place_kind place, parameter_set known) {
   if ((known & with_take) != 0) {
     if (auto invalid = read_parameters(r.http.query, {with_take}, r.query)) return invalid;
-    if (!r.query.take) known = with_take;
+    if (!r.query.has_take) known = with_take; // a worker that stops changes only `take`
   }
   const parameter_rule rule{known, strictness_of(r), tolerated_parameters(r, place)};
   if (auto invalid = read_parameters(r.http.query, rule, r.query)) return invalid;

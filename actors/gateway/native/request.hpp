@@ -75,6 +75,7 @@ struct request final : step_context {
   parameters query;
 
   // Set by handlers.
+  std::optional<bool> is_for_topic; ///< only if an insert has had to find out
   std::vector<warning> warnings;
   event_source next_events; ///< as in plan
 };

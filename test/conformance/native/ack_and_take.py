@@ -40,12 +40,11 @@ def default_limit(t):
     eq(summary(round_of(t, first)), ([204] * 100, names[100:]))
 
 
-@check('without take=true the parameters of a claim are refused')
+@check('without take the parameters of a claim are refused')
 def without_take(t):
     t.put_all('abc')
-    for query in ('?hide=60&limit=x&wait=20', '?take=false&hide=60'):
-        want(t.post(f'{t.q}/~ack{query}', {'messages': [{'id': 'c'}]}), 400, 'invalid-parameter')
-    for name, query in (('a', ''), ('b', '?take=false')):
+    want(t.post(f'{t.q}/~ack?hide=60&wait=20', {'messages': [{'id': 'c'}]}), 400, 'invalid-parameter')
+    for name, query in (('a', ''), ('b', '?take=false&hide=60&limit=10')):
         eq(want(t.post(f'{t.q}/~ack{query}', {'messages': [{'id': name}]}), 200).json().keys(), {'failed', 'results'})
     eq(t.ids(), ['c'])
     want(t.post(t.q + '/~ack', {'messages': []}), 400, 'invalid-json')

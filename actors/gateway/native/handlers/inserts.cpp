@@ -35,7 +35,8 @@ step submit_insert(request& r, std::shared_ptr<operation> command, Then then) {
   auto& insert = std::get<queue::insert>(command->what);
   insert.skips_copies = !r.query.copies;
   insert.waits_for_claim = r.query.waits_if_claimed;
-  insert.waits_for_receipt = !r.query.waits_if_claimed && !r.query.replaces_if_claimed;
+  const bool is_from_claimant = insert.items.front().guard.receipt.has_value();
+  insert.waits_for_receipt = !r.query.waits_if_claimed && !r.query.replaces_if_claimed && !is_from_claimant;
   insert.fallback = r.with.options.defaults;
   const auto has_sequence = [](const queue::insert_item& item) { return item.sequence > 0; };
   if (!insert.idempotency_key.empty() || std::ranges::any_of(insert.items, has_sequence))
@@ -66,7 +67,20 @@ problem item_refusal(const request& r, errc code) {
 
 /// The ttl of a message for a topic counts from the end of its delay.
 bool would_expire_unseen(const request& r, std::optional<std::int64_t> hide, std::optional<std::int64_t> ttl) {
-  return !r.query.publish && expires_unseen(hide, ttl);
+  return !r.is_for_topic.value_or(r.query.publish) && expires_unseen(hide, ttl);
+}
+
+/// Runs the handler again, once it is known whether the queue is a topic.
+step check_for_topic(request& r, step (*handler)(request&)) {
+  return perform<queue::settings_answer>(r.queue, queue::get_settings{},
+                                         [&r, handler](const queue::settings_answer& stored) {
+                                           r.is_for_topic = stored.value.rules.is_topic();
+                                           return handler(r);
+                                         });
+}
+
+bool needs_topic_check(const request& r, std::optional<std::int64_t> hide, std::optional<std::int64_t> ttl) {
+  return !r.is_for_topic && would_expire_unseen(r, hide, ttl);
 }
 
 void add_insert_headers(http_response& response, const queue::insert_reply& reply) {
@@ -181,12 +195,20 @@ std::optional<problem> read_import_fields(const request& r, batch_message& entry
 }
 
 /// An entry's own `at` or `hide` replaces both parameters of the query.
+std::optional<std::int64_t> hide_of(const request& r, const batch_message& entry) {
+  return entry.at || entry.hide ? entry.hide : r.query.hide;
+}
+
+std::optional<std::int64_t> ttl_of(const request& r, const batch_message& entry) {
+  return entry.ttl ? entry.ttl : r.query.ttl;
+}
+
 std::optional<problem> read_entry_delay(const request& r, const batch_message& entry, queue::insert_item& item) {
   if (entry.at && queue::is_too_far_ahead(*entry.at, r.http.received))
     return refused_part(request_part::field, "at", due_time_rule);
   const bool has_own = entry.at || entry.hide;
-  const auto hide = has_own ? entry.hide : r.query.hide;
-  if (would_expire_unseen(r, hide, entry.ttl ? entry.ttl : r.query.ttl))
+  const auto hide = hide_of(r, entry);
+  if (would_expire_unseen(r, hide, ttl_of(r, entry)))
     return refused_part(has_own ? request_part::field : request_part::parameter, "hide", hide_within_ttl_rule);
   item.due = has_own ? entry.at : r.query.at;
   if (hide) item.hide = std::chrono::seconds(*hide);
@@ -206,7 +228,7 @@ std::optional<problem> add_batch_item(const request& r, batch_message& entry, op
   item.body = static_cast<std::uint32_t>(command.bodies.size());
   item.body_size = static_cast<std::uint32_t>(entry.body.size());
   item.body_hash = hash_of(entry.body);
-  if (const auto ttl = entry.ttl ? entry.ttl : r.query.ttl) item.ttl = std::chrono::seconds{*ttl};
+  if (const auto ttl = ttl_of(r, entry)) item.ttl = std::chrono::seconds{*ttl};
   item.attributes = std::move(entry.attributes);
   item.sequence = entry.sequence;
   if (!item.attributes.persistent) item.attributes.persistent = r.query.persistent;
@@ -223,8 +245,10 @@ std::optional<bool> repeats_header(const batch_message& entry, std::string_view 
   if (equal_ignoring_case(name, "burrow-producer")) return entry.attributes.producer == value;
   if (equal_ignoring_case(name, "burrow-sequence")) return sequence_of(value) == entry.sequence;
   if (!begins_ignoring_case(name, meta_prefix)) return std::nullopt;
+  const auto key = name.substr(meta_prefix.size());
+  if (equal_ignoring_case(key, "traceparent") || equal_ignoring_case(key, "tracestate")) return std::nullopt;
   return std::ranges::any_of(entry.attributes.meta, [&](const auto& meta) {
-    return equal_ignoring_case(name.substr(meta_prefix.size()), meta.first) && meta.second == value;
+    return equal_ignoring_case(key, meta.first) && meta.second == value;
   });
 }
 
@@ -305,6 +329,7 @@ step respond_to_batch(const request& r, std::vector<entry_result> results, const
 } // namespace
 
 step post_message(request& r) {
+  if (needs_topic_check(r, r.query.hide, r.query.ttl)) return check_for_topic(r, post_message);
   auto command = make_operation(r.queue, queue::insert{});
   auto& insert = std::get<queue::insert>(command->what);
   auto& item = insert.items.emplace_back();
@@ -317,6 +342,7 @@ step post_message(request& r) {
 }
 
 step put_message(request& r) {
+  if (needs_topic_check(r, r.query.hide, r.query.ttl)) return check_for_topic(r, put_message);
   step next = post_message(r);
   next.options.unless = excluded_versions(r.http);
   return next;
@@ -332,6 +358,8 @@ step post_messages(request& r) {
   if (const auto* const invalid = std::get_if<problem>(&parsed)) return *invalid;
   auto& batch = std::get<message_batch>(parsed);
   if (auto invalid = check_batch_headers(r.http, batch)) return *invalid;
+  for (const auto& entry : batch.entries)
+    if (needs_topic_check(r, hide_of(r, entry), ttl_of(r, entry))) return check_for_topic(r, post_messages);
   auto command = make_operation(r.queue, queue::insert{});
   auto& insert = std::get<queue::insert>(command->what);
   if (auto invalid = read_key(r.http, hash_of(r.http.body), insert)) return *invalid;

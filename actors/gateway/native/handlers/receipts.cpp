@@ -23,7 +23,7 @@ using receipts_or_problem = std::variant<checked_receipts, problem>;
 bool reports_outcome(const receipt_entry& entry) {
   const auto& report = entry.report;
   const bool is_done = report.outcome.empty() || report.kind() == queue::job_outcome::done;
-  return !is_done || !report.after.empty() || !report.error.empty();
+  return !is_done || !report.after.empty() || (!report.error.empty() && report.error != R"("")");
 }
 
 std::optional<problem> add_receipt(const request& r, std::string_view sealed, queue::condition& guard) {

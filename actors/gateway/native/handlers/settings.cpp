@@ -260,10 +260,12 @@ bool has_met_registration(const queue::configure& change, const queue::settings_
   return expected_none && change.action == queue::configure_action::replace && is_only_registered(reply.value);
 }
 
-step replace_registration(const request& r, queue::configure change, std::uint64_t revision) {
+/// `met` is the refusal of the first attempt. It stands if the new settings do not fit the order of a registered queue.
+step replace_registration(const request& r, queue::configure change, const queue::settings_reply& met) {
   change.guard.if_none_match = false;
-  change.guard.if_match = {revision};
-  return perform<queue::settings_reply>(r.queue, change, [&r, change](queue::settings_reply reply) {
+  change.guard.if_match = {met.revision};
+  return perform<queue::settings_reply>(r.queue, change, [&r, change, met](queue::settings_reply reply) {
+    if (reply.problem == errc::invalid_settings && met.value.rules.groups) return respond_to_settings(r, change, met);
     reply.created = true;
     return respond_to_settings(r, change, reply);
   });
@@ -274,7 +276,7 @@ step submit_settings(const request& r, const queue::configure& change) {
   const auto respond = [&r, change, command](const queue::settings_reply& reply) {
     auto submitted = change;
     submitted.fallback = std::get<queue::configure>(command->what).fallback; // now with the account's own quota
-    if (has_met_registration(submitted, reply)) return replace_registration(r, submitted, reply.revision);
+    if (has_met_registration(submitted, reply)) return replace_registration(r, submitted, reply);
     return respond_to_settings(r, submitted, reply);
   };
   step next = perform<queue::settings_reply>(command, respond);
