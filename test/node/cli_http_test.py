@@ -310,6 +310,9 @@ def schemes(cli: Cli, home: str) -> None:
     """The name is only sent to the proxy, and never resolved."""
     server, proxy = Server([response()]), Server([response(status='403 Forbidden')])
     cli.expect('loopback needs no scheme', 0, 'hello', server.url.removeprefix('http://'))
+    for host in 'LOCALHOST', '0.0.0.0':
+        local = Server([response()])
+        cli.expect(f'nor does {host}', 0, 'hello', local.url.replace('http://127.0.0.1', host))
     cli.expect('another host gets https://', FAILED, 'https://queue.example.test:8081', 'queue.example.test:8081', *TAKE, '--proxy', proxy.url)
     cli.check('so the proxy sees only a tunnel', 'CONNECT queue.example.test:8081' in str(proxy.requests), proxy.requests)
     with open(home + '/named.key', 'w', encoding='utf-8') as file:

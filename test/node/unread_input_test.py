@@ -35,6 +35,13 @@ def flags(checks: Checks) -> None:
             checks.check(line, done.returncode == 2 and words in done.stderr, done)
         done = cli(node, *shlex.split("queue peek shop/jobs --body --body --proxy '' --timeout 5 --timeout 9"))
         checks.equal('nothing has changed, and shared flags may be overridden', done.stdout, batch + '\n')
+        checks.equal('a page marker may be empty', cli(node, 'queue', 'messages', 'shop/jobs', '--after', '').returncode, 0)
+        harmless = {'messages': [{'id': 'none', 'outcome': 'done', 'error': '', 'result': None}]}
+        taken = node.client().call('POST', '/v1.0/shop/jobs/~ack?take=true&hide=60', harmless)
+        checks.equal('empty fields of ~ack say nothing', taken.json()['results'][0]['status'], 404)
+        checks.equal('its response can be imported', cli(node, 'queue', 'import', 'shop/again', '-', stdin=taken.body.decode()).returncode, 0)
+        traced = node.client().call('POST', '/v1.0/shop/again/~messages', json.loads(batch), {'Burrow-Meta-Traceparent': 'x'})
+        checks.equal('a batch may have a trace header', traced.status, 200)
         checks.equal('nor is there a subscription', node.client().call('GET', '/v1.0/shop/jobs/~subscriptions').json(), [])
 
 

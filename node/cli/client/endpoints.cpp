@@ -1,5 +1,6 @@
 #include "node/cli/client/endpoints.hpp"
 
+#include "actors/text/ascii.hpp"
 #include "node/base/settings/settings.hpp"
 #include "node/base/url_passwords.hpp"
 #include "node/cli/client/keys.hpp"
@@ -31,7 +32,8 @@ bool is_loopback_endpoint(std::string_view endpoint) {
     endpoint.remove_prefix(scheme_end + 3);
   const auto host = endpoint.starts_with('[') ? endpoint.substr(1, endpoint.find(']') - 1)
                                               : endpoint.substr(0, endpoint.find_first_of(":/"));
-  return host == "localhost" || is_loopback(host);
+  // A connection to the address of a wildcard listener stays on this machine too.
+  return equal_ignoring_case(host, "localhost") || host == "0.0.0.0" || host == "::" || is_loopback(host);
 }
 
 std::vector<std::string> split_endpoints(std::string_view list) {

@@ -137,7 +137,7 @@ int erase_job_ending(const cli_context& context) {
 constexpr cli_flag finished_jobs_flags[] = {
     {"state", "STATE", "List only done, dead, deleted, expired or dropped jobs. Default: all."},
     {"limit", "N", "Maximum number of jobs, 1 to 10000. Default: 50."},
-    {"after", "POSITION", "Continue where an earlier command stopped. Default: the newest job."},
+    {"after", "POSITION", "Continue where an earlier command stopped. Default: the newest job.", flag_may_be_empty},
 };
 
 } // namespace

@@ -70,6 +70,8 @@ constexpr std::array unimported_fields = {"expires"sv,
                                           "MD5OfMessageSystemAttributes"sv};
 /// What the AWS SDKs add to every response.
 constexpr std::array response_metadata_fields = {"ResponseMetadata"sv, "ResultMetadata"sv, "$metadata"sv};
+/// Beside the list of messages in a batch, and in the response of a take that also acknowledges.
+constexpr std::array envelope_fields = {"QueueUrl"sv, "atomic"sv, "failed"sv, "results"sv};
 /// Almost any shorter name is within two letters of `id`, `ttl` or `meta`.
 constexpr std::size_t misspelt_bytes_min = 5;
 
@@ -404,7 +406,7 @@ result<std::optional<import_entry>> import_entry_of(const message_record& record
   if (record.is_envelope || (fields->size() == 1 && is_metadata(fields->begin()->first))) {
     for (const auto& [name, value] : *fields) {
       if (value == "[]" || is_metadata(name)) continue;
-      if (name != "QueueUrl" && name != "atomic")
+      if (std::ranges::count(envelope_fields, name) == 0)
         return in_line(entry_error(
             fmt::format("unknown field \"{}\" beside the list of messages; remove it", one_line(name, 60))));
       ignored.add(name, record.line);

@@ -280,7 +280,8 @@ constexpr cli_flag messages_flags[] = {
     search_where_flag,
     {"worker", "NAME", "Only jobs that this worker holds. HOST:* covers all workers of a host. Default: all."},
     {"from", "QUEUE", "List only dead letters from this queue. Default: all."},
-    {"after", "POSITION", "Continue where an earlier command with the same flags stopped. Default: the start."},
+    {"after", "POSITION", "Continue where an earlier command with the same flags stopped. Default: the start.",
+     flag_may_be_empty},
     {"newest", "", "List the newest messages first."},
     {"limit", "N", "Maximum number of messages, 1 to 200. Default: 50."},
 };

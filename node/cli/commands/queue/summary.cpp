@@ -194,7 +194,7 @@ void add_ttl_exceptions(const cli_json& detail, const cli_json& rules, summary_l
   if (rules.empty() || detail.is_null()) return;
   if (ttl == 0 && detail.contains("originals_ttl"))
     lines.front() = fmt::format("originals expire after {}, because the queue only feeds subscriptions: no client has "
-                                "taken from it. To keep them, set default_ttl=0",
+                                "taken from it. To keep them, set default_ttl=0. Copies and dead letters stay",
                                 duration_in(detail, "originals_ttl"));
   if (detail.contains("sqs_ttl") && count_in(detail, "sqs_ttl") != ttl)
     lines.insert(lines.begin() + 1, fmt::format("SQS messages expire after {}, because the queue has no default_ttl",

@@ -23,7 +23,7 @@ function factsOf(detail: api.QueueDetail, stats: native.Stats): Fact[] {
   if (originals_ttl !== undefined)
     facts.push([
       "Originals",
-      `Expire after ${age(originals_ttl, true)}, because the queue only feeds subscriptions: no client has taken from it`,
+      `Expire after ${age(originals_ttl, true)}, because the queue only feeds subscriptions: no client has taken from it. Copies and dead letters stay`,
     ]);
   if (stats.finished) {
     const { count: kept, bytes, kept_since: since } = stats.finished;
