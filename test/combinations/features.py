@@ -138,8 +138,9 @@ def subscribe_url(scenario):
         return status, {'Retry-After': '1'} if is_down else {}
 
     receiver.replies[path] = respond
-    route.passing.append(subscribe(scenario, QUEUE, url=receiver.url(path), max_attempts=attempts,
-                                   dead_letter=dead_letter))
+    # A webhook with max_backlog discards, instead of adding to the dead letters of the main route.
+    failures = {'dead_letter': dead_letter} if dead_letter else {'max_backlog': 1_000_000}
+    route.passing.append(subscribe(scenario, QUEUE, url=receiver.url(path), max_attempts=attempts, **failures))
     ledger.subscriptions['webhook'] = route
 
 

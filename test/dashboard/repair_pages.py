@@ -48,6 +48,7 @@ def cause_failures(owner: Client, receiver: Receiver) -> str:
     receiver.replies['/old'] = 404
     receiver.replies['/new'] = lambda request: 204 if request.headers.get('x-shop') == 'berlin' else 401
     owner.call('PUT', f'{SHOP}/invoices/~settings', {'dead_letter': {'queue': 'failed', 'max_claims': 5}})
+    owner.call('PUT', f'{SHOP}/failed/~settings', {'default_ttl': 86_400})
     owner.call('PUT', f'{SHOP}/mail/~settings', {'retry_delay': 3000})
     owner.call('PUT', f'{SHOP}/orders/~settings', {'topic': True})
     webhook = owner.call('POST', f'{SHOP}/orders/~subscriptions',

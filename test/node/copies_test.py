@@ -17,7 +17,7 @@ from support.ports import free_ports
 from support.waiting import eventually, wait
 
 DAY = 86400
-FLAGS = ['--shards', '4', '--sqs', '127.0.0.1:0', '--sqs-account', 'shop']
+FLAGS = ['--shards', '4', '--sqs', '127.0.0.1:0', '--sqs-account', 'shop', '--limits-default-ttl', '4d']
 checks = Checks()
 
 

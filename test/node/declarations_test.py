@@ -192,7 +192,7 @@ def store_copy(node: Node) -> None:
 
 
 def names_and_defaults(node: Node) -> None:
-    call(node, 'PUT', 'shop/old.fifo/~settings', {'max_body': 9})
+    call(node, 'PUT', 'shop/old.fifo/~settings', {'max_body': 9, 'groups': None})
     applies(node, 'a file with the suffix .fifo', HEAD + """queues: [{queue: shop/new.fifo}, {queue: shop/old.fifo},
         {queue: shop/plain.fifo, settings: {groups: null}}, {queue: shop/ranked.fifo, settings: {priorities: 2}}]""")
     exported = {one['queue']: one['settings'] for one in as_operator(node, 'export')['queues']}

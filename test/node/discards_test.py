@@ -58,7 +58,7 @@ def discard_in_every_way(node, receiver):
     call(node, 'PUT', 'shop/saved/~settings', {'dead_letter': {'queue': 'dead', 'max_claims': 5, 'expired': True}})
     send(node, 'shop/saved', 2, ttl=1)
     receiver.replies['/broken'] = 500
-    hook = call(node, 'POST', 'shop/feed/~subscriptions', {'url': receiver.url('/broken'), 'max_attempts': 1}).json()['id']
+    hook = call(node, 'POST', 'shop/feed/~subscriptions', {'url': receiver.url('/broken'), 'max_attempts': 1, 'max_backlog': 10}).json()['id']
     call(node, 'POST', 'shop/feed/~subscriptions', {'url': receiver.url('/working'), 'max_attempts': 1})
     send(node, 'shop/feed', 2, ttl=1)
     return hook

@@ -34,7 +34,7 @@ def discards_of_a_subscription(node, receiver):
     client = node.client()
     receiver.replies['/fails'] = 500
     subscription = client.call('POST', SHOP + 'source/~subscriptions',
-                               {'url': receiver.url('/fails'), 'max_attempts': 1}).json()['id']
+                               {'url': receiver.url('/fails'), 'max_attempts': 1, 'max_backlog': 10}).json()['id']
     client.call('PUT', SHOP + 'source/m', b'x')
     wait(lambda: client.call('GET', f'{SHOP}source@{subscription}/~stats').json()['discarded']['given_up'], 'a discard')
     note = f'subscription {subscription} has discarded 1'

@@ -222,8 +222,8 @@ def on_any_node(node, where):
 
 def main():
     sqs, = free_ports(1)
-    quota = ['--limits-stored-bytes', str(QUOTA)]
-    with Node(arguments=[*quota, '--sqs', f'127.0.0.1:{sqs}']) as node:
+    limits = ['--limits-stored-bytes', str(QUOTA), '--limits-default-ttl', '4d']
+    with Node(arguments=[*limits, '--sqs', f'127.0.0.1:{sqs}']) as node:
         node.start()
         redrive_to_deleted_subscription(node)
         empty_sqs_parameters(sqs)
@@ -239,7 +239,7 @@ def main():
                      and node.client().call('GET', '/v1.0/copies/~limits').json()['stored_bytes']['used'] == used)
     sequences_over_the_rate()
     if '--full' in sys.argv:
-        with Cluster(arguments=quota) as cluster:
+        with Cluster(arguments=limits) as cluster:
             cluster.form()
             cluster.wait(cluster.settled, 180, 'three voters')
             on_any_node(cluster[1], 'three nodes')

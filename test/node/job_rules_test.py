@@ -15,7 +15,7 @@ from support.scheduled import define, schedule_path
 from support.waiting import eventually, wait
 
 DAY = 86400
-SQS = ['--sqs=127.0.0.1:0', '--sqs-account=shop']
+FLAGS = ['--sqs=127.0.0.1:0', '--sqs-account=shop', '--limits-default-ttl=4d']
 checks = Checks()
 
 
@@ -147,7 +147,7 @@ def run_now(shop: Shop) -> None:
 
 def settling_over_the_rate() -> None:
     port, = free_ports(1)
-    with Node(arguments=[*SQS, f'--zaqar=127.0.0.1:{port}', '--limits-bytes=16KiB']) as node:
+    with Node(arguments=[*FLAGS, f'--zaqar=127.0.0.1:{port}', '--limits-bytes=16KiB']) as node:
         node.start()
         shop, zaqar = Shop(node), Client(port)
         project = {'X-Project-Id': 'shop', 'Client-ID': '3381af92-2b9e-11e3-b191-71861300734c'}
@@ -181,7 +181,7 @@ CASES: tuple[Callable[[Shop], None], ...] = (sqs_groups, older_handles, outcomes
 
 
 def on_one_node() -> None:
-    with Node(arguments=SQS) as node:
+    with Node(arguments=FLAGS) as node:
         node.start()
         for case in CASES:
             case(Shop(node))
@@ -192,7 +192,7 @@ def on_one_node() -> None:
 
 
 def on_three_nodes() -> None:
-    with Cluster(3, [*SQS, '--shards=4']) as cluster:
+    with Cluster(3, [*FLAGS, '--shards=4']) as cluster:
         cluster.form()
         cluster.wait(cluster.settled, 120, 'the cluster')
         for index, case in enumerate(CASES):

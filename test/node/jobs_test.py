@@ -70,9 +70,9 @@ def settling(node):
 
     output(node, 'queue', 'put', 'cli/q', 'old', '--id', 'a')
     receipt = output(node, 'queue', 'take', 'cli/q')[0]['receipt']
-    refused = [settle('finish'), settle('done', '--after', '5'), settle('reject')]
-    check('queue settle explains a refusal', [r.returncode for r in refused] == [2, 2, 5]
-          and 'no dead_letter rule' in refused[2].stderr, [r.stderr for r in refused])
+    refused = [settle('finish'), settle('done', '--after', '5')]
+    check('queue settle explains a refusal', [r.returncode for r in refused] == [2, 2]
+          and 'applies only to' in refused[1].stderr, [r.stderr for r in refused])
     output(node, 'queue', 'put', 'cli/q', 'new', '--id', 'a', '--if-claimed', 'wait')
     why = cli(node, 'queue', 'why', 'cli/q', 'a').stdout
     check('queue why explains a waiting replacement', 'taken 1 time\n' in why and 'was replaced' in why, why)
@@ -141,6 +141,7 @@ def transfers(node, scratch):
                 dead['last_error'], dead['dead_letter'])
 
     fail_jobs(node.client(), 'shop/q', 'retry', [ESCAPES])
+    node.client().call('PATCH', '/v1.0/shop/q/~settings', {'default_ttl': 4 * DAY})
     node.client().call('PUT', f'/v1.0/shop/q/far?hide={300 * DAY}', b'x')
     before = summary('shop')
     for queue in ('q', 'dead'):

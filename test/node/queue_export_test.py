@@ -48,7 +48,7 @@ def attributes(node):
     for queue in 'from', 'to':
         client.call('PUT', f'/v1.0/shop/{queue}/~settings', {'max_body': 16 << 20})
     client.call('POST', '/v1.0/shop/from/~messages', {'messages': [
-        {'id': 'claimed', 'body': 'line\nbreak \0 \x1b \x7f \x9b \u2028 😀', 'ttl': 0},
+        {'id': 'claimed', 'body': 'line\nbreak \0 \x1b \x7f \x9b \u2028 😀', 'ttl': 0, 'priority': 9},
         {'id': 'é ?#', 'body_base64': base64.b64encode(bytes(range(256))).decode(), 'ttl': 5000, 'hide': 900},
         {'body': '', 'priority': 7, 'group': 'g', 'persistent': False, 'meta': {'colour': 'röd'}, 'traceparent': TRACE,
          'tracestate': 'a=b', 'content_type': 'x/y'}]})

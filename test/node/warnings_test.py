@@ -18,6 +18,7 @@ checks = Checks()
 URGENT_SCHEDULE = {'every': 3600, 'message': {'body': 'x', 'priority': 2}}
 # (code or None, method, path, body, headers), in this order
 REQUESTS: list[tuple[Any, ...]] = [
+    (None, 'PUT', 'plain/~settings', {'priorities': 1}),
     (None, 'POST', 'plain/~messages', {'messages': [{'body': 1, 'hide': 5, 'claims': 3, 'priority': 0}]}),
     ('ignored-parameter', 'PUT', 'plain/b?wait=5', b'x'),
     ('ignored-parameter', 'GET', 'plain?' + '%0D%0AX:%FF' * 99 + '=1'),
@@ -78,7 +79,7 @@ def native(node: Node, account: str) -> None:
 
 def definitions(node: Node) -> None:
     document = {'burrow_definitions': 1,
-                'queues': [{'queue': f'shop/{name}', 'settings': {'rate_burst': 5}} for name in 'ab'],
+                'queues': [{'queue': f'shop/{name}', 'settings': {'rate_burst': 5, 'priorities': 1}} for name in 'ab'],
                 'schedules': [{'queue': 'shop/a', 'name': 'hourly', **URGENT_SCHEDULE}]}
     done = cli(node, 'apply', '-f', '-', '--yes', stdin=json.dumps(document))
     subjects = [line.split(': ')[1] for line in done.stderr.splitlines() if line.startswith('warning: ')]

@@ -195,8 +195,9 @@ def command_mistakes(node, _receiver):
 
 def follows_settings(node, receiver):
     hook = Hook(node, receiver, 'follows', paused=True)
-    hook.send(20, group='g')
     delivery = 'shop/' + hook.show()['delivery_queue']
+    call(node, 'PATCH', delivery + '/~settings', {'default_ttl': 86400})
+    hook.send(20, group='g')
     call(node, 'PATCH', delivery + '/~settings', {'default_ttl': 30 * 86400})
     ttl = call(node, 'GET', delivery + '?detail=full')[0]['ttl']
     checks.check('a raised ttl keeps the waiting copies', ttl > 29 * 86400, ttl)

@@ -126,7 +126,7 @@ def failures(node, receiver):
     statuses = iter([RETRY_SOON])
     flaky = Hook(node, receiver, 'flaky', lambda _: next(statuses, 200))
     dead = Hook(node, receiver, 'dead', RETRY_SOON, dead_letter='failed', max_attempts=2)
-    moved = Hook(node, receiver, 'moved', (307, {'Location': receiver.url('/elsewhere')}), max_attempts=1)
+    moved = Hook(node, receiver, 'moved', (307, {'Location': receiver.url('/elsewhere')}), max_attempts=1, max_backlog=10)
     endless = Hook(node, receiver, 'endless', (200, {}, itertools.repeat(b'x' * 4096)))
     for hook in flaky, dead, moved, endless:
         hook.send()
