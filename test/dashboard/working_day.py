@@ -38,6 +38,8 @@ class Traffic:
             return
         self.number += count
         messages = [order(n) for n in range(self.number - count, self.number)]
+        if queue == 'billing/invoices':
+            messages = [{**one, 'meta': {'kind': random.choice(('invoice.send', 'invoice.remind'))}} for one in messages]
         self.client.call('POST', f'/v1.0/{queue}/~messages', {'messages': messages})
 
     def take(self, queue, count):
@@ -90,10 +92,11 @@ def readme(b):
         b.scheme('light')
         with Traffic(c[0].client(), receiver.url('/erp')):
             time.sleep(WARM_S)
-            b.size(1180, 800)
+            b.size(1180, 1100)
             b.open(f'#queue/billing/invoices?span={SPAN_S}')
             b.shows('KeyError', '.errors')
             b.picture('failing')
+            b.size(1180, 800)
             b.open('#queue/shop/orders/messages?order=newest')
             b.find('tbody button.link').click()
             b.shows('Delivery status', '.detail')
