@@ -76,7 +76,7 @@ def filters(b: Browser, check: Check, owner: Client, hook: str) -> None:
     received = owner.call('GET', '/v1.0/shop/refunds?wait=20').json()
     check('only the published message arrives', [one['body'] for one in received] == ['{"hello": "world"}'], received)
     owner.call('POST', '/v1.0/shop/events:topic/~messages', {'messages': [{'body': 'x', 'meta': {'kind': 'refund'}}] * 59})
-    check('a subscription has its rates', b.shows('1.0/s in, 1.0/s out', 'table.subscriptions'))
+    check('a subscription has its rates', b.shows('1.0/s in, 1.0/s delivered', 'table.subscriptions'))
     check_appearance(b, check, 'topic')
 
 
