@@ -31,7 +31,7 @@ std::optional<held> locate(work& w, queue_state& q, const Target& t) {
   return h;
 }
 
-/// A purge ignores require_receipt, and leaves the copies of a message alone.
+/// A purge ignores require_receipt.
 bool is_purge(const remove& command) { return command.is_purge; }
 bool is_purge(const auto& /*command*/) { return false; }
 
@@ -68,7 +68,7 @@ targets_reply each(work& w, queue_state& q, const Command& command, errc refused
     if (result.problem == errc::ok && !t.guard.receipt && needs_receipt) result.problem = errc::receipt_required;
     if (result.problem == errc::ok) result.problem = refused;
     if (result.problem != errc::ok) continue;
-    delayed_copies copies(is_purge(command));
+    delayed_copies copies;
     const instant due = h->item().hidden_until;
     result.problem = copies.find(w, q, h->item()) ? act(*h, t, out) : errc::busy;
     if (!w.ok()) return out;

@@ -80,18 +80,26 @@ result<target_counts> submit_to_chosen(const message_scanner& scanner, const que
       target.id = one.message.shown_id();
       target.guard.if_match = {one.message.version()};
     }
-    if (part.targets.empty()) continue;
-    const auto reply = scanner.shards.propose_one(partitions.shards[partition], partitions.command(std::move(part)));
-    const auto* const outcomes = reply ? std::get_if<queue::targets_reply>(&*reply) : nullptr;
-    if (outcomes == nullptr) return unfinished;
-    for (const auto& item : outcomes->items) {
-      if (item.problem == errc::ok)
-        ++counts.changed;
-      else if (item.problem == errc::receipt_required)
-        ++counts.receipt_required;
-      else if (item.problem != errc::message_not_found && item.problem != errc::etag_mismatch &&
-               item.problem != errc::message_claimed)
-        return unfinished;
+    // An entry has a budget for the copies of delayed messages. Each round handles at least one message.
+    while (!part.targets.empty()) {
+      const auto reply = scanner.shards.propose_one(partitions.shards[partition], partitions.command(part));
+      const auto* const outcomes = reply ? std::get_if<queue::targets_reply>(&*reply) : nullptr;
+      if (outcomes == nullptr || outcomes->items.size() != part.targets.size()) return unfinished;
+      std::vector<queue::target> busy;
+      for (std::size_t i = 0; i < part.targets.size(); ++i) {
+        const errc problem = outcomes->items[i].problem;
+        if (problem == errc::ok)
+          ++counts.changed;
+        else if (problem == errc::receipt_required)
+          ++counts.receipt_required;
+        else if (problem == errc::busy)
+          busy.push_back(part.targets[i]);
+        else if (problem != errc::message_not_found && problem != errc::etag_mismatch &&
+                 problem != errc::message_claimed)
+          return unfinished;
+      }
+      if (busy.size() == part.targets.size()) return unfinished;
+      part.targets = std::move(busy);
     }
   }
   return counts;

@@ -33,7 +33,7 @@ bool delayed_copies::find(work& txn, const queue_state& source, const message& o
   const auto is_live = [&](const subscriber& one) { return !one.has_expired(txn.now()); };
   if (!is_waiting_for_delay(original, txn.now()) || std::ranges::none_of(source.record.fanout.subscribers, is_live))
     return true;
-  has_others_ = leaves_all_ || txn.version() < version_0_10;
+  has_others_ = txn.version() < version_0_10;
   if (has_others_) return true;
   const auto delivery_queues = open_delivery_queues(txn, source);
   // The command's share of the entry does not count them.

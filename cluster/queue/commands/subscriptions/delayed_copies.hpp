@@ -1,5 +1,6 @@
 // The copies of a delayed message wait out the same delay. From version_0_10, deleting, replacing or rescheduling the
 // message does the same to its untried copies for webhooks. Copies for queues have already left, and cannot be reached.
+// A purge of chosen messages counts as a deletion, because that is how the CLI cancels. Other purges leave the copies.
 //
 // A copy is stored by the entry that stores its original, so it is the first message of its delivery queue after the
 // original's place. A replacement keeps its old place, and remembers the new one in attempt_notes::copies_from.
@@ -13,9 +14,6 @@ namespace burrow::queue {
 
 class delayed_copies {
  public:
-  explicit delayed_copies(bool leaves_all = false)
-      : leaves_all_(leaves_all) {}
-
   /// Call it before the original changes. False if the entry has no budget left for the copies. Check txn.ok().
   [[nodiscard]] bool find(work& txn, const queue_state& source, const message& original);
   /// Whether the original may have delayed copies besides those that were found.
@@ -32,7 +30,6 @@ class delayed_copies {
   };
 
   std::vector<found_copy> found_;
-  bool leaves_all_;
   bool has_others_ = false;
 };
 
