@@ -5,6 +5,7 @@ usage: defaults_test.py [--full] [CASE...]     --full uses three nodes, where th
 """
 import json
 import sys
+import time
 
 from support import old_data
 from support.backup_drills import metric
@@ -92,6 +93,12 @@ def rejections(checks, shop):
         checks.equal(f'{path} rejects from {queue} into {target}',
                      (letter['dead_letter']['reason'], letter['last_error']['text'], letter['expires'], shop.messages(queue)),
                      ('rejected', 'invalid', None, []))
+    cli(shop.node, 'queue', 'dead', 'shop')
+    shop.change('PUT', 'recent/a', 'x')
+    shop.settle('recent', shop.claim('recent'), 'reject')
+    shop.arrivals('recent-dead')
+    time.sleep(0.5)  # less than the pause between two surveys
+    checks.check('the view finds a new dead letter', 'recent-dead' in cli(shop.node, 'queue', 'dead', 'shop').stdout)
     checks.equal('no setting is stored', shop.call('PUT', 'job0/~settings', {}, {'If-None-Match': '*'}).status, 201)
     shop.change('POST', 'job0-dead/~redrive', {})
     checks.equal('a redrive returns the job', shop.arrivals('job0')[0]['id'], 'a')
@@ -187,11 +194,22 @@ def delayed_copies(checks, shop):
         for path, delivery in zip(('/one', '/two'), deliveries):
             checks.equal('a rescheduled message is delivered', receiver.wait(1, path)[0].body, b'early')
             checks.equal('a cancellation and a replacement reach the copies', [one['body'] for one in shop.arrivals(delivery, 2)], ['kept', 'third'])
+        shop.change('PUT', 'later/chosen?hide=3600', 'x')
+        done = cli(shop.node, 'queue', 'purge', 'shop/later', '--id', 'chosen', '--yes')
+        checks.equal('the CLI cancels them too', (done.returncode, len(shop.messages(deliveries[0]))), (0, 2))
         shop.subscribe('later', queue='elsewhere')
         shop.change('PUT', 'later/both?hide=3600', 'x')
         checks.check('a copy for a queue remains', 'copies-remain' in shop.change('DELETE', 'later/both').headers['burrow-warning'])
         shop.change('DELETE', 'later?match_hidden=true')
         checks.equal('a purge leaves the copies alone', len(shop.messages(deliveries[0])), 2)
+
+
+def many_delayed_copies(checks, shop):
+    deliveries = [shop.subscribe('many', url=f'http://127.0.0.1:1/{n}', paused=True) for n in range(20)]
+    for _ in range(20):
+        shop.change('POST', 'many/~messages?hide=3600', {'messages': [{'body': 'remind'}] * 10})
+    done = cli(shop.node, 'queue', 'purge', 'shop/many', '--text', 'remind', '--yes')
+    checks.equal('a selection cancels more copies than one log entry can', (done.returncode, shop.messages(deliveries[-1])), (0, []))
 
 
 def topic_ttl(checks, shop):
@@ -233,8 +251,8 @@ def expired_claims(checks, shop):
     checks.check('the views say so', 'ran out' in shown.stdout and '503' not in shown.stdout, shown)
 
 
-CASES = (no_expiry, originals, rejections, failing_webhooks, repeated_ids, fifo_names, priorities, delayed_copies, topic_ttl, traces,
-         expired_claims)
+CASES = (no_expiry, originals, rejections, failing_webhooks, repeated_ids, fifo_names, priorities, delayed_copies, many_delayed_copies,
+         topic_ttl, traces, expired_claims)
 
 
 def run_all(checks, nodes):

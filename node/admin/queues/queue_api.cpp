@@ -466,8 +466,9 @@ queue_api::answer queue_api::dead(std::string_view query, const viewer& of) {
                                   .with_ids = read.one_of("ids", flags) == "true",
                                   .access = message_access_of(of, o_)};
   if (read.mistake()) return *read.mistake();
-  const auto seen = seen_by(of);
-  return seen ? answer{dead_letter_view(views_->scanner(), *seen, choice)} : no_survey();
+  const auto all = survey_->current();
+  if (!all) return no_survey();
+  return dead_letter_view(views_->scanner(), of ? part_of(*all, *of) : *all, choice);
 }
 
 queue_api::answer queue_api::purge(const order& what) {

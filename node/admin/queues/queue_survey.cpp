@@ -40,9 +40,16 @@ queue_survey::queue_survey(job_runner& jobs, const shard_client& shards, const l
 
 std::shared_ptr<const survey> queue_survey::latest() { return await(std::nullopt); }
 
+std::shared_ptr<const survey> queue_survey::current() {
+  std::unique_lock lock(mutex_);
+  const bool is_affordable = latest_ && ended_ + took_ * watched_share <= clock_().steady;
+  lock.unlock();
+  return is_affordable ? await(job::clock::now() + old_wait) : latest();
+}
+
 std::shared_ptr<const survey> queue_survey::latest_complete() {
   const auto deadline = job::clock::now() + thorough_wait;
-  auto seen = latest();
+  auto seen = current();
   for (int incomplete = 0; incomplete < incomplete_surveys_max && job::clock::now() < deadline;) {
     if (seen && judges_every_queue(*seen)) break;
     if (!seen || !seen->complete) ++incomplete;

@@ -26,6 +26,8 @@ class queue_survey {
 
   /// The last one; waits a moment for the first, or where the last one is old. Null: it takes longer. Any thread.
   [[nodiscard]] std::shared_ptr<const survey> latest();
+  /// A new one, unless surveys would then exceed their share of the time. For a view whose reader acts on an absence.
+  [[nodiscard]] std::shared_ptr<const survey> current();
   /// The same for `doctor`, which waits up to five seconds until no queue's health is unknown.
   [[nodiscard]] std::shared_ptr<const survey> latest_complete();
   /// The last one, however old. Neither waits nor starts a survey.
