@@ -188,6 +188,8 @@ def masks(checks, node):
     checks.equal('a masked task shows its headers', (masked['arguments'], masked['preview'], masked['masked']), ("(7,) {'password': '***'}",) * 2 + (True,))
     checks.equal('another one shows its summary', (plain['arguments'], 'masked' in plain), ('7, password="hunter2", tags=[null,true]', False))
     checks.equal('--where still selects by the body', shop.found('jobs --where kwargs.password=hunter2'), ['masked', 'plain'])
+    table = shop.queue('peek jobs --limit 1').stdout
+    checks.check('so does the table of peek', "(7,) {'password': '***'}" in table, table)
     asked = shop.queue('purge jobs --where headers.id=masked --dry-run')
     checks.check('a confirmation hides it too', '***' in asked.stderr and 'hunter2' not in asked.stderr + asked.stdout, asked)
 

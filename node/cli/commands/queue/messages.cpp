@@ -6,6 +6,7 @@
 #include "actors/text/trace_context.hpp"
 #include "actors/text/uuid.hpp"
 #include "cluster/queue/types/queue_limits.hpp"
+#include "node/admin/messages/job_arguments.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/commands/queue/endings.hpp"
 #include "node/cli/commands/queue/search.hpp"
@@ -134,9 +135,10 @@ void print_messages(const cli_context& context, const cli_json& list) {
   std::vector<std::vector<std::string>> rows;
   for (const auto& m : list) {
     const auto ttl = m.value("ttl", std::uint64_t{0}), hide = m.value("hide", std::uint64_t{0});
+    const auto masked = job_document(body_of(m)).masked_arguments();
     rows.push_back({one_line(m.value("id", ""), 32), ttl ? human_time(static_cast<double>(ttl)) : "never",
                     hide ? human_time(static_cast<double>(hide)) : "-", std::to_string(m.value("claims", 0)),
-                    one_line(m.value("content_type", ""), 26), shown_body(m, 30)});
+                    one_line(m.value("content_type", ""), 26), masked ? one_line(*masked, 30) : shown_body(m, 30)});
     if (!any_dead) continue;
     const auto from = is_dead(m) ? m.at("dead_letter") : cli_json::object();
     rows.back().insert(rows.back().begin() + 4, {one_line(from.value("queue", "-"), 32), from.value("reason", "-")});
