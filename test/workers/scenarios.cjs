@@ -34,6 +34,7 @@ const scenarios = {
       [/use `delay`/, () => queue.send('x', { at: 5 })], [/needs an `id`/, () => queue.send('x', { ifAbsent: true })],
       [/for each message/, () => queue.sendMany(['x'], { ifAbsent: true })], [/cannot be/, () => queue.cancel('~settings')],
       [/cannot be/, () => queue.cancel('..')], [/must be text/, () => queue.cancel()], [/either/, () => queue.reschedule('x', 5)],
+      [/its own/, () => queue.sendMany(['x', 'y'], { id: 'a' })],
       [/keyFile/, () => new Queue(url, { key: '/etc/mail.key' })], [/list of pairs/, () => work({ mail: hold })],
     ]) await rejects(async () => call(), { name: 'TypeError', message });
     await rejects(async () => new Queue(url, { keyFile: `brw_${'K'.repeat(20)}_sesame` }), { code: 'ENOENT', message: /^(?!.*sesame).*use `key`/ });

@@ -60,6 +60,7 @@ def arguments():
                          ('needs an `id`', lambda: queue.send('x', if_absent=True)), ('AsyncQueue', lambda: queue.work(asyncio.sleep)),
                          ('for each message', lambda: queue.send_many(['x'], if_absent=True)), ('cannot be', lambda: queue.cancel('~settings')),
                          ('cannot be', lambda: queue.cancel('..')), ('key_file', lambda: Queue(sys.argv[2], '/etc/mail.key')),
+                         ('its own', lambda: queue.send_many(['x', 'y'], id='a')),
                          ('either', lambda: queue.reschedule('x')), ('for each Queue', lambda: work({}))):
         raises((TypeError, ValueError), remedy, call)
     raises(FileNotFoundError, '^(?!.*sesame).*use `key`', Queue, sys.argv[2], key_file=f'brw_{"K" * 20}_sesame')

@@ -25,7 +25,8 @@ void add_queue_warnings(http_response& response, const operation_result& outcome
     for (const auto& item : changed->items) caveats |= item.caveats;
   if ((caveats & queue::caveat::priority_lowered) != 0)
     add_warning(response, warning_code::priority_lowered,
-                "A priority was lowered to the highest that the queue has; raise its setting priorities.");
+                "A priority was lowered to the highest that the queue has. Its setting priorities can be raised unless "
+                "it has groups or partitions.");
   if ((caveats & queue::caveat::expires_before_due) != 0)
     add_warning(response, warning_code::expires_before_due,
                 "A message will expire before it is due, because its ttl includes its delay; use a longer ttl.");

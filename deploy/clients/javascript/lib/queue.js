@@ -74,6 +74,9 @@ class Queue {
       throw new TypeError('sendMany() takes a list of messages; use send() for one');
     }
     if (options.ifAbsent) throw new TypeError('a batch cannot have `ifAbsent`; call send() for each message');
+    if (options.id != null) {
+      throw new TypeError('one `id` for a batch would keep only its last message; give each Message its own');
+    }
     return this.#sender(options).sendAll(withDefaults(messages, options));
   }
 

@@ -92,6 +92,8 @@ class Queue:
             raise TypeError('send_many() takes a list of messages; use send() for one')
         if 'if_absent' in options:
             raise TypeError('a batch cannot have `if_absent`; call send() for each message')
+        if options.get('id') is not None:
+            raise TypeError('one `id` for a batch would keep only its last message; give each Message its own')
         sender = Sender(self._transport, idempotency_key, if_claimed)
         return sender.send_all(with_defaults(item, options) for item in messages)
 
