@@ -42,9 +42,19 @@ std::shared_ptr<const survey> queue_survey::latest() { return await(std::nullopt
 
 std::shared_ptr<const survey> queue_survey::current() {
   std::unique_lock lock(mutex_);
-  const bool is_affordable = latest_ && ended_ + took_ * watched_share <= clock_().steady;
+  const auto called = looked_at_ = clock_().steady;
+  const auto deadline = job::clock::now() + old_wait;
+  // At worst, a survey must end, and a pause and another survey must follow.
+  for (bool is_in_time = took_ * (watched_share + 2) <= old_wait; is_in_time && ended_ - took_ < called;) {
+    is_awaited_ = true;
+    const auto surveys = job_->progress();
+    job_->wake();
+    lock.unlock();
+    is_in_time = job_->await_progress(surveys, deadline);
+    lock.lock();
+  }
   lock.unlock();
-  return is_affordable ? await(job::clock::now() + old_wait) : latest();
+  return latest();
 }
 
 std::shared_ptr<const survey> queue_survey::latest_complete() {
@@ -88,6 +98,7 @@ std::shared_ptr<const survey> queue_survey::await(std::optional<job::clock::time
 bool queue_survey::is_watched() const { return looked_at_.count() >= 0 && looked_at_ + watched_for > clock_().steady; }
 
 duration queue_survey::pause() const {
+  if (is_awaited_) return took_ * watched_share;
   if (!is_watched()) return unwatched_pause_;
   return std::max(std::clamp(took_ * wanted_share, watched_pause, watched_pause_max), took_ * watched_share);
 }
@@ -102,6 +113,7 @@ void queue_survey::run(job& self) {
       continue;
     }
     const bool watched = std::exchange(hurry_, false) || is_watched();
+    is_awaited_ = false;
     lock.unlock();
     const auto begin = clock_().steady;
     auto listed = lister_.list(

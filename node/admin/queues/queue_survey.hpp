@@ -26,7 +26,7 @@ class queue_survey {
 
   /// The last one; waits a moment for the first, or where the last one is old. Null: it takes longer. Any thread.
   [[nodiscard]] std::shared_ptr<const survey> latest();
-  /// A new one, unless surveys would then exceed their share of the time. For a view whose reader acts on an absence.
+  /// One that begins after this call, if that takes at most a second. For a view whose reader acts on an absence.
   [[nodiscard]] std::shared_ptr<const survey> current();
   /// The same for `doctor`, which waits up to five seconds until no queue's health is unknown.
   [[nodiscard]] std::shared_ptr<const survey> latest_complete();
@@ -54,6 +54,7 @@ class queue_survey {
   duration ended_{0}, took_{0};                        ///< the last one
   duration unwatched_pause_ = survey_schedule::period; ///< after the last one, or after the start
   bool hurry_ = false;
+  bool is_awaited_ = false;  ///< by current(), so that the next pause is the shortest
   std::shared_ptr<job> job_; ///< its progress is the number of finished surveys
 };
 
