@@ -63,8 +63,11 @@ def fields(node):
     message, = stored(node.http, 'shop', 'fields', 'full')
     checks.check('delay and MessageGroupId are used', message['hide'] > 0 and message['group'] == 'g', message)
     checks.check('a field of AWS is named', done.stderr == 'warning: these fields are not imported: ReceiptHandle (line 1)\n', done)
-    done = import_file(node, 'shop/late', as_lines({'body': 'x', 'delay': '2h', 'ttl': ttl} for ttl in ('3h', '1h', 0)))
-    checks.check('so is a ttl that ends before its delay', done.returncode == 0 and done.stderr.count('will expire') == 1, done)
+    late = [{'body': 'x', 'delay': '2h', 'ttl': ttl} for ttl in ('3h', '1h', 0)]
+    done = import_file(node, 'shop/late', as_lines(late))
+    checks.check('a ttl that ends before its delay is refused', done.returncode == 2 and 'exceeds ttl' in done.stderr, done)
+    done = import_file(node, 'shop/late', as_lines({**line, 'created': '2026-01-01T00:00:00Z'} for line in late))
+    checks.check('unless it comes from an export', done.returncode == 0 and done.stderr.count('will expire') == 1, done)
 
 
 def sqs_output(node):

@@ -278,6 +278,7 @@ class entry_converter {
 
   /// Earlier releases stored and exported messages that expire before they are due, but a node refuses them.
   void keep_delay_within_ttl() {
+    if (!source_.contains("created")) return;
     const std::int64_t ttl = json_natural(entry_.text("ttl")).value_or(0);
     if (ttl > 0 && json_natural(entry_.text("hide")).value_or(0) > ttl) entry_.fields["hide"] = std::to_string(ttl);
   }
