@@ -5,7 +5,6 @@ usage: defaults_test.py [--full] [CASE...]     --full uses three nodes, where th
 """
 import json
 import sys
-import time
 
 from support import old_data
 from support.backup_drills import metric
@@ -97,7 +96,6 @@ def rejections(checks, shop):
     shop.change('PUT', 'recent/a', 'x')
     shop.settle('recent', shop.claim('recent'), 'reject')
     shop.arrivals('recent-dead')
-    time.sleep(0.5)  # less than the pause between two surveys
     checks.check('the view finds a new dead letter', 'recent-dead' in cli(shop.node, 'queue', 'dead', 'shop').stdout)
     checks.equal('no setting is stored', shop.call('PUT', 'job0/~settings', {}, {'If-None-Match': '*'}).status, 201)
     shop.change('POST', 'job0-dead/~redrive', {})
@@ -200,6 +198,8 @@ def delayed_copies(checks, shop):
         shop.subscribe('later', queue='elsewhere')
         shop.change('PUT', 'later/both?hide=3600', 'x')
         checks.check('a copy for a queue remains', 'copies-remain' in shop.change('DELETE', 'later/both').headers['burrow-warning'])
+        shop.change('PUT', 'later/both?hide=3600', 'x')
+        checks.check('as the CLI says', 'still deliver' in cli(shop.node, 'queue', 'purge', 'shop/later', '--id', 'both', '--yes').stderr)
         shop.change('DELETE', 'later?match_hidden=true')
         checks.equal('a purge leaves the copies alone', len(shop.messages(deliveries[0])), 2)
 
@@ -224,7 +224,9 @@ def topic_ttl(checks, shop):
         left = shop.arrivals(queue)[0]['ttl']
         checks.check(f'the ttl of the copy in {queue[:7]} starts after its delay', wanted - 60 < left <= wanted, left)
     batch = {'messages': [{'body': 'x', 'hide': 600, 'ttl': 60}]}
-    checks.equal('so it may be shorter than the delay',
+    cli(shop.node, 'queue', 'import', 'shop/news', '-', stdin=json.dumps(batch))
+    checks.check('an import keeps the delay', shop.arrivals('store', 2)[1]['hide'] > 500)
+    checks.equal('the ttl may be shorter than the delay',
                  (shop.call('POST', 'news/~raw?ttl=60&hide=600', 'x').status, shop.change('POST', 'news/~messages', batch).json()['failed']), (201, 0))
 
 

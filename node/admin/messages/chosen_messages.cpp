@@ -62,7 +62,7 @@ result<void> for_chosen_messages(const message_scanner& scanner, const chosen_me
 }
 
 struct target_counts {
-  std::size_t changed = 0, receipt_required = 0;
+  std::size_t changed = 0, receipt_required = 0, copies_remain = 0;
 };
 
 /// Submits `command` to each partition, with the messages there as its targets. They depend on the versions that were
@@ -88,6 +88,7 @@ result<target_counts> submit_to_chosen(const message_scanner& scanner, const que
       std::vector<queue::target> busy;
       for (std::size_t i = 0; i < part.targets.size(); ++i) {
         const errc problem = outcomes->items[i].problem;
+        if ((outcomes->items[i].caveats & queue::caveat::copies_remain) != 0) ++counts.copies_remain;
         if (problem == errc::ok)
           ++counts.changed;
         else if (problem == errc::receipt_required)
@@ -165,6 +166,7 @@ result<deleted_messages> delete_chosen_messages(const message_scanner& scanner, 
     const auto counts = submit_to_chosen(scanner, partitions, batch, removal);
     if (!counts) return counts.error();
     deleted.count += counts->changed;
+    deleted.copies_remain += counts->copies_remain;
     return {};
   };
   if (const auto done = for_chosen_messages(scanner, request, remove); !done) return done.error();

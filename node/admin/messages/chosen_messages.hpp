@@ -23,7 +23,8 @@ struct chosen_messages {
 
 struct deleted_messages {
   std::size_t count = 0;
-  previewed_ids preview{}; ///< only of a dry run
+  std::size_t copies_remain = 0; ///< those whose delayed copies are still delivered
+  previewed_ids preview{};       ///< only of a dry run
 };
 
 struct retried_jobs {

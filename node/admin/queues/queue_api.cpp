@@ -537,6 +537,7 @@ queue_api::answer queue_api::delete_messages(const order& command) {
   const auto removed = delete_chosen_messages(views_->scanner(), *request);
   if (!removed) return problem_from(removed.error());
   json counts{{"removed", removed->count}, {"skipped", count - std::min(count, removed->count)}};
+  if (removed->copies_remain > 0) counts["copies_remain"] = removed->copies_remain;
   if (request->dry_run) removed->preview.write(counts);
   return counts;
 }

@@ -70,7 +70,7 @@ export namespace admin {
   export type Messages = { criteria?: Criteria; hints?: Hints; kinds_hidden?: boolean; unreadable?: number; can_run_now?: boolean; messages: (MessageSeen)[]; looked_at: number; total: number; next: string | null; };
   export type Selection = { criteria?: Criteria; hints?: Hints; kinds_hidden?: boolean; unreadable?: number; kinds?: CommonKinds; samples?: (MessageSeen)[]; ids: (string)[]; stamps?: Stamps; group?: string; claimed: number; deferred?: number; workers?: ({ name: string; heard_s: number; claimed: Count; })[]; newest: number; looked_at: Count; total: number; next: string | null; };
   export type MessageDeletion = { account?: Name; queue: Name; ids: (string)[]; stamps?: Stamps; newest?: number; worker?: string; run_now?: boolean; dry_run?: boolean; };
-  export type MessagesDeleted = { ids?: (string)[]; stamps?: Stamps; removed: Count; skipped: number; };
+  export type MessagesDeleted = { ids?: (string)[]; stamps?: Stamps; removed: Count; copies_remain?: number; skipped: number; };
   export type MessagesRetried = { retried: Count; refused: number; skipped: number; last_attempts?: number; worker?: string; run_now?: true; };
   export type KindCounts = { kind: string | null; other_kinds?: number; waiting: Count; delayed: Count; running: Count; retrying: Count; dead: Count; oldest_wait: number | null; };
   export type KindDurations = { kind: string | null; done: Count; timed: number; median_ms: number | null; slowest_ms: number | null; };

@@ -250,11 +250,12 @@ int purge_selected(const cli_context& context) {
     return selected.exit_code();
   }
   if (selected.count > 0) confirm(context, "They will be deleted permanently.");
-  std::uint64_t removed = 0, skipped = selected.skipped;
+  std::uint64_t removed = 0, skipped = selected.skipped, copies_remain = 0;
   try {
     for (const auto& page : selected.pages) {
       const auto counts = send_deletion(context, client, page, false);
       removed += count_in(counts, "removed");
+      copies_remain += count_in(counts, "copies_remain");
       skipped += count_in(counts, "skipped");
     }
   } catch (const cli_failure& failure) {
@@ -264,6 +265,9 @@ int purge_selected(const cli_context& context) {
   note_endings_kept_by_purge(context, client); // last, so that its read cannot use up the account's rate
   if (!print_json_list(context, selected.with_unreadable({{"removed", removed}, {"skipped", skipped}})))
     fmt::print("{} removed\n", human_count(removed));
+  if (copies_remain > 0)
+    fmt::print(stderr, "warning: subscriptions still deliver their copies of {}\n",
+               human_count(copies_remain, "delayed message"));
   if (skipped > 0)
     fmt::print(stderr, "warning: skipped {} (gone, changed, or in several partitions)\n", human_count(skipped, "id"));
   return selected.exit_code();
