@@ -108,7 +108,8 @@ std::optional<problem> read_request(request& r, place_kind place, const native_m
   if (row.body_form == media::none && !is_blank_body(r.http.body))
     return invalid_request("This request takes no body. " + std::string{remedy_for_body(r.http.method, place)});
   if (is_safe(r.http.method)) return std::nullopt;
-  const bool changes_many = place == place_kind::service || place == place_kind::account || place == place_kind::queue;
+  const bool changes_many = place == place_kind::service || place == place_kind::account ||
+                            place == place_kind::queue || place == place_kind::retry_jobs;
   if (changes_many && !r.http.field("burrow-group").empty())
     return refused_part(request_part::header, "Burrow-Group",
                         "selects nothing, so this request would affect every group; remove it.");

@@ -48,6 +48,7 @@ def without_take(t):
         eq(want(t.post(f'{t.q}/~ack{query}', {'messages': [{'id': name}]}), 200).json().keys(), {'failed', 'results'})
     eq(t.ids(), ['c'])
     want(t.post(t.q + '/~ack', {'messages': []}), 400, 'invalid-json')
+    eq(want(t.post(t.q + '/~ack?take=false', {'messages': []}), 200).json()['results'], [])
 
 
 @check('an invalid claim is 400 and acknowledges nothing')

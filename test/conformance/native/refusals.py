@@ -61,6 +61,7 @@ def receipts(t: Any) -> None:
     refuses(t, 'is empty', 'DELETE', t.q + '/a?receipt=')
     refuses(t, 'is empty', 'DELETE', t.q + '/a', None, {'Burrow-Receipt': ''})
     refuses(t, 'every group', 'DELETE', t.q, None, {'Burrow-Group': 'g'})
+    refuses(t, 'every group', 'POST', t.q + '/~retry', None, {'Burrow-Group': 'g'})
     refuses(t, 'one message', 'POST', t.q + '?hide=60', None, {'Burrow-Receipt': 'r1.x'})
     refuses_entry(t, 'is empty', '~ack', {'id': 'a', 'receipt': ''})
     eq(t.ids(), ['a'])

@@ -91,7 +91,7 @@ checked_receipts check_ack_outcomes(request& r, receipt_batch& batch) {
 }
 
 receipts_or_problem read_ack_body(request& r) {
-  auto parsed = read_receipt_batch(r.http.body, r.query.take);
+  auto parsed = read_receipt_batch(r.http.body, r.query.has_take);
   if (const auto* const invalid = std::get_if<problem>(&parsed)) return *invalid;
   auto& batch = std::get<receipt_batch>(parsed);
   const bool has_outcomes = std::ranges::any_of(batch.entries, reports_outcome);
@@ -99,7 +99,7 @@ receipts_or_problem read_ack_body(request& r) {
 }
 
 receipts_or_problem read_settle_body(request& r) {
-  auto parsed = read_settle_batch(r.http.body, r.query.take);
+  auto parsed = read_settle_batch(r.http.body, r.query.has_take);
   if (const auto* const invalid = std::get_if<problem>(&parsed)) return *invalid;
   const auto read_target = [&](settle_entry& entry, queue::settle_target& target) -> std::optional<problem> {
     target = std::move(entry.target);

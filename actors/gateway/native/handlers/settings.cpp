@@ -264,8 +264,11 @@ bool has_met_registration(const queue::configure& change, const queue::settings_
 step replace_registration(const request& r, queue::configure change, const queue::settings_reply& met) {
   change.guard.if_none_match = false;
   change.guard.if_match = {met.revision};
-  return perform<queue::settings_reply>(r.queue, change, [&r, change, met](queue::settings_reply reply) {
-    if (reply.problem == errc::invalid_settings && met.value.rules.groups) return respond_to_settings(r, change, met);
+  return perform<queue::settings_reply>(r.queue, change, [&r, change, met](queue::settings_reply reply) -> step {
+    if (reply.problem == errc::invalid_settings && met.value.rules.groups)
+      return refusal(problem_of(met.problem),
+                     "A grouped message has given the queue groups = fifo, which these settings do not allow. "
+                     "Set groups = none too, while the queue is empty.");
     reply.created = true;
     return respond_to_settings(r, change, reply);
   });
