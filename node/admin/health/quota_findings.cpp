@@ -29,8 +29,8 @@ std::uint64_t stored_bytes_of(const surveyed_queue* queue) {
 /// Empty if none stores anything.
 std::string largest_queues_text(const survey& all, const std::string& account) {
   std::vector<const surveyed_queue*> queues;
-  for (const auto& queue : std::ranges::equal_range(*all.queues, account, {}, &surveyed_queue::account))
-    if (stored_bytes_of(&queue) > 0) queues.push_back(&queue);
+  for (const auto& queue : *all.queues)
+    if (queue.account == account && stored_bytes_of(&queue) > 0) queues.push_back(&queue);
   std::ranges::stable_sort(queues, std::ranges::greater{}, stored_bytes_of);
   queues.resize(std::min(queues.size(), largest_queues_named_max));
   std::vector<std::string> names;

@@ -215,7 +215,7 @@ step delete_queue(request& r) {
   command.deletes_queue = true;
   command.hold_copies(); // a queue that a copy created would be invisible to SQS
   command.fallback = r.with.defaults;
-  const step erase = perform<queue::settings_reply>(r.ref(), command, [&r](const queue::settings_reply& done) -> step {
+  step erase = perform<queue::settings_reply>(r.ref(), command, [&r](const queue::settings_reply& done) -> step {
     if (done.problem != errc::ok) return error{done.problem};
     return r.no_result();
   });
