@@ -20,6 +20,8 @@ BURROW_TAKE_IN(dashboard_chunk, "chunk.js")
 BURROW_TAKE_IN(dashboard_chunk_gzip, "chunk.js.gz")
 BURROW_TAKE_IN(dashboard_operator, "operator.js")
 BURROW_TAKE_IN(dashboard_operator_gzip, "operator.js.gz")
+BURROW_TAKE_IN(dashboard_editor, "schedule_editor.js")
+BURROW_TAKE_IN(dashboard_editor_gzip, "schedule_editor.js.gz")
 BURROW_TAKE_IN(dashboard_style, "app.css")
 BURROW_TAKE_IN(dashboard_style_gzip, "app.css.gz")
 BURROW_TAKE_IN(dashboard_schema, "queue_settings.json")
@@ -70,6 +72,7 @@ result<std::vector<page_file>> dashboard_files(const settings& with, bool of_acc
       file("icon.svg", "image/svg+xml", dashboard_icon(), dashboard_icon_gzip()),
       file("chunk.js", "text/javascript; charset=utf-8", dashboard_chunk(), dashboard_chunk_gzip()),
       file("operator.js", "text/javascript; charset=utf-8", dashboard_operator(), dashboard_operator_gzip()),
+      file("schedule_editor.js", "text/javascript; charset=utf-8", dashboard_editor(), dashboard_editor_gzip()),
       file("queue_settings.json", "application/json", dashboard_schema(), dashboard_schema_gzip())};
   const auto told = brand_json(with, of_accounts), shipped = brand_json(settings{}, false);
   auto logo = read_logo(with.dashboard_logo);

@@ -6,6 +6,7 @@ import { h } from "../dom";
 import { attributesIn, choice, durationIn, flag, invalidField, linesIn, nameIn, textArea, textField } from "../fields";
 import { topicName } from "../names";
 import { burrow } from "../place";
+import "../shared";
 import { age, zone } from "../text";
 
 function inZone(at: number, timeZone?: string): string {

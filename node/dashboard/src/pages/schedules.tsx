@@ -1,12 +1,11 @@
 // The Schedules tab of a queue.
-import { ask, queuePath } from "../ask";
+import { ask, queuePath, Refusal } from "../ask";
 import type { native } from "../api";
 import { confirm, order } from "../dialog";
 import { h, Rows, say, tone } from "../dom";
 import { may } from "../me";
 import { burrow, command, empty, Part, type Place } from "../place";
 import { age, count, full, when } from "../text";
-import { editSchedule } from "./schedule_editor";
 
 type Schedule = native.Schedule;
 interface Owner {
@@ -19,6 +18,13 @@ export const isRefused = ({ last }: Schedule) => !!last && last.result !== "sent
 const timingOf = (s: Schedule) =>
   (s.every === null ? `${s.cron} in ${s.time_zone}` : `every ${age(s.every, true)}`) +
   (s.overlap === "skip" ? " · skips overlaps" : "");
+
+async function editSchedule(owner: Owner, existing?: string): Promise<void> {
+  const editor = await import("./schedule_editor").catch(() => {
+    throw new Refusal(0, "The editor could not be loaded. Reload the page.", "");
+  });
+  return editor.editSchedule(owner, existing);
+}
 
 const remove = (owner: Owner, s: Schedule) =>
   confirm({
