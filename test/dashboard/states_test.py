@@ -60,6 +60,24 @@ def deleted_queue(checks: Checks, site: Site) -> None:
     checks.check('a deleted queue is gone', b.shows('This queue does not exist') and 'Pause takes' not in b.text('main'), b.text('main'))
 
 
+def drained_queues(checks: Checks, site: Site) -> None:
+    b, names = site.browser, ['drained-1', 'drained-2']
+    for name in names:
+        site.send(name)
+    b.open('#queues?text=drained')
+    for name in names:
+        b.tick(name)
+    site.settle(names[0], 'done')
+    b.click('Pause', '.bar')
+    b.until(lambda: b.text('#said'), 'the result')
+    checks.equal('a drained queue is paused too', [site.call('GET', f'{name}/~settings')['paused']['take'] for name in names], [True, True])
+    site.send('polled')
+    site.settle('polled', 'done')
+    site.call('POST', 'polled?hide=60')
+    b.open('#queue/shop/polled')
+    checks.check('a queue that a worker keeps empty exists', 'Pause takes' in b.text('main'), b.text('main'))
+
+
 def purge_count(checks: Checks, site: Site) -> None:
     b = site.browser
     site.send('filling', 12)
@@ -115,4 +133,4 @@ def search(checks: Checks, site: Site) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(run_on_site([open_message, failed_update, deleted_queue, purge_count, finished_tasks, audit_export, search]))
+    sys.exit(run_on_site([open_message, failed_update, deleted_queue, drained_queues, purge_count, finished_tasks, audit_export, search]))

@@ -1,4 +1,4 @@
-import { admin, again, answer, ask, queuePath, Refusal } from "../ask";
+import { admin, again, answer, ask, askWithinRate, queuePath } from "../ask";
 import type { admin as api, native } from "../api";
 import { confirm, perform } from "../dialog";
 import { h, say } from "../dom";
@@ -43,16 +43,13 @@ const discardedTotal = (counts: api.Discarded): number => Object.values(counts).
 const kindSuffix = (q: api.Queue): string =>
   !q.topic ? "" : q.queue.endsWith(snsSuffix) ? " (SNS topic)" : " (topic)";
 
-/** A queue without settings is in use while workers wait for it, although it stores nothing. */
-export const isGone = (detail: api.QueueDetail, stats: native.Stats): boolean => !detail.exists && !stats.waiters;
+/** A queue without settings can be in use although it stores nothing. */
+export const isGone = (detail: api.QueueDetail, stats: native.Stats): boolean =>
+  !detail.exists && !stats.waiters && !stats.polled && !Object.values(stats.per_second).some(Boolean);
 
 export async function pause(queues: { account: string; queue: string }[], take: boolean) {
-  for (const q of queues) {
-    const path = queuePath(q.account, q.queue);
-    if (isGone(await ask(admin("queue", q)), await ask(`${path}/~stats`)))
-      throw new Refusal(404, `The queue ${name(q)} does not exist.`, ""); // and the setting would create it
-    await ask(`${path}/~settings`, { method: "PATCH", body: { paused: { take } }, fields: { Prefer: "hold-pause" } });
-  }
+  const change = { method: "PATCH", body: { paused: { take } }, fields: { Prefer: "hold-pause" } } as const;
+  for (const q of queues) await askWithinRate(`${queuePath(q.account, q.queue)}/~settings`, change);
   return (
     `${take ? "Paused" : "Resumed"} takes from ` +
     (queues.length === 1 ? name(queues[0]) : many(queues.length, "queue"))
