@@ -39,8 +39,16 @@ def run_now(checks: Checks, site: Site) -> None:
         b.click('Run now')
         b.shows('may have been carried out', '#said')
     b.click('Run now')
-    b.shows('Sent the message', '#said')
+    b.shows('Nothing new was sent', '#said')
     checks.equal('a retry after a lost response sends nothing more', site.visible('runs'), 3)
+    with site.link.dropped():
+        b.click('Run now')
+        b.shows('A retry is safe', '#said')
+    b.click('Pause', '.schedules')
+    b.shows('Paused', '#said')
+    b.click('Run now')
+    b.shows('Sent the message', '#said')
+    checks.equal('after another action, it is a new run', site.visible('runs'), 5)
 
 
 def send_and_redrive(checks: Checks, site: Site) -> None:
@@ -63,6 +71,31 @@ def send_and_redrive(checks: Checks, site: Site) -> None:
         b.shows('A retry is safe', 'dialog')
     submit(b, 'Move all')
     checks.equal('a redrive whose response was lost starts once', len(site.call('GET', 'sent/~tasks')), 1)
+
+
+def ended_keys(checks: Checks, site: Site) -> None:
+    b = site.browser
+
+    def lose_response(window: int) -> str:
+        site.call('PUT', 'lost/~settings', {'dedupe_window': window})
+        b.click('Send a message')
+        with site.link.dropped():
+            b.click('Send message', 'dialog')
+            b.shows('may have been carried out', 'dialog')
+        return b.text('dialog')
+
+    b.open('#queue/shop/lost')
+    lose_response(600)
+    submit(b, 'Cancel')
+    b.click('Send a message')
+    submit(b, 'Send message')
+    checks.equal('after Cancel, the same message is a new one', site.visible('lost'), 2)
+    checks.check('without a dedupe_window, no retry is safe', 'Check that first' in lose_response(0))
+    submit(b, 'Close')
+    lose_response(600)
+    b.js('const now = Date.now; Date.now = () => now() + 601e3')
+    b.click('Send message', 'dialog')
+    checks.check('nor after it', b.shows('too late', 'dialog') and site.visible('lost') == 4)
 
 
 def schedule_conflicts(checks: Checks, site: Site) -> None:
@@ -167,5 +200,5 @@ def account_names(checks: Checks, site: Site) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(run_on_site([run_now, send_and_redrive, schedule_conflicts, settings_and_pause, webhook_secrets, keys, account_names,
-                          schedules_before_finalization]))
+    sys.exit(run_on_site([run_now, send_and_redrive, ended_keys, schedule_conflicts, settings_and_pause, webhook_secrets, keys,
+                          account_names, schedules_before_finalization]))

@@ -24,7 +24,8 @@ export class Refusal extends Error {
   get text(): string {
     const text = this.message === this.title ? this.title : `${this.title}. ${this.detail}`;
     if (!this.isUnsure) return text;
-    return `${text} The action may have been carried out. ${this.isFinal ? "Check that first." : "A retry is safe."}`;
+    const advice = this.isFinal ? "Check that first." : "A retry is safe.";
+    return `${text.replace(/[. ]*$/, ".")} The action may have been carried out. ${advice}`;
   }
 }
 
@@ -123,31 +124,55 @@ async function exchange(path: string, order: Order): Promise<Response> {
 export const randomText = (bytes: number): string =>
   btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(bytes))));
 
-/** The Idempotency-Key of each request that is pending, or whose outcome is unknown. The same request reuses it. */
-const openKeys = new Map<string, string>();
+interface Attempt {
+  request: string;
+  key: string;
+  keptUntil: number; // the node may forget the key after this time
+}
+/** The latest change, if its outcome is unknown. Sending the same request next is a retry, and reuses its key. */
+let unsureAttempt: Attempt | undefined;
+export const endRetry = (): void => void (unsureAttempt = undefined);
+addEventListener("hashchange", endRetry);
 
-async function exchangeWithKey(path: string, order: Order): Promise<Response> {
-  const request = path + JSON.stringify(order.body),
-    key = openKeys.get(request) ?? randomText(18);
-  openKeys.set(request, key);
-  const response = await exchange(path, { ...order, fields: { ...order.fields, "Idempotency-Key": key } });
-  openKeys.delete(request);
-  return response;
+/** If the user may not read the queue's dedupe_window, no retry counts as safe. */
+async function attemptOf(path: string, body: unknown): Promise<Attempt> {
+  const request = path + JSON.stringify(body),
+    earlier = unsureAttempt;
+  if (earlier?.request === request) {
+    if (Date.now() < earlier.keptUntil) return earlier;
+    endRetry();
+    const refusal = new Refusal(0, "It is too late for a safe retry.", "");
+    throw Object.assign(refusal, { isUnsure: true, isFinal: true });
+  }
+  const settings = await ask<native.SettingsValues>(`${path.split("/", 3).join("/")}/~settings`).catch(error => {
+    if (!isDenial(error)) throw error;
+  });
+  return { request, key: randomText(18), keptUntil: Date.now() + (settings?.dedupe_window ?? 0) * 1000 };
 }
 
 export async function answer(path: string, order: Order = {}): Promise<Response> {
+  if (!order.method) return exchange(path, order);
+  const attempt = order.retry === "with key" ? await attemptOf(path, order.body) : undefined;
+  if (attempt !== unsureAttempt && !order.fields?.Authorization) endRetry();
   try {
-    return await (order.retry === "with key" ? exchangeWithKey : exchange)(path, order);
+    const fields = { ...order.fields, ...(attempt && { "Idempotency-Key": attempt.key }) },
+      response = await exchange(path, { ...order, fields });
+    if (attempt === unsureAttempt) endRetry();
+    return response;
   } catch (error) {
-    if (!(error instanceof Refusal) || !order.method) throw error;
-    // A schedule takes no key until an upgrade is finalized.
-    if (error.problem.upgrade_pending && order.retry === "with key") return answer(path, { ...order, retry: "never" });
     // Only the node's own problems, other than a timeout, say that nothing was done.
-    error.isUnsure = !error.status || error.status === 504 || (error.status >= 500 && !error.type);
-    error.isFinal = error.isUnsure && order.retry === "never";
+    if (error instanceof Refusal && (!error.status || error.status === 504 || (error.status >= 500 && !error.type))) {
+      unsureAttempt = attempt && Date.now() < attempt.keptUntil ? attempt : undefined;
+      error.isUnsure = true;
+      error.isFinal = !!order.retry && !unsureAttempt;
+    }
     throw error;
   }
 }
+
+/** What to tell about a message that was sent with a key. */
+export const sentText = (response: Response, text: string): string =>
+  response.headers.has("Idempotency-Replayed") ? "The message was sent earlier. Nothing new was sent." : text;
 
 export async function ask<T>(path: string, order?: Order): Promise<T> {
   const got = await answer(path, order),

@@ -1,4 +1,4 @@
-import { acted, ask, Refusal, type Order } from "./ask";
+import { acted, ask, endRetry, Refusal, type Order } from "./ask";
 import { h, printable, say, type Child } from "./dom";
 import { clearRefusal, showRefusal } from "./forms/field_notes";
 import { brand } from "./me";
@@ -140,7 +140,10 @@ export function confirm(q: Question): Promise<boolean> {
     holdOpen(
       dialog,
       () => !carried && (stays || cancel.disabled),
-      () => done(carried),
+      () => {
+        endRetry();
+        done(carried);
+      },
     );
     (
       (!q.danger && dialog.querySelector<HTMLElement>(":is(input, select, textarea):not([hidden] *)")) ||

@@ -1,4 +1,4 @@
-import { admin, ask, queuePath, sleep } from "../ask";
+import { admin, answer, ask, queuePath, sentText, sleep } from "../ask";
 import type { admin as api, native } from "../api";
 import { confirm } from "../dialog";
 import { h, say } from "../dom";
@@ -51,7 +51,7 @@ export function put(path: string, full: string, isTopic: boolean) {
       ),
     order: async () => {
       // Sent as a batch of one: ~messages would read a JSON body as a batch itself.
-      await ask(`${path}/~messages${isTopic ? "?publish=true" : ""}`, {
+      const response = await answer(`${path}/~messages${isTopic ? "?publish=true" : ""}`, {
         method: "POST",
         retry: "with key",
         body: {
@@ -67,7 +67,7 @@ export function put(path: string, full: string, isTopic: boolean) {
           ],
         },
       });
-      return `Sent 1 message to ${topicName(full)}`;
+      return sentText(response, `Sent 1 message to ${topicName(full)}`);
     },
   });
 }

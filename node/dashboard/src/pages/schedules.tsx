@@ -1,7 +1,7 @@
 // The Schedules tab of a queue.
-import { ask, queuePath, Refusal } from "../ask";
+import { answer, ask, queuePath, Refusal, sentText } from "../ask";
 import type { native } from "../api";
-import { confirm, order } from "../dialog";
+import { confirm, order, perform } from "../dialog";
 import { h, Rows, say, tone } from "../dom";
 import { may } from "../me";
 import { burrow, command, empty, Part, type Place } from "../place";
@@ -52,7 +52,12 @@ function row(owner: Owner, first: Schedule, deleted: () => void) {
       `${paused ? "Paused" : "Resumed"} ${s.name}`,
     );
   const run = () =>
-    order(`${pathOf(owner, s)}/~run`, { method: "POST", retry: "with key" }, `Sent the message of ${s.name}`);
+    perform(async () => {
+      // Until an upgrade is finalized, a schedule has no ETag, and its run ignores a key.
+      const path = pathOf(owner, s),
+        retry = (await answer(path)).headers.has("etag") ? "with key" : "never";
+      return sentText(await answer(`${path}/~run`, { method: "POST", retry }), `Sent the message of ${s.name}`);
+    });
   const running = <button type="button" onClick={run} />;
   const toggle = <button type="button" onClick={() => setPaused(!s.paused)} />,
     deleting = <button type="button" class="danger" onClick={() => remove(owner, s).then(done => done && deleted())} />;
