@@ -130,6 +130,34 @@ def schedules_before_finalization(checks: Checks, site: Site) -> None:
         checks.check('and a conflict is noticed', b.shows('while you were editing', 'dialog') and client.call('GET', path).json()['every'])
 
 
+def own_saves(checks: Checks, site: Site) -> None:
+    b, path = site.browser, 'own/~schedules/daily'
+    b.open('#queue/shop/own/schedules')
+    b.click('New schedule')
+    fill_in(b, name='daily')
+    with site.link.dropped():
+        b.click('Create schedule', 'dialog')
+        b.shows('A retry is safe', 'dialog')
+    submit(b, 'Create schedule')
+    site.link.weakens_etags = True
+    b.click('Edit')
+    fill_in(b, cron='@daily')
+    site.call('PATCH', path, {'paused': True})
+    submit(b, 'Save schedule')
+    site.link.weakens_etags = False
+    stored = site.call('GET', path)
+    checks.equal('an edit passes a weak ETag, and keeps a pause', (stored['cron'], stored['paused']), ('@daily', True))
+    b.open('#queue/shop/own/settings')
+    fill_in(b, max_messages='500')
+    with site.link.dropped():
+        b.click('Save 1 change')
+        b.click('Save 1 change', 'dialog')
+        b.shows('A retry is safe')
+    b.click('Save 1 change')
+    b.click('Save 1 change', 'dialog')
+    checks.check("the user's own save is no conflict", b.shows('Saved settings', '#said'))
+
+
 def settings_and_pause(checks: Checks, site: Site) -> None:
     b = site.browser
     site.send('tuned')
@@ -200,5 +228,5 @@ def account_names(checks: Checks, site: Site) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(run_on_site([run_now, send_and_redrive, ended_keys, schedule_conflicts, settings_and_pause, webhook_secrets, keys,
-                          account_names, schedules_before_finalization]))
+    sys.exit(run_on_site([run_now, send_and_redrive, ended_keys, schedule_conflicts, own_saves, settings_and_pause, webhook_secrets,
+                          keys, account_names, schedules_before_finalization]))

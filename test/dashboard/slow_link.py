@@ -18,11 +18,14 @@ class SlowLink(StandIn):
     def __init__(self, port: int) -> None:
         self.changes: list[str] = []
         self.is_dropping = False
+        self.weakens_etags = False  # as a proxy does that compresses
         self.is_open = threading.Event()
         self.is_open.set()
         super().__init__(port)
 
     def pass_on(self, request: BaseHTTPRequestHandler, status: int, fields: dict[str, str], body: bytes) -> None:
+        if self.weakens_etags and 'ETag' in fields:
+            fields['ETag'] = 'W/' + fields['ETag'].removeprefix('W/')
         if request.command == 'GET':
             return self.send(request, status, fields, body)
         is_dropped = self.is_dropping

@@ -68,7 +68,7 @@ async function send(path: string, { method = "GET", body, raw, match, fields }: 
   const headers: Record<string, string> = { Accept: "application/json", ...fields };
   if (body !== undefined)
     headers["Content-Type"] = method === "PATCH" ? "application/merge-patch+json" : "application/json";
-  if (match) headers["If-Match"] = match;
+  if (match) headers["If-Match"] = match.replace(/^W\//, ""); // a proxy that compresses makes an ETag weak
   const over = new AbortController(),
     timer = setTimeout(() => over.abort(), patienceMs);
   try {

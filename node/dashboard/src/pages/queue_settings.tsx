@@ -100,7 +100,15 @@ function settingsEditor(table: SettingsTable, account: string, queue: string) {
     if (!isConfirmed) return;
     const sent = changes.map(control => control.text);
     await load();
-    const response = await answer(path, { method: "PATCH", body, match: etag });
+    const response = await answer(path, { method: "PATCH", body, match: etag }).catch(async (error: Refusal) => {
+      if (error.status !== 412) throw error;
+      // After a lost response, the conflict is with the user's own save.
+      const current = await answer(`${path}?detail=full`),
+        stored = new SettingsForm(table, false);
+      stored.load(await current.json());
+      if (changes.some(control => control.value() !== stored.control(control.name).value())) throw error;
+      return current;
+    });
     etag = response.headers.get("etag") ?? "";
     changes.forEach((control, i) => (control.loaded = sent[i]));
     updateButtons();

@@ -121,32 +121,44 @@ function messageFields(stored: native.ScheduledMessage) {
 
 const conflict = "The schedule was changed or deleted while you were editing. Cancel to see how it is now.";
 
-const definitionOf = (s?: native.Schedule): string => JSON.stringify(s && { ...s, next: 0, last: 0, missed: 0 });
+type Definition = Partial<Pick<native.Schedule, "cron" | "every" | "time_zone" | "message">> & { overlap: string };
 
-/** False if the schedule is no longer as it was `stored`. Until an upgrade is finalized, the node takes no conditions,
- *  so it is compared here. */
-async function putUnlessChanged(path: string, body: object, stored?: native.Schedule, match?: string) {
-  try {
-    if (!stored || match) {
-      await ask(path, { method: "PUT", body, match, fields: stored ? {} : { "If-None-Match": "*" } });
+/** What the form edits, as a text that is the same for a request and for the schedule that it has stored. */
+function definitionOf(schedule?: Definition): string {
+  if (!schedule) return "";
+  const { cron, every, time_zone, overlap, message } = schedule,
+    { meta, ...others } = message ?? {};
+  const sorted = (fields: object = {}): unknown[] =>
+    Object.entries(fields)
+      .filter(([, value]) => value != null)
+      .sort();
+  return JSON.stringify([every || [cron?.trim(), time_zone ?? "UTC"], overlap, sorted(meta), sorted(others)]);
+}
+
+/** False if somebody else has changed the definition since it was `stored`. A pause is kept. */
+async function putUnlessChanged(path: string, edited: Definition, stored?: native.Schedule): Promise<boolean> {
+  for (let attempt = 0; attempt < 3; attempt++) {
+    const read = await answer(`${path}?detail=full`).catch(unlessMissing),
+      current: native.Schedule | undefined = await read?.json();
+    if (definitionOf(current) === definitionOf(edited)) return true; // as after a lost response
+    if (definitionOf(current) !== definitionOf(stored)) return false;
+    const put = { method: "PUT", body: { ...edited, paused: current?.paused || undefined } } as const;
+    try {
+      await ask(path, { ...put, match: read?.headers.get("etag") ?? "", fields: read ? {} : { "If-None-Match": "*" } });
       return true;
+    } catch (error) {
+      // Until an upgrade is finalized, the node takes no conditions.
+      if ((error as Refusal).problem.upgrade_pending) return ask(path, put).then(() => true);
+      if ((error as Refusal).status !== 412) throw error;
     }
-  } catch (error) {
-    if ((error as Refusal).status === 412) return false;
-    if (!(error as Refusal).problem.upgrade_pending) throw error;
   }
-  const current = await ask<native.Schedule>(`${path}?detail=full`).catch(unlessMissing);
-  if (definitionOf(current) !== definitionOf(stored)) return false;
-  await ask(path, { method: "PUT", body });
-  return true;
+  return false;
 }
 
 /** `owner` has ACCOUNT/QUEUE and the path of its schedules. Without `existing`, a schedule is created. */
 export async function editSchedule(owner: { name: string; path: string }, existing?: string) {
   const pathOf = (name: string) => `${owner.path}/${encodeURIComponent(name)}`;
-  const read = existing ? await answer(`${pathOf(existing)}?detail=full`) : undefined,
-    stored: native.Schedule | undefined = await read?.json(),
-    match = read?.headers.get("etag") ?? undefined;
+  const stored = existing ? await ask<native.Schedule>(`${pathOf(existing)}?detail=full`) : undefined;
   const name = textField("name", existing, "", true),
     overlap = choice("overlap", { allow: "Send another", skip: "Skip the run" }, stored?.overlap),
     timing = timingFields(stored),
@@ -178,13 +190,8 @@ export async function editSchedule(owner: { name: string; path: string }, existi
       ),
     order: async () => {
       const saved = existing ?? nameIn(name);
-      const body = {
-        ...timing.value(),
-        message: message.value(),
-        overlap: overlap.value,
-        paused: stored?.paused || undefined,
-      };
-      if (!(await putUnlessChanged(pathOf(saved), body, stored, match)))
+      const edited = { ...timing.value(), message: message.value(), overlap: overlap.value };
+      if (!(await putUnlessChanged(pathOf(saved), edited, stored)))
         throw existing
           ? new Refusal(412, conflict, "")
           : invalidField(name, "The name is taken", `Edit the schedule ${saved} instead.`);
