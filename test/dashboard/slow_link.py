@@ -96,7 +96,7 @@ class Site:
 
 
 def run_on_site(cases: Sequence[Callable[[Checks, Site], None]]) -> int:
-    flags = ['--shards=2', '--auth=keys', '--http-dashboard=true', '--limits-requests=0', *ALLOW_RECEIVER]
+    flags = ['--shards=2', '--auth=keys', '--http-dashboard=true', '--limits-requests=0', '--limits-scan-messages=100', *ALLOW_RECEIVER]
     with Node(arguments=flags) as node:
         node.start()
         with contextlib.closing(SlowLink(node.admin)) as link, Browser(link.url) as browser:

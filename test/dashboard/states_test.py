@@ -14,6 +14,11 @@ from slow_link import Site, run_on_site
 TASK_ID = '4f2c9a1e-7b3d-4c58-9e06-2d1f8a5b7c34'
 
 
+def celery_task(name: str, task_id: str, **arguments: str) -> dict[str, object]:
+    envelope = {'body': json.dumps([[], arguments, {}]), 'headers': {'task': name, 'id': task_id}, 'properties': {'delivery_info': {}}}
+    return {'body': envelope, 'meta': {'task': name, 'task-id': task_id}}
+
+
 def open_message(checks: Checks, site: Site) -> None:
     b = site.browser
     site.send('panel', id='a', hide=3600)
@@ -107,6 +112,26 @@ def finished_tasks(checks: Checks, site: Site) -> None:
     checks.check('so does a row', b.shows('forty-three', '.detail'))
 
 
+def followed_task(checks: Checks, site: Site) -> None:
+    b, task = site.browser, celery_task('bill', TASK_ID, text='read-me')
+    site.call('PUT', 'followed/~settings', {'keep_finished': 3600})
+    site.send('followed', **task)
+    b.open(f'#queue/shop/followed/messages?open={TASK_ID}')
+    b.shows('read-me', '.detail .body')
+    site.link.rules[f'&id={TASK_ID}'] = 500
+    site.link.rules['/why?'] = (503, {'detail': 'Asked by message id.'})
+    b.again()
+    checks.check('a task is followed by its message id', b.until(lambda: b.text('.detail .old'), 'the failure') and 'by message id' in b.text('.detail'))
+    site.settle('followed', 'done')
+    others = [celery_task('mail', f't{n}') for n in range(100)]
+    for messages in others, others, [task], others, others:
+        site.call('POST', 'followed/~messages', {'messages': messages})
+    site.link.rules.clear()
+    b.again()
+    checks.check('an attempt does not end a task', b.shows('An attempt ended', '.detail') and 'Search all' in b.text('.detail'))
+    checks.check('the body stays, without actions', 'read-me' in b.text('.detail .old') and 'Delete' not in b.text('.detail'))
+
+
 def audit_export(checks: Checks, site: Site) -> None:
     b = site.browser
     now = time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime(time.time() - 3600))
@@ -133,4 +158,5 @@ def search(checks: Checks, site: Site) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(run_on_site([open_message, failed_update, deleted_queue, drained_queues, purge_count, finished_tasks, audit_export, search]))
+    sys.exit(run_on_site([open_message, failed_update, deleted_queue, drained_queues, purge_count, finished_tasks, followed_task,
+                          audit_export, search]))

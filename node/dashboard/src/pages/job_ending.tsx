@@ -62,12 +62,14 @@ async function taskResult(account: string, queue: string, job: api.JobEnding, st
   ];
 }
 
+/** `caveat` is given if a later attempt of the task may still be queued. */
 export function jobEnding(
   account: string,
   queue: string,
   job: api.JobEnding,
   close: () => void,
   stored?: StoredResult,
+  caveat?: Child,
 ): HTMLElement {
   const { last_error: failure, dead_letter: letter, result_omitted: omission } = job;
   async function erase(): Promise<void> {
@@ -87,8 +89,8 @@ export function jobEnding(
         errorFact(failure),
       ])}
       <div class="why">
-        <b>Ended as {job.state}</b>
-        <p>{stateTexts[job.state]}</p>
+        <b>{`${caveat ? "An attempt ended" : "Ended"} as ${job.state}`}</b>
+        {caveat || <p>{stateTexts[job.state]}</p>}
         {job.task_id && job.state === "done" && job.running_ms == null && (
           <p>It has no running time. Without task_acks_late, Celery reports a task as done when it starts.</p>
         )}

@@ -20,6 +20,8 @@ const stateOf = ({ queue, state, progress_json, last_error, reasons }: api.Why):
 export class MessagePanel {
   readonly root = (<aside class="detail" hidden={true} aria-label="Message" />);
   private state = ""; // of the message that is shown; empty if none is followed
+  private messageId = ""; // once it is known, because finding Celery's id takes a scan
+  private lastBody?: Element | null; // stays on the screen when its message cannot be shown any more
   private loads = 0; // only the latest is shown
 
   /** `rowOf` returns the list's row of a message that was found by `id`. */
@@ -38,7 +40,7 @@ export class MessagePanel {
   /** Takes every form of id. If the message has moved on, its current queue is opened. */
   async open(id: string): Promise<void> {
     this.at.set("open", id);
-    this.state = "";
+    this.state = this.messageId = "";
     this.root.hidden = false;
     this.root.replaceChildren(<p class="soft">Loading…</p>);
     await this.load(true);
@@ -62,9 +64,10 @@ export class MessagePanel {
       number = ++this.loads;
     const isLatest = (): boolean => number === this.loads && !this.at.end.aborted;
     let content: HTMLElement,
-      state = "";
+      state = "",
+      isMessage = false;
     try {
-      const why = await ask<api.Why>(admin("why", { account, queue, id })),
+      const why = await ask<api.Why>(admin("why", { account, queue, id: this.messageId || id })),
         holder = <a href={messageLink(account, why)}>{why.queue}</a>;
       if (!isLatest() || stateOf(why) === this.state) return;
       if (why.ending && why.ending.state !== "dead") {
@@ -73,6 +76,8 @@ export class MessagePanel {
       } else if (why.queue === queue) {
         content = await detail(account, why, this.rowOf?.(why, id), close);
         state = stateOf(why);
+        isMessage = true;
+        if (isLatest()) this.messageId = why.id;
       } else if (isNew) {
         close(); // or Back would lead forward again
         location.hash = messageLink(account, why);
@@ -82,29 +87,39 @@ export class MessagePanel {
       }
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
+      if (isLatest() && error.status === 404 && this.messageId && this.messageId !== id) {
+        this.messageId = "";
+        return this.load(); // Celery's retry is another message
+      }
       content = this.absence(id, error);
       if (!isDenial(error)) state = "unknown";
     }
     if (!isLatest()) return;
     this.state = state;
+    if (isNew || isMessage) this.lastBody = null;
+    else this.lastBody ??= this.root.querySelector(".body");
+    if (this.lastBody) content.append(h("div", { class: "old" }, <b>Body, as last loaded</b>, this.lastBody as Node));
     this.show(content, isNew);
   }
 
   private absence(id: string, error: Refusal): HTMLElement {
     const { account, queue, close } = this,
       { ending, task_result, partial = [] } = error.problem as Partial<api.Problem>;
-    if (ending) return jobEnding(account, queue, ending, close, task_result ?? null);
     const linkTo = (holder: string, query: Record<string, string>, text: string): HTMLElement => (
       <p>
         <a href={link(["queue", account, holder, "messages"], query)}>{text}</a>
       </p>
     );
+    const explanation = [
+      <p>{error.message}</p>,
+      ...partial.map(holder => linkTo(holder, { meta: `task-id=${id}` }, `Search all of ${holder}`)),
+    ];
+    if (ending) return jobEnding(account, queue, ending, close, task_result ?? null, partial[0] && explanation);
     return (
       <div>
         {detailTitle(id, close)}
-        <p>{error.message}</p>
+        {explanation}
         {task_result && linkTo(task_result.queue, { open: id }, "Show the result")}
-        {partial.map(holder => linkTo(holder, { meta: `task-id=${id}` }, `Search all of ${holder}`))}
       </div>
     );
   }
