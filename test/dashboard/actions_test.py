@@ -13,6 +13,7 @@ from support.webhook_receiver import Receiver
 from owner_pages import fill_in, submit
 from slow_link import Site, run_on_site
 
+MAY_LEAVE = 'return dispatchEvent(new Event("beforeunload", {cancelable: true}))'
 HOURLY = {'every': 3600, 'message': {'body': 'job'}}
 
 
@@ -207,7 +208,9 @@ def keys(checks: Checks, site: Site) -> None:
     b.shows('brw_', 'dialog')
     press_escape_repeatedly(b)
     checks.check('a new key stays until it is confirmed', 'brw_' in b.text('dialog[open]'), b.text('body'))
+    checks.check('leaving the page needs a confirmation', not b.js(MAY_LEAVE))
     submit(b, 'I have saved')
+    checks.check('but not afterwards', b.js(MAY_LEAVE))
     b.click('New key')
     with site.link.dropped():
         b.click('Create key', 'dialog')

@@ -45,6 +45,9 @@ function holdOpen(dialog: HTMLDialogElement, isHeld: () => boolean, closed: () =
   dialog.showModal();
 }
 
+// A secret is shown only once.
+addEventListener("beforeunload", event => document.querySelector("dialog[data-once]") && event.preventDefault());
+
 /** Asks before something is ordered, and stays open with the reason if it is refused. True: it was done. */
 export function confirm(q: Question): Promise<boolean> {
   return new Promise(done => {
@@ -96,7 +99,7 @@ export function confirm(q: Question): Promise<boolean> {
       line = command(q.line?.() ?? "");
     let carried = false;
     const dialog = (
-      <dialog aria-label={q.title}>
+      <dialog aria-label={q.title} data-once={!!stays}>
         <form
           method="dialog"
           onInput={() => q.line && line.to(q.line())}
