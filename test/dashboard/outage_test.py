@@ -35,6 +35,11 @@ def lost_nodes(checks: Checks) -> None:
             proxy.rules['/admin/'] = 503  # as after auth.stale
             b.again()
             checks.check('nor does it outlive its data', b.shows('state is unknown', 'h1') and b.js(IS_RED))
+            b.driver.refresh()
+            checks.check('a reload leaves the way out', b.button('Sign out') and b.shows('old: ', '.live', 4))
+            proxy.rules['/admin/'] = 12.0
+            b.js('location.hash = "cluster"')
+            checks.check('overdue responses are not live', b.shows('no response', '.live', 8))
 
 
 if __name__ == '__main__':

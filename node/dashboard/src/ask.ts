@@ -62,7 +62,8 @@ export const admin = (what: string, query: Record<string, string | string[] | nu
 /** Opens the sign-in over the page; done when somebody is signed in. main.tsx sets it. */
 export const identity = { signIn: (): Promise<void> => Promise.reject(new Refusal(401, "Not signed in", "")) };
 
-const patienceMs = 15_000;
+const patienceMs = 15_000,
+  overdueMs = 3000;
 
 async function send(path: string, { method = "GET", body, raw, match, fields }: Order): Promise<Response> {
   const headers: Record<string, string> = { Accept: "application/json", ...fields };
@@ -223,7 +224,7 @@ export const pulse = { paused: false };
 export function staleness(): [number, string] | undefined {
   const now = Date.now();
   const [oldest] = [...loops]
-    .filter(loop => loop.trouble || (loop.askedAt && now - loop.askedAt > patienceMs))
+    .filter(loop => loop.trouble || (loop.askedAt && now - loop.askedAt > overdueMs))
     .sort((a, b) => a.at - b.at);
   return oldest && [(now - oldest.at) / 1000, oldest.trouble || "no response"];
 }

@@ -135,14 +135,14 @@ const pause = () => {
   if (!pulse.paused) again();
   watch();
 };
-/** Old values never look alive: from 6 s on their age stands there, and the way to other nodes. */
+/** Old values never look alive: their age stands there, and from 6 s on the way to other nodes. */
 const watch = () => {
   const [old, trouble] = (!entering && staleness()) || [0, ""];
-  const text = pulse.paused ? "paused" : old > 6 ? `${age(old)} old: ${trouble}` : "live";
+  const text = pulse.paused ? "paused" : trouble ? `${age(old)} old: ${trouble}` : place ? "live" : "loading";
   live.hidden = !!entering;
   say(live, text);
-  tone(live, pulse.paused ? "warn" : text === "live" ? "ok" : "bad");
-  main.classList.toggle("old", text !== "live" && !pulse.paused);
+  tone(live, pulse.paused ? "warn" : trouble ? "bad" : place ? "ok" : "soft");
+  main.classList.toggle("old", !!trouble && !pulse.paused);
   others?.show(old > 6);
 };
 setInterval(() => document.hidden || watch(), 1000);
@@ -161,10 +161,7 @@ const signOut = (
   </button>
 );
 async function meet() {
-  const s = await ask<api.Session>(admin("session")).catch((why: Refusal) => {
-    if (why.status === 403) who.replaceChildren(signOut); // the tenant is suspended
-    throw why;
-  });
+  const s = await ask<api.Session>(admin("session"));
   Object.assign(me, {
     auth: s.auth,
     name: s.name ?? "",
@@ -276,7 +273,7 @@ addEventListener("unhandledrejection", e => {
 });
 finishSignIn()
   .then(meet)
-  .catch(() => {})
+  .catch(() => who.replaceChildren(signOut)) // the tenant is suspended, or the cluster is unavailable
   .finally(() => {
     go();
     watch();
