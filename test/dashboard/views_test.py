@@ -72,6 +72,12 @@ def tenants(checks: Checks, site: Site) -> None:
     key = site.key(role='reader', queues=['news'])
     sign_in(b, key['token'], '#flow?view=table')
     checks.check("Flow says what a key's patterns hide", b.shows('(5 hidden subscriptions)', 'table'))
+    checks.check('and that their state is unknown', 'were not checked' in b.text('.stuck'), b.text('.stuck'))
+    b.open('#queues')
+    checks.check('so does the list', b.shows('unknown', 'tbody'))
+    b.open('#queue/shop/news')
+    checks.check('and the topic', b.shows('were not checked'))
+    b.open('#flow?view=table')
 
     site.admin.call('POST', '/admin/v1/keys', {'action': 'delete', 'id': key['id']})
     b.again()

@@ -42,3 +42,7 @@ export async function accountQueues(account: string) {
     if (!response.next || page === pagesMax) return { queues, complete: response.complete && !response.next };
   }
 }
+
+/** Those that the key's patterns do not cover. The node's verdict for this key leaves them out. */
+export const hiddenSubscriptions = (row?: api.Queue): number =>
+  (row?.subscriptions ?? 0) - (row?.deliveries?.length ?? 0);

@@ -1,11 +1,11 @@
 // The Flow page of an account: a diagram or a table, of the whole account or of one queue's neighbours.
 import { again, ask, queuePath } from "../ask";
-import type { admin as api, native } from "../api";
+import type { native } from "../api";
 import { h, Rows, say, tone } from "../dom";
 import { Diagram } from "../flow/diagram";
 import { graphOf, neighbourhood, severity, type Arrow, type Graph, type Station } from "../flow/graph";
 import { me } from "../me";
-import { accountQueues, backlog } from "../names";
+import { accountQueues, backlog, hiddenSubscriptions } from "../names";
 import { burrow, empty, link, Part, type Place } from "../place";
 import { Table } from "../table";
 import { age, count, many, rate } from "../text";
@@ -43,9 +43,6 @@ class ScheduleCache {
     else if (items.some(s => s.paused)) station.problem = { text: "paused", tone: "warn" };
   }
 }
-
-/** Those that the key's patterns do not cover. */
-const hiddenSubscriptions = (row?: api.Queue): number => (row?.subscriptions ?? 0) - (row?.deliveries?.length ?? 0);
 
 /** A verdict that only repeats that of a subscription belongs to its arrow, and not to the source's other paths. */
 const ownProblem = ({ row, problem }: Station): Station["problem"] =>
@@ -118,7 +115,8 @@ export function flow(at: Place) {
     schedules = new ScheduleCache(account),
     none = empty("This account has no queues.", burrow("queue", "create", `${account}/jobs`)),
     summary = <span class="soft" />,
-    verdict = <b />;
+    verdict = <b />,
+    rest = <span />;
   const chooser: HTMLSelectElement = h("select", {
     "aria-label": "Show the neighbours of",
     onChange: () => change("queue", chooser.value),
@@ -172,8 +170,10 @@ export function flow(at: Place) {
     if (chooser.value !== (centre?.id ?? "")) chooser.value = centre?.id ?? "";
     for (const view of views) view.setAttribute("aria-pressed", String(!!view.value === asTable));
     stuck.set(places.slice(0, stuckMax));
-    say(verdict, places.length ? `${many(places.length, "problem")}:` : complete ? "No problems found." : "");
-    const hidden = whole.stations.reduce((sum, { row }) => sum + hiddenSubscriptions(row), 0);
+    say(rest, places.length > stuckMax ? `and ${count(places.length - stuckMax)} more` : "");
+    const hidden = whole.stations.reduce((sum, { row }) => sum + hiddenSubscriptions(row), 0),
+      noProblem = hidden > 0 ? "Hidden subscriptions were not checked." : "No problems found.";
+    say(verdict, places.length ? `${many(places.length, "problem")}:` : complete ? noProblem : "");
     say(
       summary,
       (centre ? `The neighbours of ${centre.name}. ` : "") +
@@ -191,7 +191,7 @@ export function flow(at: Place) {
           {views}
         </div>
       </div>
-      <p class="actions stuck">{[verdict, stuck.root]}</p>
+      <p class="actions stuck">{[verdict, stuck.root, rest]}</p>
       {[none, diagram.root, table.root]}
     </div>,
   );

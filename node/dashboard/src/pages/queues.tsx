@@ -4,7 +4,7 @@ import { confirm, perform } from "../dialog";
 import { h, say } from "../dom";
 import { purgeNote } from "../endings";
 import { brand, may, me } from "../me";
-import { backlog, fullName, snsSuffix } from "../names";
+import { backlog, fullName, hiddenSubscriptions, snsSuffix } from "../names";
 import { burrow, command, empty, link, Part, type Place } from "../place";
 import { Table } from "../table";
 import { age, count, growth, many, rate } from "../text";
@@ -39,6 +39,7 @@ function deliveryText({ deliveries }: api.Queue): string {
   return count(deliveries.length) + (waiting ? ` (${count(waiting)} waiting)` : "");
 }
 
+const isUnknown = (q: api.Queue): boolean => q.health.severity === "ok" && hiddenSubscriptions(q) > 0;
 const discardedTotal = (counts: api.Discarded): number => Object.values(counts).reduce((sum, n) => sum + n, 0);
 const kindSuffix = (q: api.Queue): string =>
   !q.topic ? "" : q.queue.endsWith(snsSuffix) ? " (SNS topic)" : " (topic)";
@@ -77,8 +78,8 @@ export function queues(at: Place) {
         descending: true,
         text: true,
         part: 2,
-        show: q => q.health.label,
-        title: q => causeOf(q.health),
+        show: q => (isUnknown(q) ? "unknown" : q.health.label),
+        title: q => (isUnknown(q) ? "Hidden subscriptions were not checked." : causeOf(q.health)),
         tone: q => (q.health.severity === "ok" ? "soft" : q.health.severity),
       },
       { name: "Visible", sort: "visible", show: q => count(q.visible), tone: q => faint(q.visible) },

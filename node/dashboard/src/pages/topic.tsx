@@ -2,10 +2,10 @@
 import { admin, ask, queuePath, Refusal } from "../ask";
 import type { admin as api, native } from "../api";
 import { Chart, Range } from "../chart";
-import { h } from "../dom";
+import { h, say } from "../dom";
 import { attributesIn, choice, textArea, tiles } from "../fields";
 import { may } from "../me";
-import { listedQueue, lostCopies } from "../names";
+import { hiddenSubscriptions, listedQueue, lostCopies } from "../names";
 import { burrow, command, Part, type Place } from "../place";
 import { count, many, rate } from "../text";
 import { subscriptionList } from "./subscriptions";
@@ -98,10 +98,12 @@ export function topicOverview(at: Place, account: string, queue: string) {
   at.keep(5, history, read);
   let deliveries: api.Queue[] | undefined; // unknown while it is undefined
   let stats: native.Stats;
+  const unchecked = <p data-tone="warn" />;
   at.keep(3, new Part(<i />), async () => {
     const row = await listedQueue(account, queue).catch(() => undefined),
       listed = row?.deliveries ?? [];
     deliveries = row && listed.length >= (row.subscriptions ?? 0) ? listed : undefined;
+    say(unchecked, hiddenSubscriptions(row) > 0 ? "Hidden subscriptions were not checked." : "");
     showTotals();
   });
   function showTotals(): void {
@@ -118,6 +120,7 @@ export function topicOverview(at: Place, account: string, queue: string) {
   return {
     root: (
       <div>
+        {unchecked}
         {totals.root}
         {may("manage") ? (
           [subscriptionList(at, account, queue), filterTester(account, queue)]
