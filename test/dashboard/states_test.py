@@ -104,7 +104,8 @@ def finished_tasks(checks: Checks, site: Site) -> None:
     site.send('celery.results', id=TASK_ID, body='forty-two', meta={'state': 'SUCCESS'})
     site.send('django.results', id='call-1', body='forty-three', meta={'state': 'SUCCESSFUL'})
     b.open('#queue/shop/tasks/finished')
-    for name, result in (TASK_ID, 'forty-two'), ('call-1', 'forty-three'), ('…' + TASK_ID[-8:], 'forty-two'):
+    for name, result in (TASK_ID, 'forty-two'), ('call-1', 'forty-three'), ('…' + TASK_ID[-8:], 'forty-two'), \
+            ('call-1', 'forty-three'), (TASK_ID[-8:], 'forty-two'):
         b.type('.finder input', name + Keys.ENTER)
         checks.check(f'{name} leads to its ending, time and result',
                      b.shows(result, '.detail') and all(text in b.text('.detail') for text in ('Ended as done', '1.5 s')), b.text('.detail'))

@@ -93,6 +93,7 @@ def tenants(checks: Checks, site: Site) -> None:
     site.admin.call('POST', '/admin/v1/tenants', {'action': 'suspend', 'tenant': 'shop'})
     b.again()
     checks.check('a suspension replaces the data', b.shows('Access denied') and not b.text('main').count('news'), b.text('main'))
+    checks.check('and another key would not help', 'for a key' not in b.text('main'), b.text('main'))
     b.driver.refresh()
     b.click('Sign out')
     checks.check('a suspended tenant can sign out', b.shows('Sign in', 'dialog'))

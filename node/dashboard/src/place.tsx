@@ -121,7 +121,7 @@ export class Part {
     this.tell(
       <h2>{why.status === 403 ? "Access denied" : why.title}</h2>,
       <p>
-        {why.status === 403
+        {why.status === 403 && !why.detail.includes("is suspended")
           ? `${why.detail} Ask ${brand.accounts ? "the service operator" : "an operator"} for a key that has access.`
           : why.detail}
       </p>,

@@ -14,6 +14,9 @@ export function idShortener(ids: string[]): (id: string) => string {
   return shorten;
 }
 
-/** The one of `ids` that a list shows as `text`. Any other text stays as it is. */
-export const wholeId = (text: string, ids: string[]): string =>
-  (text.startsWith("…") && ids.find(id => id.endsWith(text.slice(1)))) || text;
+/** The one of `ids` that a list shows as `text`, with or without the ellipsis. Any other text stays as it is. */
+export function wholeId(text: string, ids: string[]): string {
+  if (text.startsWith("…")) return ids.find(id => id.endsWith(text.slice(1))) ?? text;
+  const shorten = idShortener(ids);
+  return (!ids.includes(text) && ids.find(id => shorten(id) === `…${text}`)) || text;
+}
