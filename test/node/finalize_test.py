@@ -55,9 +55,10 @@ def check_schedule_guards(node: Node) -> None:
     path, definition = '/v1.0/shop/jobs/~schedules/s', {'every': 3600, 'message': {'body': 'x'}}
     created = node.client().call('PUT', path, definition)
     checks.check('a schedule has no ETag yet', created.status == 201 and 'etag' not in created.headers, created)
-    for refused in (node.client().call('PUT', path, definition, {'If-None-Match': '*'}),
-                    node.client().call('POST', path + '/~run', None, {'Idempotency-Key': 'k'})):
-        checks.check('its conditions and keys need the finalization', refused.status == 503 and refused.json()['upgrade_pending'], refused)
+    refused = node.client().call('PUT', path, definition, {'If-None-Match': '*'})
+    checks.check('its conditions need the finalization', refused.status == 503 and refused.json()['upgrade_pending'], refused)
+    runs = [node.client().call('POST', path + '/~run', None, {'Idempotency-Key': key}) for key in ('k', 'k', 'not valid')]
+    checks.check('a run ignores its key', all(run.status == 201 for run in runs) and len({run.body for run in runs}) == 3, runs)
 
 
 def check_finalized(name, node):

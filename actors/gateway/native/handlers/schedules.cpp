@@ -207,15 +207,14 @@ step delete_schedule(request& r) {
 }
 
 step run_schedule(request& r) {
-  std::string_view key;
-  if (auto invalid = key_of(r.http, key)) return *invalid;
-  if (!key.empty() && !has_schedule_guards(r)) return queue::upgrade_required(queue::version_0_10);
   const auto send = [&r](const queue::schedules_answer& found) -> step {
     if (found.items.empty()) return refusal(problem_type::schedule_not_found);
     auto run = std::make_shared<operation>(schedules::plan_manual_run(found.items.front(), found.now));
     auto& insert = std::get<queue::insert>(run->what);
     insert.fallback = r.with.options.defaults;
-    if (auto invalid = read_key(r.http, hash_of(r.http.body), insert)) return *invalid;
+    if (has_schedule_guards(r)) {
+      if (auto invalid = read_key(r.http, hash_of(r.http.body), insert)) return *invalid;
+    }
     if (!insert.idempotency_key.empty()) insert.bounds = r.with.options.dedupe;
     return perform<queue::insert_reply>(std::move(run), respond_to_run);
   };
