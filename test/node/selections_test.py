@@ -154,10 +154,24 @@ def finished_tasks(checks, node):
     checks.check('another id has none', 'no job with this id has ended' in shop.view('why', 'jobs', f'id={OTHER_ID}').json()['detail'])
 
 
+def retried_tasks(checks, node):
+    shop = Shop(node, 'retried')
+    shop.configure('jobs', keep_finished=3600)
+    shop.send('jobs', [celery_task('bill', TASK_ID), celery_task('bill', OTHER_ID)])
+    shop.settle('jobs', 2, 'done')
+    others = [celery_task('mail', f't{n}') for n in range(100)]
+    for tasks in others, [celery_task('bill', TASK_ID)], others:
+        shop.send('jobs', tasks)
+    problem = shop.view('why', 'jobs', f'id={TASK_ID}').json()
+    checks.check('an attempt does not end a task that may be queued', problem.get('partial') == ['jobs'] and 'An attempt' in problem['detail'], problem)
+    checks.equal('the CLI finds the retry', json.loads(shop.queue(f'why jobs {TASK_ID} --output json').stdout).get('state'), 'visible')
+    checks.check('or else the ending', 'done' in shop.queue(f'why jobs {OTHER_ID}').stdout)
+
+
 def with_keys(checks):
     with Node(arguments=FLAGS) as node:
         node.start()
-        for part in wrappers, hints, task_ids, finished_tasks:
+        for part in wrappers, hints, task_ids, finished_tasks, retried_tasks:
             part(checks, node)
 
 

@@ -221,22 +221,25 @@ queue_api::answer metered_page(result<message_page> page, const message_criteria
 }
 
 /// A job that has ended is still a 404, because released clients take any other response for a message in the queue.
-problem absence_with_ending(const error& absence, const ending_lookup& job, const task_result_lookup& task,
-                            const std::vector<std::string>& partial_task_queues) {
+problem absence_with_ending(const error& absence, const std::string& id, const ending_lookup& job,
+                            const task_result_lookup& task, const std::vector<std::string>& partial_task_queues) {
   auto out = problem_from(absence);
   const bool has_ending = !job.ending.is_null();
+  // Each attempt of a Celery task is a message of its own, and the next one may be among those that were not searched.
+  const bool may_be_queued = !partial_task_queues.empty() && (!has_ending || job.ending.value("task_id", "") == id);
   json members;
-  if (has_ending) {
-    out.detail = "The message is not in the queue.";
-    members["ending"] = job.ending;
-  }
+  if (has_ending) members["ending"] = job.ending;
+  if (has_ending && !may_be_queued) out.detail = "The message is not in the queue.";
   if (!task.stored.is_null()) {
     out.detail = task.summary + ' ' + out.detail;
     members["task_result"] = task.stored;
   }
-  if (!has_ending && !partial_task_queues.empty()) members["partial"] = partial_task_queues;
+  if (may_be_queued) members["partial"] = partial_task_queues;
   if (!members.is_null()) out.members = members.dump(-1, ' ', false, json::error_handler_t::replace);
-  if (!job.summary.empty()) out.detail += ' ' + job.summary;
+  if (has_ending && may_be_queued)
+    out.detail += " An attempt of this task has ended, but a retry may be waiting.";
+  else if (!job.summary.empty())
+    out.detail += ' ' + job.summary;
   if (!has_ending && task.stored.is_null() && !task.summary.empty()) out.detail += ' ' + task.summary;
   return out;
 }
@@ -437,7 +440,7 @@ queue_api::answer queue_api::why(std::string_view query, const viewer& of) {
     auto of_task = request;
     if (job->ending.contains("task_id")) of_task.id = sought_id(job->ending.at("task_id").get<std::string>());
     const auto task = look_up_task_result(o_.shards, of_task);
-    return absence_with_ending(found.error(), *job, task, lookup->partial_task_queues);
+    return absence_with_ending(found.error(), id, *job, task, lookup->partial_task_queues);
   }
   if (!job->ending.is_null()) (*found)["ending"] = job->ending;
   return std::move(*found);

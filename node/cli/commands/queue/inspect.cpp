@@ -187,6 +187,7 @@ http_reply request_why(const cli_context& context) {
   if (!problem.contains("partial")) return reply;
   for (const auto& holder : problem.at("partial"))
     if (const auto id = search_for_task(context, client, holder)) return request(holder, *id);
+  if (problem.contains("ending")) return reply;
   throw failure_of(reply).followed_by("all messages were compared with it as the id of a Celery task");
 }
 
