@@ -78,7 +78,7 @@ def drained_queues(checks: Checks, site: Site) -> None:
     checks.equal('a drained queue is paused too', [site.call('GET', f'{name}/~settings')['paused']['take'] for name in names], [True, True])
     site.send('polled')
     site.settle('polled', 'done')
-    site.call('POST', 'polled?hide=60')
+    site.owner.call('POST', '/v1.0/shop/polled?hide=60')
     b.open('#queue/shop/polled')
     checks.check('a queue that a worker keeps empty exists', 'Pause takes' in b.text('main'), b.text('main'))
 
@@ -149,6 +149,20 @@ def audit_export(checks: Checks, site: Site) -> None:
     checks.check('the export has every line once', numbers == list(range(2210, -1, -1)), len(numbers))
 
 
+def deep_audit_page(checks: Checks, site: Site) -> None:
+    line = {'time': '2021-01-01T00:00:00Z', 'event': 'queue-settings', 'who': 'ops', 'outcome': 'done', 'queue': 'shop/jobs'}
+    with open(site.node.data + '/audit.log.1', 'w', encoding='utf-8') as log:
+        log.write((json.dumps(line, separators=(',', ':')) + '\n') * 70000)
+
+    def duration(query: str) -> float:
+        start = time.monotonic()
+        assert site.admin.call('GET', f'/admin/v1/audit?limit=1&{query}').status == 200
+        return time.monotonic() - start
+
+    deep, searched = (min(duration(query) for _ in range(3)) for query in ('after=2020-01-01T00:00:00Z,1:', 'about=nothing'))
+    checks.check('a page skips newer lines as fast as a search does', deep < 2 * searched, (deep, searched))
+
+
 def search(checks: Checks, site: Site) -> None:
     b = site.browser
     site.admin.call('POST', '/admin/v1/tenants', {'action': 'create', 'tenant': 'newcomer'})
@@ -160,4 +174,4 @@ def search(checks: Checks, site: Site) -> None:
 
 if __name__ == '__main__':
     sys.exit(run_on_site([open_message, failed_update, deleted_queue, drained_queues, purge_count, finished_tasks, followed_task,
-                          audit_export, search]))
+                          audit_export, deep_audit_page, search]))

@@ -118,7 +118,8 @@ def reading(c, owner):
             page = c[0].ask(f'/admin/v1/audit?{query}&about=shop&limit=2&after={page["next"]}', 30)
             paged += page['entries']
         checks.equal(f'with {query}, the pages add up to the log', paged, whole)
-    checks.check('a bad cursor is 400', admin(c[0]).call('GET', '/admin/v1/audit?after=5').status == 400)
+    for cursor in '5', '9999999999999999999Z,1:n1', '2026-13-31T12:00:00Z,1:n1':
+        checks.equal(f'the cursor {cursor} is invalid', admin(c[0]).call('GET', f'/admin/v1/audit?after={cursor}').status, 400)
     own = c[0].ask('/admin/v1/audit')
     checks.check('without all_nodes the response is as before', list(own) == ['entries']
                  and all('node' not in e and e['event'] != 'sign-in' for e in own['entries']), own)

@@ -1,5 +1,6 @@
 #include "node/admin/common/audit_cursor.hpp"
 
+#include "actors/text/timestamp.hpp"
 #include "node/base/text.hpp"
 
 #include <fmt/format.h>
@@ -12,6 +13,7 @@ std::optional<audit_cursor> audit_cursor::parse(std::string_view text) {
   if (text.empty()) return cursor;
   if (text.find(',') != time_length || text[time_length - 1] != 'Z') return std::nullopt;
   cursor.time_ = text.substr(0, time_length);
+  if (!parse_rfc3339(cursor.time_)) return std::nullopt;
   for (text.remove_prefix(time_length); !text.empty();) {
     const auto part = text.substr(1, text.find(',', 1) - 1);
     const auto colon = part.find(':');

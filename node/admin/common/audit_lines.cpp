@@ -80,6 +80,12 @@ json entry_of(const json& line) {
   return out;
 }
 
+/// Avoids parsing the lines that earlier pages have returned. False if the line does not begin with its time.
+bool is_later(std::string_view line, std::string_view time) {
+  constexpr std::string_view start = R"({"time":")";
+  return line.starts_with(start) && line.substr(start.size(), time.size()) > time;
+}
+
 } // namespace
 
 json audit_entries(std::string_view text, const audit_choice& what) {
@@ -91,6 +97,7 @@ json audit_entries(std::string_view text, const audit_choice& what) {
     const auto begin = text.rfind('\n');
     const auto line = begin == text.npos ? text : text.substr(begin + 1);
     text = begin == text.npos ? std::string_view{} : text.substr(0, begin + 1);
+    if (!what.until.empty() && is_later(line, what.until)) continue;
     if (!about.empty() && lower_case(line).find(about) == std::string::npos) continue;
     const auto read = parse_json(line);
     if (!read.is_object() || !read.contains("time") || !read["time"].is_string()) continue;
