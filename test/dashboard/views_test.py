@@ -87,6 +87,8 @@ def tenants(checks: Checks, site: Site) -> None:
     backdrop = b.js('return getComputedStyle(document.querySelector("dialog[open]"), "::backdrop").backgroundColor')
     checks.check('after a revocation, the sign-in stays and covers the page', backdrop.startswith('rgb('), backdrop)
 
+    sign_in(b, site.key(role='owner', queues=['news'])['token'], '#queue/shop/news')
+    checks.check('a hidden target is not shown as a name', b.shows('a hidden target', '.subscriptions'))
     sign_in(b, site.key(role='producer')['token'])
     checks.check('a producer can sign out', b.shows('No read access') and b.button('Sign out'))
     sign_in(b, site.key(role='owner')['token'])

@@ -18,7 +18,8 @@ interface Source {
 }
 
 const pathOf = (source: Source, s: Subscription) => `${source.path}/${encodeURIComponent(s.id)}`;
-const targetOf = (s: Subscription) => s.url ?? `queue ${s.queue_arn ?? s.queue}`;
+const targetOf = (s: Subscription) =>
+  s.url ?? (s.queue === "~hidden" ? "a hidden target" : `queue ${s.queue_arn ?? s.queue}`);
 const deadLettersOf = (s: Subscription): string => `moved to queue ${s.dead_letter_arn ?? s.dead_letter}`;
 
 function fateOfFailed(s: Subscription): string {
