@@ -13,6 +13,7 @@ from support.webhook_receiver import Receiver
 from owner_pages import fill_in, submit
 from slow_link import Site, run_on_site
 
+MAY_LEAVE = 'return dispatchEvent(new Event("beforeunload", {cancelable: true}))'
 HOURLY = {'every': 3600, 'message': {'body': 'job'}}
 
 
@@ -39,8 +40,16 @@ def run_now(checks: Checks, site: Site) -> None:
         b.click('Run now')
         b.shows('may have been carried out', '#said')
     b.click('Run now')
-    b.shows('Sent the message', '#said')
+    b.shows('Nothing new was sent', '#said')
     checks.equal('a retry after a lost response sends nothing more', site.visible('runs'), 3)
+    with site.link.dropped():
+        b.click('Run now')
+        b.shows('A retry is safe', '#said')
+    b.click('Pause', '.schedules')
+    b.shows('Paused', '#said')
+    b.click('Run now')
+    b.shows('Sent the message', '#said')
+    checks.equal('after another action, it is a new run', site.visible('runs'), 5)
 
 
 def send_and_redrive(checks: Checks, site: Site) -> None:
@@ -63,6 +72,31 @@ def send_and_redrive(checks: Checks, site: Site) -> None:
         b.shows('A retry is safe', 'dialog')
     submit(b, 'Move all')
     checks.equal('a redrive whose response was lost starts once', len(site.call('GET', 'sent/~tasks')), 1)
+
+
+def ended_keys(checks: Checks, site: Site) -> None:
+    b = site.browser
+
+    def lose_response(window: int) -> str:
+        site.call('PUT', 'lost/~settings', {'dedupe_window': window})
+        b.click('Send a message')
+        with site.link.dropped():
+            b.click('Send message', 'dialog')
+            b.shows('may have been carried out', 'dialog')
+        return b.text('dialog')
+
+    b.open('#queue/shop/lost')
+    lose_response(600)
+    submit(b, 'Cancel')
+    b.click('Send a message')
+    submit(b, 'Send message')
+    checks.equal('after Cancel, the same message is a new one', site.visible('lost'), 2)
+    checks.check('without a dedupe_window, no retry is safe', 'Check that first' in lose_response(0))
+    submit(b, 'Close')
+    lose_response(600)
+    b.js('const now = Date.now; Date.now = () => now() + 601e3')
+    b.click('Send message', 'dialog')
+    checks.check('nor after it', b.shows('too late', 'dialog') and site.visible('lost') == 4)
 
 
 def schedule_conflicts(checks: Checks, site: Site) -> None:
@@ -95,6 +129,34 @@ def schedules_before_finalization(checks: Checks, site: Site) -> None:
         client.call('PUT', path, HOURLY)
         b.click('Save schedule', 'dialog')
         checks.check('and a conflict is noticed', b.shows('while you were editing', 'dialog') and client.call('GET', path).json()['every'])
+
+
+def own_saves(checks: Checks, site: Site) -> None:
+    b, path = site.browser, 'own/~schedules/daily'
+    b.open('#queue/shop/own/schedules')
+    b.click('New schedule')
+    fill_in(b, name='daily')
+    with site.link.dropped():
+        b.click('Create schedule', 'dialog')
+        b.shows('A retry is safe', 'dialog')
+    submit(b, 'Create schedule')
+    site.link.weakens_etags = True
+    b.click('Edit')
+    fill_in(b, cron='@daily')
+    site.call('PATCH', path, {'paused': True})
+    submit(b, 'Save schedule')
+    site.link.weakens_etags = False
+    stored = site.call('GET', path)
+    checks.equal('an edit passes a weak ETag, and keeps a pause', (stored['cron'], stored['paused']), ('@daily', True))
+    b.open('#queue/shop/own/settings')
+    fill_in(b, max_messages='500')
+    with site.link.dropped():
+        b.click('Save 1 change')
+        b.click('Save 1 change', 'dialog')
+        b.shows('A retry is safe')
+    b.click('Save 1 change')
+    b.click('Save 1 change', 'dialog')
+    checks.check("the user's own save is no conflict", b.shows('Saved settings', '#said'))
 
 
 def settings_and_pause(checks: Checks, site: Site) -> None:
@@ -146,7 +208,9 @@ def keys(checks: Checks, site: Site) -> None:
     b.shows('brw_', 'dialog')
     press_escape_repeatedly(b)
     checks.check('a new key stays until it is confirmed', 'brw_' in b.text('dialog[open]'), b.text('body'))
+    checks.check('leaving the page needs a confirmation', not b.js(MAY_LEAVE))
     submit(b, 'I have saved')
+    checks.check('but not afterwards', b.js(MAY_LEAVE))
     b.click('New key')
     with site.link.dropped():
         b.click('Create key', 'dialog')
@@ -167,5 +231,5 @@ def account_names(checks: Checks, site: Site) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(run_on_site([run_now, send_and_redrive, schedule_conflicts, settings_and_pause, webhook_secrets, keys, account_names,
-                          schedules_before_finalization]))
+    sys.exit(run_on_site([run_now, send_and_redrive, ended_keys, schedule_conflicts, own_saves, settings_and_pause, webhook_secrets,
+                          keys, account_names, schedules_before_finalization]))

@@ -14,6 +14,11 @@ from slow_link import Site, run_on_site
 TASK_ID = '4f2c9a1e-7b3d-4c58-9e06-2d1f8a5b7c34'
 
 
+def celery_task(name: str, task_id: str, **arguments: str) -> dict[str, object]:
+    envelope = {'body': json.dumps([[], arguments, {}]), 'headers': {'task': name, 'id': task_id}, 'properties': {'delivery_info': {}}}
+    return {'body': envelope, 'meta': {'task': name, 'task-id': task_id}}
+
+
 def open_message(checks: Checks, site: Site) -> None:
     b = site.browser
     site.send('panel', id='a', hide=3600)
@@ -60,6 +65,24 @@ def deleted_queue(checks: Checks, site: Site) -> None:
     checks.check('a deleted queue is gone', b.shows('This queue does not exist') and 'Pause takes' not in b.text('main'), b.text('main'))
 
 
+def drained_queues(checks: Checks, site: Site) -> None:
+    b, names = site.browser, ['drained-1', 'drained-2']
+    for name in names:
+        site.send(name)
+    b.open('#queues?text=drained')
+    for name in names:
+        b.tick(name)
+    site.settle(names[0], 'done')
+    b.click('Pause', '.bar')
+    b.until(lambda: b.text('#said'), 'the result')
+    checks.equal('a drained queue is paused too', [site.call('GET', f'{name}/~settings')['paused']['take'] for name in names], [True, True])
+    site.send('polled')
+    site.settle('polled', 'done')
+    site.owner.call('POST', '/v1.0/shop/polled?hide=60')
+    b.open('#queue/shop/polled')
+    checks.check('a queue that a worker keeps empty exists', 'Pause takes' in b.text('main'), b.text('main'))
+
+
 def purge_count(checks: Checks, site: Site) -> None:
     b = site.browser
     site.send('filling', 12)
@@ -81,12 +104,33 @@ def finished_tasks(checks: Checks, site: Site) -> None:
     site.send('celery.results', id=TASK_ID, body='forty-two', meta={'state': 'SUCCESS'})
     site.send('django.results', id='call-1', body='forty-three', meta={'state': 'SUCCESSFUL'})
     b.open('#queue/shop/tasks/finished')
-    for name, result in (TASK_ID, 'forty-two'), ('call-1', 'forty-three'), ('…' + TASK_ID[-8:], 'forty-two'):
+    for name, result in (TASK_ID, 'forty-two'), ('call-1', 'forty-three'), ('…' + TASK_ID[-8:], 'forty-two'), \
+            ('call-1', 'forty-three'), (TASK_ID[-8:], 'forty-two'):
         b.type('.finder input', name + Keys.ENTER)
         checks.check(f'{name} leads to its ending, time and result',
                      b.shows(result, '.detail') and all(text in b.text('.detail') for text in ('Ended as done', '1.5 s')), b.text('.detail'))
     b.click('call-1', 'table')
     checks.check('so does a row', b.shows('forty-three', '.detail'))
+
+
+def followed_task(checks: Checks, site: Site) -> None:
+    b, task = site.browser, celery_task('bill', TASK_ID, text='read-me')
+    site.call('PUT', 'followed/~settings', {'keep_finished': 3600})
+    site.send('followed', **task)
+    b.open(f'#queue/shop/followed/messages?open={TASK_ID}')
+    b.shows('read-me', '.detail .body')
+    site.link.rules[f'&id={TASK_ID}'] = 500
+    site.link.rules['/why?'] = (503, {'detail': 'Asked by message id.'})
+    b.again()
+    checks.check('a task is followed by its message id', b.until(lambda: b.text('.detail .old'), 'the failure') and 'by message id' in b.text('.detail'))
+    site.settle('followed', 'done')
+    others = [celery_task('mail', f't{n}') for n in range(100)]
+    for messages in others, others, [task], others, others:
+        site.call('POST', 'followed/~messages', {'messages': messages})
+    site.link.rules.clear()
+    b.again()
+    checks.check('an attempt does not end a task', b.shows('An attempt ended', '.detail') and 'Search all' in b.text('.detail'))
+    checks.check('the body stays, without actions', 'read-me' in b.text('.detail .old') and 'Delete' not in b.text('.detail'))
 
 
 def audit_export(checks: Checks, site: Site) -> None:
@@ -105,6 +149,20 @@ def audit_export(checks: Checks, site: Site) -> None:
     checks.check('the export has every line once', numbers == list(range(2210, -1, -1)), len(numbers))
 
 
+def deep_audit_page(checks: Checks, site: Site) -> None:
+    line = {'time': '2021-01-01T00:00:00Z', 'event': 'queue-settings', 'who': 'ops', 'outcome': 'done', 'queue': 'shop/jobs'}
+    with open(site.node.data + '/audit.log.1', 'w', encoding='utf-8') as log:
+        log.write((json.dumps(line, separators=(',', ':')) + '\n') * 70000)
+
+    def duration(query: str) -> float:
+        start = time.monotonic()
+        assert site.admin.call('GET', f'/admin/v1/audit?limit=1&{query}').status == 200
+        return time.monotonic() - start
+
+    deep, searched = (min(duration(query) for _ in range(3)) for query in ('after=2020-01-01T00:00:00Z,1:', 'about=nothing'))
+    checks.check('a page skips newer lines as fast as a search does', deep < 2 * searched, (deep, searched))
+
+
 def search(checks: Checks, site: Site) -> None:
     b = site.browser
     site.admin.call('POST', '/admin/v1/tenants', {'action': 'create', 'tenant': 'newcomer'})
@@ -115,4 +173,5 @@ def search(checks: Checks, site: Site) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(run_on_site([open_message, failed_update, deleted_queue, purge_count, finished_tasks, audit_export, search]))
+    sys.exit(run_on_site([open_message, failed_update, deleted_queue, drained_queues, purge_count, finished_tasks, followed_task,
+                          audit_export, deep_audit_page, search]))

@@ -1,4 +1,4 @@
-import { acted, ask, Refusal, type Order } from "./ask";
+import { acted, ask, endRetry, Refusal, type Order } from "./ask";
 import { h, printable, say, type Child } from "./dom";
 import { clearRefusal, showRefusal } from "./forms/field_notes";
 import { brand } from "./me";
@@ -44,6 +44,9 @@ function holdOpen(dialog: HTMLDialogElement, isHeld: () => boolean, closed: () =
   document.body.append(dialog);
   dialog.showModal();
 }
+
+// A secret is shown only once.
+addEventListener("beforeunload", event => document.querySelector("dialog[data-once]") && event.preventDefault());
 
 /** Asks before something is ordered, and stays open with the reason if it is refused. True: it was done. */
 export function confirm(q: Question): Promise<boolean> {
@@ -96,7 +99,7 @@ export function confirm(q: Question): Promise<boolean> {
       line = command(q.line?.() ?? "");
     let carried = false;
     const dialog = (
-      <dialog aria-label={q.title}>
+      <dialog aria-label={q.title} data-once={!!stays}>
         <form
           method="dialog"
           onInput={() => q.line && line.to(q.line())}
@@ -140,7 +143,10 @@ export function confirm(q: Question): Promise<boolean> {
     holdOpen(
       dialog,
       () => !carried && (stays || cancel.disabled),
-      () => done(carried),
+      () => {
+        endRetry();
+        done(carried);
+      },
     );
     (
       (!q.danger && dialog.querySelector<HTMLElement>(":is(input, select, textarea):not([hidden] *)")) ||

@@ -1,10 +1,10 @@
-import { admin, again, answer, ask, queuePath, Refusal } from "../ask";
+import { admin, again, answer, ask, askWithinRate, queuePath } from "../ask";
 import type { admin as api, native } from "../api";
 import { confirm, perform } from "../dialog";
 import { h, say } from "../dom";
 import { purgeNote } from "../endings";
 import { brand, may, me } from "../me";
-import { backlog, fullName, snsSuffix } from "../names";
+import { backlog, fullName, hiddenSubscriptions, snsSuffix } from "../names";
 import { burrow, command, empty, link, Part, type Place } from "../place";
 import { Table } from "../table";
 import { age, count, growth, many, rate } from "../text";
@@ -39,20 +39,18 @@ function deliveryText({ deliveries }: api.Queue): string {
   return count(deliveries.length) + (waiting ? ` (${count(waiting)} waiting)` : "");
 }
 
+const isUnknown = (q: api.Queue): boolean => q.health.severity === "ok" && hiddenSubscriptions(q) > 0;
 const discardedTotal = (counts: api.Discarded): number => Object.values(counts).reduce((sum, n) => sum + n, 0);
 const kindSuffix = (q: api.Queue): string =>
   !q.topic ? "" : q.queue.endsWith(snsSuffix) ? " (SNS topic)" : " (topic)";
 
-/** A queue without settings is in use while workers wait for it, although it stores nothing. */
-export const isGone = (detail: api.QueueDetail, stats: native.Stats): boolean => !detail.exists && !stats.waiters;
+/** A queue without settings can be in use although it stores nothing. */
+export const isGone = (detail: api.QueueDetail, stats: native.Stats): boolean =>
+  !detail.exists && !stats.waiters && !stats.polled && !Object.values(stats.per_second).some(Boolean);
 
 export async function pause(queues: { account: string; queue: string }[], take: boolean) {
-  for (const q of queues) {
-    const path = queuePath(q.account, q.queue);
-    if (isGone(await ask(admin("queue", q)), await ask(`${path}/~stats`)))
-      throw new Refusal(404, `The queue ${name(q)} does not exist.`, ""); // and the setting would create it
-    await ask(`${path}/~settings`, { method: "PATCH", body: { paused: { take } }, fields: { Prefer: "hold-pause" } });
-  }
+  const change = { method: "PATCH", body: { paused: { take } }, fields: { Prefer: "hold-pause" } } as const;
+  for (const q of queues) await askWithinRate(`${queuePath(q.account, q.queue)}/~settings`, change);
   return (
     `${take ? "Paused" : "Resumed"} takes from ` +
     (queues.length === 1 ? name(queues[0]) : many(queues.length, "queue"))
@@ -80,8 +78,8 @@ export function queues(at: Place) {
         descending: true,
         text: true,
         part: 2,
-        show: q => q.health.label,
-        title: q => causeOf(q.health),
+        show: q => (isUnknown(q) ? "unknown" : q.health.label),
+        title: q => (isUnknown(q) ? "Hidden subscriptions were not checked." : causeOf(q.health)),
         tone: q => (q.health.severity === "ok" ? "soft" : q.health.severity),
       },
       { name: "Visible", sort: "visible", show: q => count(q.visible), tone: q => faint(q.visible) },
