@@ -89,6 +89,9 @@ def jobs_behind_suspects(case: Case) -> None:
     case.start(concurrency=4)
     case.check('suspects that wait for each other hold up no other job',
                eventually(lambda: len(finished(case)) == 20 and len(case.events('start')) == 21), case.events('start'))
+    if case.front_end != 'command':
+        logged = re.findall(r'(suspect-\d). is postponed', case.workers[0].output())
+        case.check('each postponed job is logged once', sorted(logged) == [f'suspect-{index}' for index in range(1, 6)], logged)
 
 
 def suspects_after_probation(case: Case) -> None:

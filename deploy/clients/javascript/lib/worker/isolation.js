@@ -19,6 +19,7 @@ const PAUSE_TIME = 1; // for other workers to take the declined jobs
 const ARRIVAL_TIME = 0.25; // for the jobs that were lost together with a suspect to arrive and be declined
 const YOUNG_TIME = 4; // of a job that has lost no worker; short, because a released suspect suspends every busy worker
 const MAX_DEFERRALS = 3; // priorities, groups and partitions can put other jobs ahead of a released suspect every time
+const MAX_LOGGED = 1000; // postponed attempts that are remembered, because each can come back every second
 
 /**
  * @param {Claim} claim
@@ -65,6 +66,8 @@ class Isolation {
   #expectedUntil = -Infinity; // a suspect that last attempts have kept out may come back
   /** @type {string[]} */
   #deferredIds = [];
+  /** @type {string[]} */
+  #logged = [];
   #isSuspended = false;
   /** @type {Claims | null} This queue claims first afterwards. */
   #suspendedFor = null;
@@ -169,7 +172,7 @@ class Isolation {
     for (const claims of this.#queues) {
       for (const claim of claims.unfinished()) {
         if (claim.hasLostWorker || claims.running.has(claim)) continue;
-        claim.admission = 'declined';
+        this.#postpone(claim);
         claims.finish(claim, RELEASE);
       }
     }
@@ -235,13 +238,25 @@ class Isolation {
     if (claim.hasLostWorker) this.#watched.push(claim);
   }
 
+  /** @param {Claim} claim */
+  #postpone(claim) {
+    claim.admission = 'declined';
+    const attempt = JSON.stringify([claim.job.queue, claim.job.id, claim.job.attempt]);
+    if (this.#logged.includes(attempt)) return;
+    if (this.#logged.push(attempt) > MAX_LOGGED) this.#logged.shift();
+    const reason = claim.isSuspect
+      ? 'it has lost a worker, and such jobs restart gradually'
+      : 'it must not run beside a job that has lost a worker';
+    this.#log(`${claim} is postponed without using an attempt, because ${reason}`);
+  }
+
   /**
    * @param {Claims} claims
    * @param {Claim} claim
    * @param {number} now
    */
   #decline(claims, claim, now) {
-    claim.admission = 'declined';
+    this.#postpone(claim);
     if (!claim.hasLostWorker) {
       claims.finish(claim, { ...RELEASE, after: this.#hide });
       return;

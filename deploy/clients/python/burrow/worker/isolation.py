@@ -25,6 +25,7 @@ PAUSE_TIME = 1  # for other workers to take the declined jobs
 ARRIVAL_TIME = 0.25  # for the jobs that were lost together with a suspect to arrive and be declined
 YOUNG_TIME = 4  # of a job that has lost no worker; short, because a released suspect suspends every busy worker
 MAX_DEFERRALS = 3  # priorities, groups and partitions can put other jobs ahead of a released suspect every time
+MAX_LOGGED = 1000  # postponed attempts that are remembered, because each can come back every second
 
 log = logging.getLogger('burrow')
 
@@ -60,6 +61,7 @@ class Isolation:
         self._last_suspects: list[Claim] = []  # on their last attempt, and still held
         self._expected_until = -math.inf  # a suspect that last attempts have kept out may come back
         self._deferred_ids: collections.deque[str] = collections.deque(maxlen=MAX_DEFERRALS * MAX_BATCH_ENTRIES)
+        self._logged: collections.deque[tuple[str, str, int]] = collections.deque(maxlen=MAX_LOGGED)
         self._is_suspended = False
         self._suspended_for: Claims | None = None  # this queue claims first afterwards
         self._resumed_at = -math.inf
@@ -128,7 +130,7 @@ class Isolation:
         for claims in self._queues:
             for claim in claims.unfinished():
                 if not claim.has_lost_worker and claim not in claims.running:
-                    claim.admission = 'declined'
+                    self._postpone(claim)
                     claims.finish(claim, RELEASE)
 
     def _suspects_on_probation(self, now: float) -> int:
@@ -174,8 +176,20 @@ class Isolation:
         if claim.has_lost_worker:
             self._watched.append(claim)
 
-    def _decline(self, claims: Claims, claim: Claim, now: float) -> None:
+    def _postpone(self, claim: Claim) -> None:
         claim.admission = 'declined'
+        attempt = claim.job.queue, claim.job.id, claim.job.attempt
+        if attempt in self._logged:
+            return
+        self._logged.append(attempt)
+        if claim.is_suspect:
+            reason = 'it has lost a worker, and such jobs restart gradually'
+        else:
+            reason = 'it must not run beside a job that has lost a worker'
+        log.warning('%r is postponed without using an attempt, because %s', claim.job.id, reason)
+
+    def _decline(self, claims: Claims, claim: Claim, now: float) -> None:
+        self._postpone(claim)
         if not claim.has_lost_worker:
             claims.finish(claim, Release(self._hide))
             return
