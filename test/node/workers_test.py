@@ -4,8 +4,7 @@ usage: workers_test.py [--full | --timing] [NAME...]"""
 import concurrent.futures
 import sys
 
-from support import matrix
-from support.burrow_node import TIMING, Checks, Node
+from support.burrow_node import TIMING, Checks
 from workers import application_cases
 from workers import client_cases
 from workers import command_cases
@@ -18,7 +17,7 @@ from workers import result_cases
 from workers import scenario_cases
 from workers import shared_cases
 from workers import sharing_cases
-from workers.harness import FRONT_ENDS, Case, Service
+from workers.harness import FRONT_ENDS, Case, one_node, three_nodes
 
 SELECTED = [word for word in sys.argv[1:] if not word.startswith('--')]
 checks = Checks()
@@ -34,9 +33,7 @@ def run(service, shared=(), command=(), clients=(), senders=(), at_once=1):
 
 
 def on_one_node():
-    with Node(arguments=['--auth', 'keys', '--limits-requests', '0', '--limits-bytes', '0']) as node:
-        node.start()
-        service = Service([node], [f'http://127.0.0.1:{node.http}'])
+    with one_node() as service:
         if TIMING:
             run(service, [shared_cases.throughput], [command_cases.overhead], [result_cases.last_look])
         else:
@@ -48,12 +45,7 @@ def on_one_node():
 
 
 def on_three_nodes():
-    matrix.choose('tls,nginx,keys')
-    with matrix.Cluster(['--shards', '4']) as cluster:
-        cluster.form()
-        cluster.wait(cluster.settled, 120, 'the cluster')
-        service = Service(cluster.members, [f'https://127.0.0.1:{member.front}' for member in cluster.members],
-                          matrix.certificates() + '/http-ca.pem')
+    with three_nodes() as service:
         run(service, (*shared_cases.FULL, *progress_cases.FULL, *scenario_cases.KEY_FILES, manual_cases.dead_letter_and_redrive),
             (*command_cases.FULL, manual_cases.shipped_files),
             (*client_cases.FULL, *scenario_cases.FULL, *connection_cases.FULL, progress_cases.rate_beside_busy_queue,

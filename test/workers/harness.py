@@ -1,6 +1,7 @@
 """Runs one case of the worker suite: its queue, its worker processes, and the events that their jobs log."""
 import base64
 import collections
+import contextlib
 import json
 import os
 import re
@@ -8,7 +9,8 @@ import signal
 import subprocess
 import tempfile
 
-from support.burrow_node import BINARY, ROOT, Client, operator_token
+from support import matrix
+from support.burrow_node import BINARY, ROOT, Client, Node, operator_token
 from support.partitioned import call_when_led, configure, stats_of
 from support.ports import free_ports
 from support.waiting import wait
@@ -43,6 +45,23 @@ class Service:
         self.tokens = {role: admin.call('POST', '/admin/v1/keys', {'action': 'create', 'tenant': 'shop', 'role': role}).json()['token']
                        for role in ('owner', 'worker', 'consumer', 'producer')}
         self.endpoints = [('127.0.0.1', node.http, None, self.tokens['owner']) for node in nodes]
+
+
+@contextlib.contextmanager
+def one_node():
+    with Node(arguments=['--auth', 'keys', '--limits-requests', '0', '--limits-bytes', '0']) as node:
+        node.start()
+        yield Service([node], [f'http://127.0.0.1:{node.http}'])
+
+
+@contextlib.contextmanager
+def three_nodes():
+    matrix.choose('tls,nginx,keys')
+    with matrix.Cluster(['--shards', '4']) as cluster:
+        cluster.form()
+        cluster.wait(cluster.settled, 120, 'the cluster')
+        yield Service(cluster.members, [f'https://127.0.0.1:{member.front}' for member in cluster.members],
+                      matrix.certificates() + '/http-ca.pem')
 
 
 class Worker:
@@ -146,6 +165,15 @@ class Case:
 
     def stats(self):
         return stats_of(self.service.endpoints, self.queue)
+
+    def leader(self):
+        """The node that leads the queue, and the queue's URLs, beginning with that node's."""
+        zone = wait(lambda: self.stats()['leader_zone'], 'a leader')
+        first, leader = next((index, node) for index, node in enumerate(self.service.nodes) if node.zone == zone)
+        return leader, self.queue_urls(self.service.urls[first:] + self.service.urls[:first])
+
+    def queue_urls(self, urls=None):
+        return ','.join(f'{url}/v1.0/{self.queue}' for url in urls or self.service.urls)
 
     def wait_until_empty(self):
         wait(lambda: self.call('GET', '?detail=id&match_hidden=true&limit=1').status == 404, 'an empty queue')

@@ -157,11 +157,7 @@ def url_results(case):
 
 def passes(case, scenario, *words, urls=None):
     program = [PYTHON, HERE + '/results.py'] if case.front_end == 'python' else [NODE, HERE + '/results.cjs']
-    return case.launch([*program, scenario, queue_urls(case, urls or case.service.urls), *words], case.service.tokens['owner']).exit_code() == 0
-
-
-def queue_urls(case, urls):
-    return ','.join(f'{url}/v1.0/{case.queue}' for url in urls)
+    return case.launch([*program, scenario, case.queue_urls(urls or case.service.urls), *words], case.service.tokens['owner']).exit_code() == 0
 
 
 def job_lookups(case):
@@ -332,9 +328,8 @@ def import_parts(case, variables, leader):
 def result_programs(case):
     settings = shlex.split(blocks(PAGE, 'sh')[0].splitlines()[0].replace('shop/words', case.queue))[1:]
     case.launch([BINARY, *settings, '--endpoint', case.service.urls[0]], case.service.tokens['owner']).exit_code()
-    zone = wait(lambda: case.stats()['leader_zone'], 'a leader')
-    first, leader = next((index, node) for index, node in enumerate(case.service.nodes) if node.zone == zone)
-    variables = {'QUEUE': queue_urls(case, (case.service.urls * 2)[first:first + 3]), 'SSL_CERT_FILE': case.service.ca}
+    leader, urls = case.leader()
+    variables = {'QUEUE': urls, 'SSL_CERT_FILE': case.service.ca}
     (export_page if case.front_end == 'python' else import_parts)(case, variables, leader)
     leader.start()
     wait(leader.ready, 'the old leader to be ready')
