@@ -96,6 +96,11 @@ export class Queue {
   statuses(ids: Iterable<Name>): Promise<(JobStatus | null)[]>;
   /** Waits for the job's end, and returns what its handler has returned. Otherwise it throws a `ResultError`. */
   result(id: Name, options?: ResultOptions): Promise<any>;
+  /**
+   * Yields the job's status, then its changes, and finally its ending. It can skip intermediate values.
+   * Like `result`, it throws `UnknownJobError` and `ResultTimeoutError`. A job that fails is no error.
+   */
+  watch(id: Name, options?: ResultOptions): AsyncGenerator<JobStatus, void, undefined>;
   /** Deletes a message, and returns whether it was found. A running job is cancelled at its next heartbeat. */
   cancel(id: Name): Promise<boolean>;
   /** Changes when a message is due, and returns whether it was found. It fails while the job runs. */

@@ -12,6 +12,7 @@ const { Sender } = require('./sending.js');
 const { readStatus, readStatuses } = require('./status.js');
 const { Transport } = require('./transport.js');
 const { checkOptions, pathSegment, seconds, timestamp, toJson } = require('./values.js');
+const { Viewer, Watches } = require('./watching.js');
 const { checkHandler } = require('./worker/handlers.js');
 const { Worker } = require('./worker/loop.js');
 const { Options } = require('./worker/options.js');
@@ -32,6 +33,7 @@ class Queue {
   #sharesSends;
   #batcher;
   #results;
+  #watches;
 
   /**
    * @param {string | string[]} url
@@ -48,6 +50,7 @@ class Queue {
     this.#transport = new Transport(url, credentials, deadline, proxy, log);
     this.#batcher = new Batcher(this.#transport);
     this.#results = new Results(this.#transport);
+    this.#watches = new Watches(this.#results);
     transports.set(this, this.#transport);
   }
 
@@ -111,6 +114,17 @@ class Queue {
     checkOptions(options, ['timeout', 'signal']);
     this.#batcher.startBatches();
     return this.#results.wait(id, options.timeout ?? Infinity, options.signal);
+  }
+
+  /**
+   * @param {Name} id
+   * @param {import('../burrow.js').ResultOptions} [options]
+   */
+  watch(id, options = {}) {
+    if (typeof options === 'number') throw new TypeError(`write watch(id, { timeout: ${options} })`);
+    checkOptions(options, ['timeout', 'signal']);
+    this.#batcher.startBatches();
+    return this.#watches.follow(new Viewer(id, options.timeout ?? Infinity, options.signal));
   }
 
   /** @param {Name} id */

@@ -31,12 +31,22 @@ const RESERVED_REQUESTS = 20; // of the account's allowance, which fast rounds w
 const INTERVALS_BY_AGE = [[0.5, ROUND_INTERVAL], [1, 0.1], [3, 0.25]];
 const LAST_LOOK_TIME = 0.15; // before a timeout, in addition to the time from one round to the next
 
+/**
+ * The same for all waiters with this interval, so that they share a round.
+ * @param {number} now
+ * @param {number} interval
+ */
+function nextMultiple(now, interval) {
+  return (Math.floor(now / interval) + 1) * interval;
+}
+
 /** One call of result(). */
 class Waiter {
   calledAt = realTime();
   deadlineStart = monotonic(); // the same moment on the clock that a test can move
   checkAt = this.calledAt; // while it is parked
   pollAt = this.calledAt + SLOW_INTERVAL; // from then on, it can leave the rounds for a free poll
+  wantsPoll = true;
   isFinished = false;
   /** @type {Interrupter | null} */
   interrupter = null;
@@ -72,7 +82,7 @@ class Waiter {
       this.finish();
     } else {
       const interval = INTERVALS_BY_AGE.find(([age]) => now < this.calledAt + age)?.[1] ?? SLOW_INTERVAL;
-      this.checkAt = (Math.floor(now / interval) + 1) * interval; // the same for all waiters with this interval
+      this.checkAt = nextMultiple(now, interval);
     }
   }
 
@@ -89,15 +99,19 @@ class Waiter {
     if (realTime() < this.endsAt - POLL_INTERVAL) this.interrupter?.interrupt();
   }
 
+  /** @param {number} timeout */
+  timeoutText(timeout) {
+    const { status } = this;
+    const reason = this.lastFailure?.message ?? (status ? `it is ${status.state}` : 'no node has responded');
+    let text = `${this.#name} has no result after ${timeout} s: ${reason}`;
+    if (status?.due) text += `; next attempt at ${status.due.toISOString().replace(/\.\d+/, '')}`;
+    if (status?.lastError) text += `; last error: ${status.lastError}`;
+    return text;
+  }
+
   result() {
     const { status } = this;
-    if (!status?.ended) {
-      const reason = this.lastFailure?.message ?? (status ? `it is ${status.state}` : 'no node has responded');
-      let text = `${this.#name} has no result after ${this.#timeout} s: ${reason}`;
-      if (status?.due) text += `; next attempt at ${status.due.toISOString().replace(/\.\d+/, '')}`;
-      if (status?.lastError) text += `; last error: ${status.lastError}`;
-      throw new ResultTimeoutError(text, status);
-    }
+    if (!status?.ended) throw new ResultTimeoutError(this.timeoutText(this.#timeout), status);
     const { state, lastError, resultOmitted, deadLetter } = status;
     if (state !== 'done') {
       const rule = deadLetter ? ` (${deadLetter.reason})` : '';
@@ -187,6 +201,15 @@ class Results {
     signal?.throwIfAborted();
     if (error) throw error;
     return waiter.result();
+  }
+
+  /**
+   * Adds a waiter to the rounds, until it has finished.
+   * @param {Waiter} waiter
+   */
+  join(waiter) {
+    this.#park(waiter);
+    waiter.finished.then(() => this.#parked.delete(waiter));
   }
 
   /**
@@ -348,9 +371,9 @@ class Results {
     }
     waiter.onStatus(status);
     const now = realTime();
-    const wantsPoll = !waiter.isFinished && now >= waiter.pollAt && now < waiter.endsAt - SLOW_INTERVAL;
-    if (wantsPoll && this.#polls < MAX_POLLS) this.#serve(waiter, true);
+    const isPollDue = now >= waiter.pollAt && now < waiter.endsAt - SLOW_INTERVAL;
+    if (waiter.wantsPoll && isPollDue && !waiter.isFinished && this.#polls < MAX_POLLS) this.#serve(waiter, true);
   }
 }
 
-module.exports = { Results };
+module.exports = { Results, SLOW_INTERVAL, Waiter, nextMultiple };

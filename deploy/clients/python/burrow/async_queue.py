@@ -13,7 +13,7 @@ import os
 import ssl
 import threading
 import weakref
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import AsyncGenerator, Callable, Iterable, Mapping, Sequence
 from typing import Any, MutableMapping, TypeVar
 
 from .batching import can_share
@@ -27,6 +27,7 @@ from .sending import IfClaimed
 from .status import JobStatus
 from .transport import call_cancelled
 from .values import Duration, Meta, Name, Time, is_beside_event_loop, is_large, snapshot
+from .watching import Viewer
 from .worker import Handler, Options, SignalWatch, Worker, event_loop_handler
 
 MAX_CONCURRENT_CALLS = 256
@@ -91,6 +92,9 @@ class AsyncQueue:
         with contextlib.closing(Waiter(id, timeout)) as waiter, self._queue._result_waiters.get().serving(waiter):
             await asyncio.wait([asyncio.wrap_future(waiter.finished)], timeout=waiter.patience)
             return waiter.result()
+
+    def watch(self, id: Name, timeout: Duration | None = None) -> AsyncGenerator[JobStatus, None]:
+        return self._queue._job_watches.get().follow_async(Viewer(id, timeout))
 
     async def cancel(self, id: Name) -> bool:
         return await self._call(lambda: self._queue.cancel(id))

@@ -7,7 +7,7 @@ import os
 import ssl
 import threading
 import urllib.parse
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta, timezone
 from typing import Any, TypeVar
 
@@ -26,6 +26,7 @@ from .sending import IfClaimed, Sender
 from .status import JobStatus
 from .transport import Transport
 from .values import Duration, Meta, Name, Time
+from .watching import Viewer, Watches
 from .worker import Handler, Options, SignalWatch, Worker, blocking_handler
 
 AnyQueue = TypeVar('AnyQueue', bound='Queue')
@@ -54,7 +55,8 @@ class Queue:
         self._transport = Transport(url, credentials, values.seconds(deadline, 'deadline'), ca_file, context,
                                     Proxy(proxy) if proxy else None)
         self._send_batcher = PerProcess(functools.partial(Batcher, self._transport))
-        self._result_waiters = PerProcess(functools.partial(Results, self._transport))
+        results = self._result_waiters = PerProcess(functools.partial(Results, self._transport))
+        self._job_watches = PerProcess(lambda: Watches(results.get()))
 
     def __enter__(self: AnyQueue) -> AnyQueue:
         return self
@@ -117,6 +119,13 @@ class Queue:
         with contextlib.closing(Waiter(id, timeout)) as waiter:
             self._result_waiters.get().wait(waiter)
             return waiter.result()
+
+    def watch(self, id: Name, timeout: Duration | None = None) -> Generator[JobStatus, None, None]:
+        """Yields the job's status, then its changes, and finally its ending. It can skip intermediate values.
+
+        Like `result`, it raises `UnknownJobError` and `ResultTimeoutError`. A job that fails is no error.
+        """
+        return self._job_watches.get().follow(Viewer(id, timeout))
 
     def cancel(self, id: Name) -> bool:
         """Deletes a message, and returns whether it was found. A running job is cancelled at its next heartbeat."""

@@ -44,8 +44,15 @@ INTERVALS_BY_AGE = ((0.5, ROUND_INTERVAL), (1, 0.1), (3, 0.25), (math.inf, SLOW_
 LAST_LOOK_TIME = 0.15  # before a timeout, in addition to the time from one round to the next
 
 
+def next_multiple(now: float, interval: float) -> float:
+    """The same for all waiters with this interval, so that they share a round."""
+    return (now // interval + 1) * interval
+
+
 class Waiter:
     """One call of `result`. The caller waits for `finished` for `patience` seconds, and then calls `close`."""
+
+    wants_poll = True
 
     def __init__(self, id: values.Name, timeout: values.Duration | None) -> None:
         self.id = values.text(id, 'id')
@@ -63,7 +70,7 @@ class Waiter:
         self.status: JobStatus | None = None
         self.last_failure: BurrowError | None = None
         self.skipped_time = 0.0  # of the current outage, by a test's fake clock
-        self._error: Exception | None = None
+        self.error: Exception | None = None
 
     def on_status(self, status: JobStatus) -> None:
         now = real_time()
@@ -72,7 +79,7 @@ class Waiter:
             self.finish()
         else:
             interval = next(interval for age, interval in INTERVALS_BY_AGE if now < self.called_at + age)
-            self.check_at = (now // interval + 1) * interval  # the same for all waiters with this interval
+            self.check_at = next_multiple(now, interval)
 
     def needs_first_look(self, now: float) -> bool:
         return now >= self.first_look_by and not self.status and not self.last_failure
@@ -87,7 +94,7 @@ class Waiter:
         self.is_finished = True
         with contextlib.suppress(InvalidStateError):  # the caller has left
             if not self.finished.done():
-                self._error = error
+                self.error = error
             self.finished.set_result(None)
 
     def close(self) -> None:
@@ -96,18 +103,22 @@ class Waiter:
         if real_time() < self.ends_at:  # an overdue request has to time out, so that a silent node is left
             self.interrupter.interrupt()
 
+    def timeout_text(self, timeout: float) -> str:
+        status = self.status
+        reason = self.last_failure or (f'it is {status.state}' if status else 'no node has responded')
+        text = f'job {self.id!r} has no result after {timeout:g} s: {reason}'
+        if status and status.due:
+            text += f'; next attempt at {status.due:%Y-%m-%dT%H:%M:%SZ}'
+        if status and status.last_error:
+            text += f'; last error: {status.last_error}'
+        return text
+
     def result(self) -> Any:
         status = self.status
-        if self._error:
-            raise self._error
+        if self.error:
+            raise self.error
         if not status or not status.ended:
-            reason = self.last_failure or (f'it is {status.state}' if status else 'no node has responded')
-            text = f'job {self.id!r} has no result after {self._timeout:g} s: {reason}'
-            if status and status.due:
-                text += f'; next attempt at {status.due:%Y-%m-%dT%H:%M:%SZ}'
-            if status and status.last_error:
-                text += f'; last error: {status.last_error}'
-            raise ResultTimeoutError(text, status)
+            raise ResultTimeoutError(self.timeout_text(self._timeout), status)
         if status.state != 'done':
             cause = f': {status.last_error}' if status.last_error else ''
             rule = f' ({status.dead_letter["reason"]})' if status.dead_letter else ''
@@ -175,7 +186,7 @@ class Results:
             if len(self._calls) > CROWD_SIZE:
                 self._crowded_until = waiter.called_at + SLOW_INTERVAL
             if waiter.called_at < self._crowded_until or not self._start_poll(waiter):
-                self._park(waiter)
+                self.park(waiter)
             yield
         finally:
             self._calls.discard(waiter)
@@ -217,7 +228,7 @@ class Results:
         waiter.poll_at = real_time() + SLOW_INTERVAL
         if not may_poll:
             waiter.check_at = waiter.poll_at
-        self._park(waiter)
+        self.park(waiter)
 
     def _follow(self, waiter: Waiter, may_poll: bool) -> None:
         """Returns when the waiter has finished, or should be parked."""
@@ -267,7 +278,8 @@ class Results:
         elif waiter.patience and now >= waiter.called_at + waiter.patience:
             waiter.finish()
 
-    def _park(self, waiter: Waiter) -> None:
+    def park(self, waiter: Waiter) -> None:
+        """Adds it to the rounds, until it has finished."""
         with self._lock:
             if waiter.is_finished:
                 return
@@ -328,5 +340,6 @@ class Results:
             self._start_lookup(waiter, may_poll=False)
             return
         waiter.on_status(status)
-        if not waiter.is_finished and waiter.poll_at <= real_time() < waiter.ends_at - SLOW_INTERVAL:
+        is_poll_due = waiter.poll_at <= real_time() < waiter.ends_at - SLOW_INTERVAL
+        if waiter.wants_poll and is_poll_due and not waiter.is_finished:
             self._start_poll(waiter)
