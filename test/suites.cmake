@@ -255,6 +255,8 @@ burrow_test(native:plain PART suites COST 120 HEAVY COMMAND test/conformance/nat
 
 burrow_test(cluster PART slow COST 80 COMMAND test/python test/node/cluster_test.py --full)
 burrow_test(clock_steps PART slow COST 20 COMMAND test/python test/node/clock_steps_test.py --full)
+burrow_test(processes PART slow COST 40 COMMAND test/python test/node/processes_test.py --full)
+burrow_test(watch PART slow COST 50 COMMAND test/python test/node/watch_test.py --full)
 burrow_test(replacement PART slow COST 90 COMMAND test/python test/node/replacement_test.py --full)
 
 foreach(world raft replicas partitions)
@@ -372,6 +374,8 @@ burrow_test(job_clients PART clients COST 90 COMMAND test/python test/node/job_c
 burrow_test(job_clients PART timing COST 240 ALONE COMMAND test/python test/node/job_clients_test.py --timing)
 burrow_test(workers PART clients COST 370 ALONE COMMAND test/python test/node/workers_test.py --full)
 burrow_test(workers PART timing COST 90 ALONE COMMAND test/python test/node/workers_test.py --timing)
+burrow_test(processes PART timing COST 30 ALONE COMMAND test/python test/node/processes_test.py --timing)
+burrow_test(watch PART timing COST 30 ALONE COMMAND test/python test/node/watch_test.py --timing)
 burrow_test(celery PART clients COST 1450 HEAVY COMMAND test/frameworks/celery_test.py --full)
 burrow_test(celery_newest PART clients COST 1500 HEAVY COMMAND test/frameworks/celery_test.py --full --newest)
 burrow_test(celery_previous PART clients COST 1500 HEAVY COMMAND test/frameworks/celery_test.py --full --newest --previous)

@@ -117,9 +117,11 @@ class AsyncQueue:
     async def work(self, handler: Handler, *, concurrency: int = 1, hide: Duration = 30, grace: Duration = 25,
                    job_timeout: Duration | None = None, exit_when_empty: bool = False,
                    stop: asyncio.Event | threading.Event | None = None, signals: bool = True,
-                   worker_name: str | bool | None = None) -> None:
+                   worker_name: str | bool | None = None, processes: bool = False,
+                   initializer: Callable[[], object] | None = None) -> None:
         await work_async({self: handler}, concurrency=concurrency, hide=hide, grace=grace, job_timeout=job_timeout,
-                         exit_when_empty=exit_when_empty, stop=stop, signals=signals, worker_name=worker_name)
+                         exit_when_empty=exit_when_empty, stop=stop, signals=signals, worker_name=worker_name,
+                         processes=processes, initializer=initializer)
 
     async def close(self) -> None:
         self._queue.close()
@@ -145,7 +147,8 @@ class AsyncQueue:
 async def work_async(handlers: Mapping[AsyncQueue, Handler], *, concurrency: int = 1, hide: Duration = 30,
                      grace: Duration = 25, job_timeout: Duration | None = None, exit_when_empty: bool = False,
                      stop: asyncio.Event | threading.Event | None = None, signals: bool = True,
-                     worker_name: str | bool | None = None) -> None:
+                     worker_name: str | bool | None = None, processes: bool = False,
+                     initializer: Callable[[], object] | None = None) -> None:
     """Like `burrow.work`. `async def` handlers run as tasks of the current event loop, and others on threads.
 
     Cancelling the call starts the grace period, and cancelling it again ends that period.
@@ -153,8 +156,10 @@ async def work_async(handlers: Mapping[AsyncQueue, Handler], *, concurrency: int
     if not (isinstance(handlers, Mapping) and handlers and all(isinstance(queue, AsyncQueue) for queue in handlers)):
         raise TypeError('work_async() takes a dict with a handler for each AsyncQueue; for a Queue, use work()')
     loop = asyncio.get_running_loop()
-    sources = {queue._queue._transport: event_loop_handler(handler, loop) for queue, handler in handlers.items()}
-    worker = Worker(sources, Options(concurrency, hide, grace, job_timeout, exit_when_empty, worker_name))
+    options = Options(concurrency, hide, grace, job_timeout, exit_when_empty, worker_name, processes, initializer)
+    sources = {queue._queue._transport: handler if processes else event_loop_handler(handler, loop)
+               for queue, handler in handlers.items()}
+    worker = Worker(sources, options)
     cancellation: asyncio.CancelledError | None = None
 
     def should_stop() -> bool:

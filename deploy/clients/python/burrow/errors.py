@@ -94,14 +94,14 @@ class Outcome(Exception):
 
     def __reduce__(self) -> tuple[Any, ...]:
         # By default, pickle would pass `args` to the constructor, but each subclass has its own parameters.
-        return _restore_outcome, (type(self), str(self)), vars(self)
+        return restore_outcome, (type(self), str(self)), vars(self)
 
 
 def _cut(text: str, length: int) -> str:
     return text[:length].encode(errors='replace').decode()  # a node refuses lone surrogates
 
 
-def _restore_outcome(kind: type[Outcome], text: str) -> Outcome:
+def restore_outcome(kind: type[Outcome], text: str) -> Outcome:
     outcome = kind.__new__(kind)
     outcome.args = (text,)
     return outcome

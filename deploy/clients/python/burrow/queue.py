@@ -78,7 +78,8 @@ class Queue:
             ttl: How long it is kept.
             kind: What sort of job it is, for the dashboard and the CLI. It is stored as the metadata `kind`.
             if_absent: Raises `DuplicateError` instead of replacing a message.
-            if_claimed: 'replace' ends a running job's claim. With 'wait', and usually by default, the job finishes first.
+            if_claimed: 'replace' ends a running job's claim. With 'wait', and usually by default, the job finishes
+                first.
             idempotency_key: Calls with the same key store one message, within the queue's `dedupe_window`.
         """
         message = with_defaults(body, dict(id=id, delay=delay, at=at, ttl=ttl, group=group, priority=priority,
@@ -160,10 +161,12 @@ class Queue:
 
     def work(self, handler: Handler, *, concurrency: int = 1, hide: Duration = 30, grace: Duration = 25,
              job_timeout: Duration | None = None, exit_when_empty: bool = False, stop: threading.Event | None = None,
-             signals: bool = True, worker_name: str | bool | None = None) -> None:
+             signals: bool = True, worker_name: str | bool | None = None, processes: bool = False,
+             initializer: Callable[[], object] | None = None) -> None:
         """Calls `handler` for each job, until SIGTERM, SIGINT or `stop`. `burrow.work` describes the options."""
         work({self: handler}, concurrency=concurrency, hide=hide, grace=grace, job_timeout=job_timeout,
-             exit_when_empty=exit_when_empty, stop=stop, signals=signals, worker_name=worker_name)
+             exit_when_empty=exit_when_empty, stop=stop, signals=signals, worker_name=worker_name, processes=processes,
+             initializer=initializer)
 
     def close(self) -> None:
         """Closes the idle connections. The object remains usable."""
@@ -180,8 +183,9 @@ class Queue:
 
 def work(handlers: Mapping[Queue, Handler], *, concurrency: int = 1, hide: Duration = 30, grace: Duration = 25,
          job_timeout: Duration | None = None, exit_when_empty: bool = False, stop: threading.Event | None = None,
-         signals: bool = True, worker_name: str | bool | None = None) -> None:
-    """Calls each queue's handler for its jobs, on threads, until SIGTERM, SIGINT or `stop`.
+         signals: bool = True, worker_name: str | bool | None = None, processes: bool = False,
+         initializer: Callable[[], object] | None = None) -> None:
+    """Calls each queue's handler for its jobs, on threads or in processes, until SIGTERM, SIGINT or `stop`.
 
     Args:
         concurrency: How many jobs run at a time, in all queues together.
@@ -191,10 +195,14 @@ def work(handlers: Mapping[Queue, Handler], *, concurrency: int = 1, hide: Durat
         exit_when_empty: Returns when no job runs and none can be claimed.
         signals: False leaves SIGTERM and SIGINT to the application, which then sets `stop`.
         worker_name: Replaces `HOST:PID:RANDOM` in the CLI and the dashboard. False sends no name.
+        processes: Runs the handlers in one child process per slot, which is killed if it ignores a cancellation.
+        initializer: Each such process calls it before its first job.
     """
     if not (isinstance(handlers, Mapping) and handlers and all(isinstance(queue, Queue) for queue in handlers)):
         raise TypeError('work() takes a dict with a handler for each Queue; for an AsyncQueue, use work_async()')
-    sources = {queue._transport: blocking_handler(handler) for queue, handler in handlers.items()}
-    worker = Worker(sources, Options(concurrency, hide, grace, job_timeout, exit_when_empty, worker_name))
+    options = Options(concurrency, hide, grace, job_timeout, exit_when_empty, worker_name, processes, initializer)
+    sources = {queue._transport: handler if processes else blocking_handler(handler)
+               for queue, handler in handlers.items()}
+    worker = Worker(sources, options)
     with SignalWatch(signals) as watch:
         worker.run(watch, lambda: stop is not None and stop.is_set())

@@ -59,7 +59,7 @@ class LoopHandler:
     def _on_ended(self, job: Job, report: Callable[[Outcome], None],
                   supervisor: asyncio.Task[asyncio.Task[object]]) -> None:
         self._supervisors.discard(supervisor)
-        report(Release() if supervisor.cancelled() else _run_handler(lambda _: supervisor.result().result(), job))
+        report(Release() if supervisor.cancelled() else run_handler(lambda _: supervisor.result().result(), job))
 
 
 def blocking_handler(handler: Handler) -> Handler:
@@ -90,10 +90,10 @@ def start_handlers(handler: Handler | LoopHandler, jobs: Starting, pool: ThreadP
         handler.start({job: functools.partial(pool.post, report) for job, report in jobs.items()})
     else:
         for job, report in jobs.items():
-            pool.submit(functools.partial(_run_handler, handler, job), report)
+            pool.submit(functools.partial(run_handler, handler, job), report)
 
 
-def _run_handler(handler: Handler, job: Job) -> Outcome:
+def run_handler(handler: Handler, job: Job) -> Outcome:
     try:
         result = handler(job)
         if inspect.isgenerator(result) or inspect.isasyncgen(result):

@@ -5,6 +5,7 @@ import functools
 import logging
 import math
 from collections.abc import Callable, Mapping
+from typing import cast
 
 from ..claim_protocol import RELEASE, SLOT_WAIT_TIME, poll_time
 from ..clock import RunningClock
@@ -15,6 +16,7 @@ from .consumer import Consumer
 from .handlers import Handler, LoopHandler, start_handlers
 from .isolation import Isolation
 from .options import Options
+from .processes import Processes
 from .signals import SignalWatch
 from .threads import ThreadPool
 
@@ -33,6 +35,8 @@ class Worker:
                           for transport, handler in handlers.items()}
         self._consumers = list(self._handlers)  # the one whose turn is next comes first
         self._isolation = Isolation([consumer.claims for consumer in self._consumers], options.hide)
+        functions = cast('list[Handler]', list(handlers.values()))  # only threads use a LoopHandler
+        self._processes = Processes(functions, options, self._pool) if options.processes else None
         self._is_stopping = False
         self._busy_at = -math.inf  # the last time at which a job was unfinished
 
@@ -55,7 +59,11 @@ class Worker:
             for consumer in self._consumers:
                 consumer.close()
             self._pool.close()
+            if self._processes:
+                self._processes.close()
         signals.wait_for_other_workers()
+        if self._processes and self._processes.error:
+            raise self._processes.error
         for consumer in self._consumers:
             if consumer.error:
                 raise consumer.error
@@ -70,10 +78,13 @@ class Worker:
         """A claim can be lost after a stall of two thirds of `hide`, so the warning comes a little earlier."""
         if seconds >= self._options.hide / 2:
             log.warning('the interpreter lock was held for %.1f s, or the process was suspended. No claim was '
-                        'extended, so jobs may run again. Move such code to a ProcessPoolExecutor, use `burrow work`, '
+                        'extended, so jobs may run again. Pass processes=True, use `burrow work`, '
                         'or raise `hide` from %d to %d', seconds, self._options.hide, math.ceil(3 * seconds))
 
     def _advance(self, now: float) -> None:
+        if self._processes:
+            self._processes.advance(self._is_stopping)
+            self._is_stopping |= self._processes.error is not None
         room = self._options.concurrency - sum(len(consumer.claims.lingering) for consumer in self._consumers)
         for consumer in self._consumers:
             consumer.claims.enforce_time_limits(now)
@@ -90,12 +101,16 @@ class Worker:
                 consumer.rate.advance(now)
             self._isolation.advance(now)
             self._start_jobs(now)
+            if self._processes:
+                self._processes.gather_outcomes()
             self._claim_jobs(now)
         for consumer in self._consumers:
             consumer.send_requests(now)
 
     def _start_jobs(self, now: float) -> None:
         free = self._options.concurrency - sum(len(consumer.claims.running) for consumer in self._consumers)
+        if self._processes:
+            free = min(free, self._processes.idle_slots())
         for consumer in self._consumers:
             starting = {}
             for claim in consumer.claims.startable(now):
@@ -105,7 +120,9 @@ class Worker:
                     free -= 1
                     consumer.claims.start(claim, now)
                     starting[claim.job] = functools.partial(self._on_handler_returned, consumer, claim)
-            if starting:
+            if starting and self._processes:
+                self._processes.start_jobs(self._handlers[consumer], starting)
+            elif starting:
                 start_handlers(self._handlers[consumer], starting, self._pool)
 
     def _on_handler_returned(self, consumer: Consumer, claim: Claim, outcome: Outcome) -> None:
@@ -127,7 +144,8 @@ class Worker:
                  and self._isolation.may_claim(each.claims, now)]
         if not ready:
             return
-        free = self._options.concurrency - sum(consumer.claims.slots_needed() for consumer in self._consumers)
+        slots = self._processes.ready_slots() if self._processes else self._options.concurrency
+        free = slots - sum(consumer.claims.slots_needed() for consumer in self._consumers)
         if free <= 0:
             for consumer in ready:
                 if not consumer.has_backlog:
