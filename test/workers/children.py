@@ -71,7 +71,7 @@ class Actions:
 
     def hang(job):
         fork_helper(job)
-        while True:
+        for _ in range(2):  # a signal ends a sleep
             hold_interpreter_lock()
 
     def crash(job):
