@@ -182,6 +182,18 @@ def two_queues(case: Case) -> None:
     case.check('with asyncio, one child serves two queues', code == 0 and results == [['job', '0'], 'other'], results)
 
 
+def order_of_loading(case: Case) -> None:
+    case.configure(keep_finished=600)
+    case.send('job')
+    case.write('models.py', 'import os\nos.environ["IS_SET_UP"]\ndef handle(job):\n    return "imported"\n')
+    worker = start(case, 'work_after_setup', exit_when_empty=True)
+    case.check("the initializer runs before the handler's module is imported, as django.setup must",
+               worker.exit_code() == 0 and status(case, 'job')['result'] == 'imported')
+    case.send('method')
+    worker = start(case, 'work_with_methods', exit_when_empty=True)
+    case.check('methods of one object share it', worker.exit_code() == 0 and status(case, 'method')['result'] == 'loaded')
+
+
 def manual_example(case: Case) -> None:
     case.configure(keep_finished=600)
     case.send('job', body=b'hello world')
@@ -231,7 +243,7 @@ def cost(case: Case) -> None:
 
 
 QUICK = (cancellation, time_limit, failed_restarts, crashes, grace_period, failed_start, outcomes, killed_worker, killed_during_import,
-         daemon_thread, slow_initializer, two_queues, manual_example)
+         daemon_thread, slow_initializer, two_queues, order_of_loading, manual_example)
 
 
 def main() -> int:

@@ -6,6 +6,7 @@ import asyncio
 import atexit
 import ctypes
 import hashlib
+import importlib
 import json
 import multiprocessing
 import os
@@ -138,6 +139,31 @@ def work(**options):
 def work_on_two_queues(**options):
     handlers = {connect(burrow.AsyncQueue): handle, connect(burrow.AsyncQueue, '-other'): handle_other}
     asyncio.run(burrow.work_async(handlers, processes=True, **options))
+
+
+def set_up():
+    os.environ['IS_SET_UP'] = '1'
+
+
+def work_after_setup(**options):
+    sys.path.append(os.getcwd())
+    set_up()
+    handler = importlib.import_module('models').handle
+    del os.environ['IS_SET_UP']
+    connect().work(handler, processes=True, initializer=set_up, **options)
+
+
+class Model:
+    def load(self):
+        self.state = 'loaded'
+
+    def handle(self, job):
+        return self.state
+
+
+def work_with_methods(**options):
+    model = Model()
+    connect().work(model.handle, processes=True, initializer=model.load, **options)
 
 
 def work_on_daemon_thread(**options):

@@ -8,6 +8,7 @@
 from __future__ import annotations
 
 import contextlib
+import io
 import logging
 import os
 import pickle
@@ -88,9 +89,7 @@ def main(slot: int, jobs: Connection, cancellations: Connection, lifeline: Conne
         threading.Thread(target=runner.relay, name='burrow', daemon=True).start()
         jobs.send(Loading())
         try:
-            handlers, initializer = pickle.loads(setup)
-            if initializer:
-                initializer()
+            handlers = _initialize(setup)
         except BaseException as error:
             log.exception('the process of slot %d could not start', slot)
             jobs.send(LoadFailure(error_text(error)))
@@ -98,6 +97,15 @@ def main(slot: int, jobs: Connection, cancellations: Connection, lifeline: Conne
         _flush_output()
         jobs.send(Ready())
         runner.run_jobs(handlers)
+
+
+def _initialize(setup: bytes) -> Sequence[Handler]:
+    """Returns the handlers. Their modules are imported last, because they may need the initializer, as Django's do."""
+    unpickler = pickle.Unpickler(io.BytesIO(setup))
+    if initializer := unpickler.load():
+        initializer()
+    handlers: Sequence[Handler] = unpickler.load()
+    return handlers
 
 
 class Runner:

@@ -12,6 +12,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import inspect
+import io
 import logging
 import math
 import multiprocessing
@@ -341,11 +342,15 @@ def _pickled(handlers: Sequence[Handler], initializer: Callable[[], object] | No
             raise TypeError(f'{function!r} must be a function, and not a generator')
     if not all(map(callable, handlers)):
         raise TypeError('the handler must be a function')
+    setup = io.BytesIO()
+    pickler = pickle.Pickler(setup)  # one for both, so that methods of one object still share it
     try:
-        return pickle.dumps((list(handlers), initializer))
+        pickler.dump(initializer)
+        pickler.dump(list(handlers))
     except Exception as error:  # __reduce__ can raise anything
         raise TypeError('with `processes`, the handler and the initializer must be picklable, as functions at the top '
                         f'level of a module are: {error_text(error)}') from None
+    return setup.getvalue()
 
 
 def _close_worker_ends() -> None:
