@@ -97,11 +97,12 @@ def grace_period(case: Case) -> None:
     case.wait_for('helper')
     for pid in (worker.process.pid, *(int(event.worker) for event in case.wait_for('start', 2))):
         os.kill(pid, signal.SIGTERM)
-    time.sleep(0.5)  # an earlier second signal would be a duplicate
     case.proceed()
     case.check('a job survives a SIGTERM to all processes', ending(case, 'hold')['attempts'] == 1)
+    time.sleep(0.5)  # the worker has seen the signal by now, and an earlier second one would be a duplicate
     case.check('the end of the grace period kills a hung job, and releases it',
-               worker.stop() == 0 and answers(case, ['hang']) == {'hang': ('visible', 0, None)} and not living(case), living(case))
+               worker.stop() == 0 and answers(case, ['hang']) == {'hang': ('visible', 0, None)} and eventually(lambda: not living(case)),
+               living(case))
 
 
 def killed_worker(case: Case) -> None:
@@ -162,8 +163,10 @@ def failed_start(case: Case) -> None:
 
 def failed_restarts(case: Case) -> None:
     case.configure(keep_finished=600)
+    case.send('first')
     worker = start(case)
-    os.kill(int(case.wait_for('ready')[0].worker), signal.SIGKILL)
+    ending(case, 'first')  # the event `ready` comes before the worker knows of it
+    os.kill(int(case.events('start')[0].worker), signal.SIGKILL)
     worker.wait_for_output('the idle process of slot 0 was killed by signal 9')
     case.send('job')
     case.check('an idle child that dies is replaced, and costs no attempt', ending(case, 'job')['attempts'] == 1)
