@@ -10,7 +10,7 @@ import time
 from support.burrow_node import ROOT, TIMING, Checks, latency
 from support.manual_pages import blocks
 from support.stand_in import StandIn
-from support.waiting import eventually
+from support.waiting import eventually, wait
 from workers.harness import HERE, NODE, PYTHON, Case, Worker, closed_url, one_node, three_nodes
 
 SELECTED = [word for word in sys.argv[1:] if not word.startswith('--')]
@@ -72,12 +72,13 @@ def one_job(case: Case) -> None:
 
 
 def leaving(case: Case) -> None:
-    send_jobs(case, 3)
+    send_jobs(case, 4)
     proxy = CountingProxy(case)
-    start(case, 'leaving', case.queue_urls([proxy.url])).wait_for_output('left')
-    time.sleep(0.5)  # for a request that was on its way
-    count = len(proxy.times)
-    case.check('a job whose viewers have left is not looked up', count and not eventually(lambda: len(proxy.times) > count, 2.2))
+    program = start(case, 'leaving', case.queue_urls([proxy.url]))
+    wait(lambda: 'left' in program.output() or program.process.poll() is not None, 'the viewers to leave')
+    left_at = time.monotonic()
+    is_quiet = eventually(lambda: time.monotonic() > max(left_at, proxy.times[-1]) + 2.5)  # a request may be on its way
+    case.check('a job whose viewers have left is not looked up', is_quiet and program.process.poll() is None)
     proxy.close()
 
 

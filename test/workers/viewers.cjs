@@ -52,8 +52,16 @@ const scenarios = {
   async leaving() {
     const queue = connect();
     for await (const _ of queue.watch('job-0')) break;
-    await fails(burrow.ResultTimeoutError, /it is visible/, rest(queue.watch('job-1', { timeout: 0.3 })));
+    for await (const _ of queue.watch('job-1')) { // so the status is known, however slow the node is
+      await fails(burrow.ResultTimeoutError, /it is visible/, rest(queue.watch('job-1', { timeout: 0.3 })));
+      break;
+    }
     await assert.rejects(rest(queue.watch('job-2', { signal: AbortSignal.timeout(300) })), { name: 'TimeoutError' });
+    const browser = new AbortController();
+    const stalled = [queue.watch('job-3', { signal: browser.signal }), queue.watch('job-3', { signal: browser.signal })];
+    await Promise.all(stalled.map(next));
+    browser.abort();
+    await assert.rejects(next(stalled[0]), { name: 'AbortError' }); // the other one never continues
     console.log('left');
     await sleep(600_000);
   },

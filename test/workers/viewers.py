@@ -60,15 +60,26 @@ async def leaving():
         async for _ in statuses:
             pass
 
+    async def cancel_others():
+        async for _ in queue.watch('job-3', 600):
+            for task in set(tasks) - {asyncio.current_task()}:
+                task.cancel()
+            break
+
     queue, blocking = connect(burrow.AsyncQueue), connect()
     for _ in blocking.watch('job-0'):
         break
     async for _ in queue.watch('job-0'):
         break
-    with raises(burrow.ResultTimeoutError, 'it is visible'):
-        await drain(queue.watch('job-1', 0.3))
+    async for _ in queue.watch('job-1'):  # so the status is known, however slow the node is
+        with raises(burrow.ResultTimeoutError, 'it is visible'):
+            await drain(queue.watch('job-1', 0.3))
+        break
     with raises(asyncio.TimeoutError, ''):
         await asyncio.wait_for(drain(queue.watch('job-2')), 0.3)
+    tasks = [asyncio.create_task(cancel_others()) for _ in range(3)]
+    await asyncio.wait(tasks)
+    assert sum(task.cancelled() for task in tasks) == 2, 'a cancellation was lost beside a change'
     print('left', flush=True)
     await asyncio.sleep(600)
 

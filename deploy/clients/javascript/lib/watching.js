@@ -57,7 +57,6 @@ class Viewer {
   #calledAt = realTime();
   #seenVersion = '';
   #timeout;
-  #signal;
 
   /**
    * @param {unknown} id
@@ -68,7 +67,7 @@ class Viewer {
     values.pathSegment(id, 'id'); // so that the call fails, and not the first iteration
     this.id = values.text(id, 'id');
     this.#timeout = Math.max(values.seconds(timeout, 'timeout'), 0);
-    this.#signal = signal;
+    this.signal = signal;
   }
 
   /**
@@ -77,7 +76,7 @@ class Viewer {
    * @returns {JobStatus | null}
    */
   takeChange(job) {
-    this.#signal?.throwIfAborted();
+    this.signal?.throwIfAborted();
     if (job.error) throw job.error;
     const { status, version } = job;
     const isOverdue = this.#patience() <= 0;
@@ -94,10 +93,8 @@ class Viewer {
   async sleep() {
     const woken = new Promise((resolve) => { this.wake = () => resolve(null); });
     const timer = setTimeout(this.wake, timerDelay(this.#patience()));
-    this.#signal?.addEventListener('abort', this.wake);
     await woken;
     clearTimeout(timer);
-    this.#signal?.removeEventListener('abort', this.wake);
   }
 
   /** How much longer it waits. However short the timeout, the first lookup gets its time. */
@@ -123,7 +120,12 @@ class Watches {
    */
   async* follow(viewer) {
     const job = this.#jobWith(viewer.id);
+    const onAbort = () => {
+      this.#leave(viewer, job); // now, because the application may never ask for the next value
+      viewer.wake();
+    };
     job.viewers.add(viewer);
+    viewer.signal?.addEventListener('abort', onAbort);
     try {
       while (!viewer.hasSeenEnding) {
         const status = viewer.takeChange(job);
@@ -131,12 +133,20 @@ class Watches {
         else await viewer.sleep();
       }
     } finally {
-      job.viewers.delete(viewer);
-      if (!job.viewers.size) {
-        job.finish();
-        if (this.#jobs.get(viewer.id) === job) this.#jobs.delete(viewer.id);
-      }
+      viewer.signal?.removeEventListener('abort', onAbort);
+      this.#leave(viewer, job);
     }
+  }
+
+  /**
+   * @param {Viewer} viewer
+   * @param {WatchedJob} job
+   */
+  #leave(viewer, job) {
+    job.viewers.delete(viewer);
+    if (job.viewers.size) return;
+    job.finish();
+    if (this.#jobs.get(viewer.id) === job) this.#jobs.delete(viewer.id);
   }
 
   /** @param {string} id */

@@ -31,6 +31,16 @@ def _differs(status: JobStatus, earlier: JobStatus | None) -> bool:
     return earlier is None or vars(status) != vars(earlier)
 
 
+async def _wait(event: asyncio.Event, timeout: float | None) -> None:
+    """Before Python 3.12, `asyncio.wait_for` loses a cancellation that coincides with the event."""
+    timer = None if timeout is None else asyncio.get_running_loop().call_later(timeout, event.set)
+    try:
+        await event.wait()
+    finally:
+        if timer:
+            timer.cancel()
+
+
 class WatchedJob(Waiter):
     wants_poll = False
 
@@ -115,8 +125,7 @@ class Watches:
                 if status := viewer.take_change(job):
                     yield status
                 else:
-                    with contextlib.suppress(asyncio.TimeoutError):
-                        await asyncio.wait_for(woken.wait(), viewer.patience())
+                    await _wait(woken, viewer.patience())
 
     @contextlib.contextmanager
     def _viewing(self, id: str, wake: Callable[[], None]) -> Iterator[WatchedJob]:
