@@ -1,14 +1,15 @@
 # Burrow. This file holds options, dependencies and warnings; each folder adds its own targets, and finds its sources
 # by itself, so a new file needs no change here. The build trees and their settings are in deploy/presets/.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(burrow VERSION 0.10.0 LANGUAGES C CXX)
+include(deploy/presets/compilers.cmake)
 
 set(BURROW_SANITIZE "" CACHE STRING "Sanitizers: empty, 'address,undefined' or 'thread'")
 option(BURROW_FUZZ "Build the fuzz targets (clang only)" OFF)
 option(BURROW_TESTS "Build the tests and benchmarks" ON)
-# Warnings are errors only where CI has seen them first: on Debian 12 for amd64, with its compilers, at -O1.
+# Warnings are errors only where CI has seen them first: on Debian 12 for amd64, with g++ 16 or clang 22, at -O1.
 cmake_host_system_information(RESULT codename QUERY DISTRIB_VERSION_CODENAME)
-string(REGEX MATCH "^bookworm-x86_64-(GNU-12|Clang-14)\\..* -O1" ci_compiler
+string(REGEX MATCH "^bookworm-x86_64-(GNU-16|Clang-22)\\..* -O1" ci_compiler
   "${codename}-${CMAKE_SYSTEM_PROCESSOR}-${CMAKE_CXX_COMPILER_ID}-${CMAKE_CXX_COMPILER_VERSION} ${BURROW_OPTIMIZE}")
 string(COMPARE NOTEQUAL "${ci_compiler}" "" is_ci_compiler)
 option(BURROW_WERROR "Warnings are errors" ${is_ci_compiler})
@@ -19,9 +20,10 @@ set(BURROW_BATCH 0 CACHE STRING "1: compile each source by itself; any other val
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "" FORCE)
 endif()
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # there are none, and the scan would prevent batches
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 # Assertions (BURROW_ASSERT) do not depend on NDEBUG: they are on in every build.
 # -g1 keeps stack traces with lines, at a fraction of the link time of -g.

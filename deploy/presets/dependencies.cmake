@@ -5,7 +5,7 @@ find_package(Threads REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(CURL 7.85 REQUIRED)  # built with OpenSSL: the CLI configures its SSL_CTX
 find_package(Protobuf REQUIRED)
-find_package(Boost 1.74 REQUIRED COMPONENTS program_options)
+find_package(Boost 1.74 CONFIG REQUIRED COMPONENTS program_options)
 find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)  # its target brings SPDLOG_COMPILED_LIB and SPDLOG_FMT_EXTERNAL
 find_package(simdjson REQUIRED)
@@ -44,15 +44,9 @@ burrow_hot_library(rocksdb::rocksdb rocksdb::shared -l:librocksdb.a snappy z bz2
 burrow_hot_library(jemalloc::jemalloc jemalloc::shared -l:libjemalloc_pic.a)
 burrow_hot_library(protobuf::runtime protobuf::libprotobuf -l:libprotobuf.a)
 
-# Boost 1.74 with g++ 12: <utility> must come before any Asio header, or std::exchange is unknown. The precompiled
+# Boost 1.74: <utility> must come before any Asio header, or std::exchange is unknown. The precompiled
 # headers see to it; a source without one writes it first itself.
 add_library(burrow_asio INTERFACE)
 target_compile_definitions(burrow_asio INTERFACE BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_DISABLE_BOOST_ARRAY
   BOOST_ASIO_DISABLE_BOOST_REGEX BOOST_BEAST_USE_STD_STRING_VIEW)
 target_link_libraries(burrow_asio INTERFACE Boost::headers Threads::Threads OpenSSL::SSL OpenSSL::Crypto)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)
-  # clang 14 has the coroutines of C++20, but does not say so by the macro that libstdc++ asks for, and Asio 1.74
-  # looks for them in clang's own library only.
-  target_compile_definitions(burrow_asio INTERFACE __cpp_impl_coroutine=201902L BOOST_ASIO_HAS_CO_AWAIT
-    BOOST_ASIO_HAS_STD_COROUTINE)
-endif()

@@ -33,7 +33,7 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
 endif()
 
 # The cross compiler finds only its own linker.
-find_program(LLD NAMES ld.lld-14 ld.lld)
+find_program(LLD NAMES ld.lld)
 if(LLD AND NOT CMAKE_CROSSCOMPILING)
   add_link_options(-fuse-ld=lld)
 endif()

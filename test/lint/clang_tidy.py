@@ -32,7 +32,7 @@ class ClangTidy:
     def __init__(self, root):
         self.root, self.tree = root, os.path.join(root, 'build/asan')
         self.cache = os.path.join(os.environ.get('XDG_CACHE_HOME') or os.path.expanduser('~/.cache'), 'burrow/clang-tidy')
-        version = subprocess.run(['clang-tidy-14', '--version'], capture_output=True, text=True, check=True).stdout
+        version = subprocess.run(['clang-tidy-22', '--version'], capture_output=True, text=True, check=True).stdout
         self.settings = re.search(r'version \S+', version)[0] + self.read('.clang-tidy')
         self.units = dict(self.read_units())
 
@@ -94,9 +94,9 @@ class ClangTidy:
             # As -include, clang would look for the header as the build precompiled it, with other flags.
             file.writelines(f'#include "{path}"\n' for path in [unit.header, *unit.sources] if path)
         lines = json.dumps([{'name': path, 'lines': changed[path]} for path in files if path in changed])
-        command = ['clang-tidy-14', '--quiet', '--header-filter=.*', '--line-filter=' + lines, joined, '--']
+        command = ['clang-tidy-22', '--quiet', '--header-filter=.*', '--line-filter=' + lines, joined, '--']
         if changed.keys().isdisjoint(files):
-            command = ['clang++-14', '-fsyntax-only', joined]
+            command = ['clang++-22', '-fsyntax-only', joined]
         done = subprocess.run([*command, *unit.flags], cwd=self.root, capture_output=True, text=True, errors='replace')
         output = (done.stdout + done.stderr).replace(self.root + '/', '')
         if done.returncode != 0:

@@ -28,7 +28,7 @@ def main():
     checks.check('every source has a command', sources and not missing, missing)
     checks.check('no command needs a precompiled header', not any('-include-pch' in line for line in commands.values()))
     for path in SAMPLES:
-        done = run('clangd-14', f'--check={path}', '--check-lines=1', '--clang-tidy=false')
+        done = run('clangd-22', f'--check={path}', '--check-lines=1', '--clang-tidy=false')
         checks.check(f'clangd parses {path}', done.returncode == 0 and 'Compile command from CDB' in done.stdout,
                      done.stdout[-2000:])
     return checks.finish()
