@@ -1,7 +1,6 @@
 # AddressSanitizer and UndefinedBehaviorSanitizer with clang; the fuzz targets are built here too.
 set(CMAKE_BUILD_TYPE Release CACHE STRING "")
-find_program(CMAKE_CXX_COMPILER NAMES clang++-22 REQUIRED)
-find_program(CMAKE_C_COMPILER NAMES clang-22 REQUIRED)
+include(${CMAKE_CURRENT_LIST_DIR}/clang.cmake)
 set(BURROW_OPTIMIZE "-O1 -g1" CACHE STRING "")
 set(BURROW_SANITIZE "address,undefined" CACHE STRING "")
 set(BURROW_FUZZ ON CACHE BOOL "")

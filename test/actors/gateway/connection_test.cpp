@@ -52,7 +52,7 @@ TEST_CASE("requests that smuggling is made of are refused, and the connection cl
     {"\x16\x03\x01\x02hello\r\n\r\n", 400},
   };
   for (const auto& [bytes, status] : bad) {
-    const std::string& shown = bytes; // clang 14 captures no structured binding
+    const std::string& shown = bytes;
     CAPTURE(shown);
     raw_client client{world.port()};
     const auto got = client.ask(bytes);

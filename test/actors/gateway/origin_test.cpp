@@ -60,7 +60,7 @@ TEST_CASE("what may change something is refused from a page of another origin") 
       {{{"Origin", "null"}}, 403},
   };
   for (const auto& [sent, status] : all) {
-    const std::string shown = sent.empty() ? "" : std::string{sent.back().second}; // clang 14
+    const std::string shown = sent.empty() ? "" : std::string{sent.back().second};
     CAPTURE(shown);
     for (const auto method : {http_method::post, http_method::put, http_method::patch, http_method::delete_})
       CHECK(asked{method, here, sent}.refused() == status);

@@ -49,7 +49,7 @@ TEST_CASE("a target in absolute form is the request of its path, for the host th
     {"http://here", "here", "/", ""}, {"http://[::1]:8080?x=/", "[::1]:8080", "/", "x=/"}, {"/a?b", "x", "/a", "b"},
   };
   for (const auto& [target, host, path, query] : good) {
-    const std::string shown = target; // clang 14
+    const std::string shown = target;
     CAPTURE(shown);
     parsing p;
     p.trickle("GET " + shown + " HTTP/1.1\r\nA: b\r\nHost: x\r\n\r\n");

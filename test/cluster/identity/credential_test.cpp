@@ -27,7 +27,7 @@ TEST_CASE("each role may what the contract says of it, and nothing else") {
       {role::operator_, {read, insert, take, manage, watch, operate, entrust}}};
   for (const auto& [who, rights] : table) {
     for (const auto one : all) {
-      const auto name = to_string(who); // clang 14 captures no structured binding
+      const auto name = to_string(who);
       CAPTURE(name);
       CAPTURE(static_cast<int>(one));
       const bool wanted = one == open || one == known || std::ranges::count(rights, one) > 0;

@@ -148,8 +148,7 @@ TEST_CASE("certificates are looked at where there is a cluster") {
   for (const auto& [days, how] : {std::pair{-1, severity::bad}, {1, severity::bad}, {13, severity::warn},
                                   {15, severity::ok}}) {
     f.certificate_until_unix = f.now_unix + days * day;
-    const int left = days; // clang 14 cannot capture a structured binding
-    CHECK_MESSAGE(of(f, "certificates") == how, left);
+    CHECK_MESSAGE(of(f, "certificates") == how, days);
   }
   f.certificate_reloads_failed = true;
   CHECK(of(f, "certificates") == severity::warn);

@@ -40,7 +40,7 @@ TEST_CASE("paths lead to their routes, and the rest is not found") {
       {"POST", "/v1.0/a/q/~stats", 405},
   };
   for (const auto& [method, target, status] : all) {
-    const std::string shown = std::string{method} + " " + target; // clang 14 captures no structured binding
+    const std::string shown = std::string{method} + " " + target;
     CAPTURE(shown);
     const auto plan = n.begin(method, target);
     REQUIRE(plan.response.has_value());
@@ -120,7 +120,7 @@ TEST_CASE("what may change something refuses a name that no request has, and say
   options.unknown_parameters = true;
   const native_dialect of_2011{options};
   for (const auto& [method, target, meant] : all) {
-    const std::string shown = std::string{method} + " " + target, expected = meant; // clang 14
+    const std::string shown = std::string{method} + " " + target, expected = meant;
     CAPTURE(shown);
     const auto plan = n.begin(method, target, {}, "{\"to\": null}");
     REQUIRE(plan.response.has_value());
@@ -297,7 +297,7 @@ TEST_CASE("If-Match with a tag lets nothing be changed that has no strong ETag")
       {"DELETE", "/v1.0/a/q/~tasks/t-1", ""},
   };
   for (const auto& [method, target, body] : all) {
-    const std::string shown = std::string{method} + " " + target; // clang 14
+    const std::string shown = std::string{method} + " " + target;
     CAPTURE(shown);
     const field_list json{{"Content-Type", "application/json"}};
     auto fields = json;

@@ -113,8 +113,7 @@ TEST_CASE("the commands of the golden directory of groups leave the same bytes t
 }
 
 TEST_CASE("a golden shard with groups is whole, and goes on as it was, also with a later machine") {
-  for (const auto& versions : {std::pair<std::uint16_t, std::uint16_t>{3, 3}, {3, 4}, {4, 4}, {4, 5}}) {
-    const auto written = versions.first, known = versions.second; // clang 14 captures no structured bindings
+  for (const auto& [written, known] : {std::pair<std::uint16_t, std::uint16_t>{3, 3}, {3, 4}, {4, 4}, {4, 5}}) {
     CAPTURE(written);
     CAPTURE(known);
     const temp_directory copy;
