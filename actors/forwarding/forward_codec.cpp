@@ -88,7 +88,6 @@ void write(proto::forward_operation& out, const operation& in) {
                only_subscription] = in;
   codec::stays_local(client);
   codec::stays_local(cursor, only_shards, filter_attributes, only_subscription); // the router has applied them
-  // clang 14 cannot capture a structured binding.
   std::visit([&](const auto& body) { write_request(out, in.queue, in.retry_id, body, in.layout_revision); }, request);
   codec::write(*out.mutable_bodies(), bodies);
   out.set_want_bodies(want_bodies);

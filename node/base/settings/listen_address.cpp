@@ -44,9 +44,7 @@ result<std::string> listen_address(const std::string& host) {
   }
   auto found = transport::resolve_host(host);
   if (found.addresses.empty()) return error{errc::config_invalid, found.failure};
-  // clang 14 cannot compile libstdc++'s subrange, which the ranges version returns.
-  std::stable_partition(found.addresses.begin(), found.addresses.end(),
-                        [](const std::string& one) { return !is_loopback(one); });
+  std::ranges::stable_partition(found.addresses, [](const std::string& one) { return !is_loopback(one); });
   const auto can_bind = [](const std::string& address) { return bind_error(address, 0) == 0; };
   if (const auto own = std::ranges::find_if(found.addresses, can_bind); own != found.addresses.end()) return *own;
   return error{errc::config_invalid, fmt::format("{} resolves to {}, which is not an address of this machine", host,
