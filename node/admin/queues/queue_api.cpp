@@ -226,7 +226,10 @@ problem absence_with_ending(const error& absence, const std::string& id, const e
   auto out = problem_from(absence);
   const bool has_ending = !job.ending.is_null();
   // Each attempt of a Celery task is a message of its own, and the next one may be among those that were not searched.
-  const bool may_be_queued = !partial_task_queues.empty() && (!has_ending || job.ending.value("task_id", "") == id);
+  const std::string state = task.stored.is_object() ? task.stored.value("state", "") : "";
+  const bool is_final = state == "SUCCESS" || state == "FAILURE" || state == "REVOKED";
+  const bool may_be_queued =
+      !partial_task_queues.empty() && (!has_ending || (job.ending.value("task_id", "") == id && !is_final));
   json members;
   if (has_ending) members["ending"] = job.ending;
   if (has_ending && !may_be_queued) out.detail = "The message is not in the queue.";

@@ -44,8 +44,9 @@ std::shared_ptr<const survey> queue_survey::current() {
   std::unique_lock lock(mutex_);
   const auto called = looked_at_ = clock_().steady;
   const auto deadline = job::clock::now() + old_wait;
-  // At worst, a survey must end, and a pause and another survey must follow.
-  for (bool is_in_time = took_ * (watched_share + 2) <= old_wait; is_in_time && ended_ - took_ < called;) {
+  for (bool is_in_time = true; is_in_time && ended_ - took_ < called;) {
+    const auto next_begin = std::max(ended_ + took_ * watched_share, clock_().steady);
+    if (next_begin + took_ > called + old_wait) break;
     is_awaited_ = true;
     const auto surveys = job_->progress();
     job_->wake();
