@@ -253,18 +253,19 @@ int purge_selected(const cli_context& context) {
   std::uint64_t removed = 0, skipped = selected.skipped, copies_remain = 0;
   try {
     for (const auto& page : selected.pages) {
-      const auto counts = send_deletion(context, client, page, false);
-      removed += count_in(counts, "removed");
-      copies_remain += count_in(counts, "copies_remain");
-      skipped += count_in(counts, "skipped");
+      const auto reply = send_deletion(context, client, page, false);
+      removed += count_in(reply, "removed");
+      copies_remain += count_in(reply, "copies_remain");
+      skipped += count_in(reply, "skipped");
     }
   } catch (const cli_failure& failure) {
     throw failure.followed_by(
         fmt::format("at least {} removed; repeat the command for the rest", human_count(removed)));
   }
   note_endings_kept_by_purge(context, client); // last, so that its read cannot use up the account's rate
-  if (!print_json_list(context, selected.with_unreadable({{"removed", removed}, {"skipped", skipped}})))
-    fmt::print("{} removed\n", human_count(removed));
+  cli_json counts{{"removed", removed}, {"skipped", skipped}};
+  if (copies_remain > 0) counts["copies_remain"] = copies_remain;
+  if (!print_json_list(context, selected.with_unreadable(counts))) fmt::print("{} removed\n", human_count(removed));
   if (copies_remain > 0)
     fmt::print(stderr, "warning: subscriptions still deliver their copies of {}\n",
                human_count(copies_remain, "delayed message"));
