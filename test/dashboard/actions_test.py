@@ -39,6 +39,9 @@ def run_now(checks: Checks, site: Site) -> None:
     with site.link.dropped():
         b.click('Run now')
         b.shows('may have been carried out', '#said')
+    b.js('location.hash = "#queue/shop/runs/messages"')
+    b.shows('job', 'table')
+    b.driver.back()
     b.click('Run now')
     b.shows('Nothing new was sent', '#said')
     checks.equal('a retry after a lost response sends nothing more', site.visible('runs'), 3)

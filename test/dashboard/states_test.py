@@ -56,6 +56,7 @@ def failed_update(checks: Checks, site: Site) -> None:
 def deleted_queue(checks: Checks, site: Site) -> None:
     b = site.browser
     site.call('PUT', 'doomed/~settings', {})
+    site.send('doomed', 3)
     b.open('#queue/shop/doomed')
     b.click('Delete queue')
     b.type('dialog [aria-label^=Type]', 'doomed')
@@ -116,6 +117,7 @@ def finished_tasks(checks: Checks, site: Site) -> None:
 def followed_task(checks: Checks, site: Site) -> None:
     b, task = site.browser, celery_task('bill', TASK_ID, text='read-me')
     site.call('PUT', 'followed/~settings', {'keep_finished': 3600})
+    site.owner.call('DELETE', f'/v1.0/shop/celery.results/{TASK_ID}')
     site.send('followed', **task)
     b.open(f'#queue/shop/followed/messages?open={TASK_ID}')
     b.shows('read-me', '.detail .body')
@@ -131,6 +133,21 @@ def followed_task(checks: Checks, site: Site) -> None:
     b.again()
     checks.check('an attempt does not end a task', b.shows('An attempt ended', '.detail') and 'Search all' in b.text('.detail'))
     checks.check('the body stays, without actions', 'read-me' in b.text('.detail .old') and 'Delete' not in b.text('.detail'))
+    site.send('celery.results', id=TASK_ID, body='done', meta={'state': 'SUCCESS'})
+    why = site.admin.call('GET', f'/admin/v1/why?account=shop&queue=followed&id={TASK_ID}').json()
+    checks.check('a final result does end it', 'ending' in why and 'partial' not in why, why)
+
+
+def masked_task(checks: Checks, site: Site) -> None:
+    b, task = site.browser, celery_task('log_in', 'masked', password='hunter2')
+    task['body']['headers'].update(argsrepr='()', kwargsrepr="{'password': '***'}")
+    site.send('secret', id='masked', **task)
+    b.open('#queue/shop/secret/messages')
+    b.click('masked', 'table')
+    b.shows('Show the body', '.detail')
+    site.settle('secret', 'done')
+    b.again()
+    checks.check('the body of a masked task stays folded', b.shows('as last loaded', '.detail') and 'hunter2' not in b.text('.detail'))
 
 
 def audit_export(checks: Checks, site: Site) -> None:
@@ -174,4 +191,4 @@ def search(checks: Checks, site: Site) -> None:
 
 if __name__ == '__main__':
     sys.exit(run_on_site([open_message, failed_update, deleted_queue, drained_queues, purge_count, finished_tasks, followed_task,
-                          audit_export, deep_audit_page, search]))
+                          masked_task, audit_export, deep_audit_page, search]))

@@ -64,6 +64,8 @@ export const identity = { signIn: (): Promise<void> => Promise.reject(new Refusa
 
 const patienceMs = 15_000,
   overdueMs = 3000;
+/** When each open request was sent. */
+const openRequests = new Map<AbortController, number>();
 
 async function send(path: string, { method = "GET", body, raw, match, fields }: Order): Promise<Response> {
   const headers: Record<string, string> = { Accept: "application/json", ...fields };
@@ -72,6 +74,7 @@ async function send(path: string, { method = "GET", body, raw, match, fields }: 
   if (match) headers["If-Match"] = match.replace(/^W\//, ""); // a proxy that compresses makes an ETag weak
   const over = new AbortController(),
     timer = setTimeout(() => over.abort(), patienceMs);
+  openRequests.set(over, Date.now());
   try {
     const response = await fetch(`../${path}`, {
       method,
@@ -86,6 +89,7 @@ async function send(path: string, { method = "GET", body, raw, match, fields }: 
     throw new Refusal(0, "No response", "The node is not responding.");
   } finally {
     clearTimeout(timer);
+    openRequests.delete(over);
   }
 }
 
@@ -130,18 +134,17 @@ interface Attempt {
   key: string;
   keptUntil: number; // the node may forget the key after this time
 }
-/** The latest change, if its outcome is unknown. Sending the same request next is a retry, and reuses its key. */
-let unsureAttempt: Attempt | undefined;
-export const endRetry = (): void => void (unsureAttempt = undefined);
-addEventListener("hashchange", endRetry);
+/** Requests whose outcome is unknown. Sending one again reuses its key, until a change without a key comes between. */
+const unsureAttempts = new Map<string, Attempt>();
+export const endRetry = (): void => unsureAttempts.clear();
 
 /** If the user may not read the queue's dedupe_window, no retry counts as safe. */
 async function attemptOf(path: string, body: unknown): Promise<Attempt> {
   const request = path + JSON.stringify(body),
-    earlier = unsureAttempt;
-  if (earlier?.request === request) {
+    earlier = unsureAttempts.get(request);
+  if (earlier) {
     if (Date.now() < earlier.keptUntil) return earlier;
-    endRetry();
+    unsureAttempts.delete(request);
     const refusal = new Refusal(0, "It is too late for a safe retry.", "");
     throw Object.assign(refusal, { isUnsure: true, isFinal: true });
   }
@@ -154,18 +157,19 @@ async function attemptOf(path: string, body: unknown): Promise<Attempt> {
 export async function answer(path: string, order: Order = {}): Promise<Response> {
   if (!order.method) return exchange(path, order);
   const attempt = order.retry === "with key" ? await attemptOf(path, order.body) : undefined;
-  if (attempt !== unsureAttempt && !order.fields?.Authorization) endRetry();
+  if (!attempt && !order.fields?.Authorization) endRetry();
   try {
     const fields = { ...order.fields, ...(attempt && { "Idempotency-Key": attempt.key }) },
       response = await exchange(path, { ...order, fields });
-    if (attempt === unsureAttempt) endRetry();
+    if (attempt) unsureAttempts.delete(attempt.request);
     return response;
   } catch (error) {
     // Only the node's own problems, other than a timeout, say that nothing was done.
     if (error instanceof Refusal && (!error.status || error.status === 504 || (error.status >= 500 && !error.type))) {
-      unsureAttempt = attempt && Date.now() < attempt.keptUntil ? attempt : undefined;
+      const isKept = !!attempt && Date.now() < attempt.keptUntil;
+      if (isKept) unsureAttempts.set(attempt.request, attempt);
       error.isUnsure = true;
-      error.isFinal = !!order.retry && !unsureAttempt;
+      error.isFinal = !!order.retry && !isKept;
     }
     throw error;
   }
@@ -214,7 +218,7 @@ export async function askWithinRate<T>(path: string, order?: Order): Promise<T> 
 /** One request, or a few, that a page repeats. */
 interface Loop {
   at: number; // when its data was loaded
-  askedAt: number; // 0 between requests
+  isLoading: boolean;
   trouble: string;
 }
 const loops = new Set<Loop>();
@@ -222,9 +226,10 @@ export const pulse = { paused: false };
 
 /** The oldest data that could not be updated: its age in seconds, and the reason. */
 export function staleness(): [number, string] | undefined {
-  const now = Date.now();
+  const now = Date.now(),
+    isOverdue = now - Math.min(...openRequests.values()) > overdueMs;
   const [oldest] = [...loops]
-    .filter(loop => loop.trouble || (loop.askedAt && now - loop.askedAt > overdueMs))
+    .filter(loop => loop.trouble || (loop.isLoading && isOverdue))
     .sort((a, b) => a.at - b.at);
   return oldest && [(now - oldest.at) / 1000, oldest.trouble || "no response"];
 }
@@ -275,13 +280,13 @@ export async function every(
   what: () => Promise<void>,
   failed: (why: Refusal) => void,
 ) {
-  const loop: Loop = { at: Date.now(), askedAt: 0, trouble: "" };
+  const loop: Loop = { at: Date.now(), isLoading: false, trouble: "" };
   if (!end.aborted) loops.add(loop);
   end.addEventListener("abort", () => loops.delete(loop));
   for (let failures = 0, reloaded = -1; !end.aborted;) {
     if (!document.hidden && (!pulse.paused || reloaded !== reloads || Date.now() < actedAt + surveyLagMs)) {
       reloaded = reloads;
-      loop.askedAt = Date.now();
+      loop.isLoading = true;
       try {
         await what();
         failures = 0;
@@ -294,7 +299,7 @@ export async function every(
         loop.trouble = isDenial(e) ? "" : e.status ? e.title : `${me.node || "the node"} is not responding`;
         failed(e);
       }
-      loop.askedAt = 0;
+      loop.isLoading = false;
       if (reloaded !== reloads) continue; // the response may be older than the user's action
     }
     await rest(failures ? Math.min(30, 2 ** failures) * (0.75 + Math.random() / 2) : seconds, end);

@@ -107,13 +107,16 @@ class BulkAction {
   }
 
   async remove(): Promise<string> {
+    let copied = 0;
     await this.eachBatch("Deleted", async ({ account, queue, ids, stamps, newest }) => {
       const request = { method: "POST", body: { account, queue, ids, stamps, newest } } as const;
       const result = await askWithinRate<api.MessagesDeleted>(admin("messages/delete"), request);
       this.done += result.removed;
+      copied += result.copies_remain ?? 0;
       this.skipped += result.skipped;
     });
-    return this.summary("Deleted", "gone or replaced");
+    const copies = copied ? `; subscriptions still deliver their copies of ${count(copied)}` : "";
+    return this.summary("Deleted", "gone or replaced") + copies;
   }
 
   async retry(verb: string, skipReasons: string, mode: RetryMode = {}): Promise<string> {

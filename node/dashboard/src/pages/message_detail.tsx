@@ -207,12 +207,12 @@ export async function detail(account: string, why: api.Why, row: api.MessageSeen
         </div>
       )}
       {whole && seen?.masked ? (
-        <details>
+        <details class="content">
           <summary>Show the body, which may have arguments that its sender has masked</summary>
           {body(m)}
         </details>
       ) : whole ? (
-        body(m)
+        <div class="content">{body(m)}</div>
       ) : (
         <p>{me.bodies ? `The body is too large to display (${size(seen!.size)}).` : hiddenWhy(account)}</p>
       )}

@@ -97,7 +97,7 @@ export class MessagePanel {
     if (!isLatest()) return;
     this.state = state;
     if (isNew || isMessage) this.lastBody = null;
-    else this.lastBody ??= this.root.querySelector(".body");
+    else this.lastBody ??= this.root.querySelector(".content");
     if (this.lastBody) content.append(h("div", { class: "old" }, <b>Body, as last loaded</b>, this.lastBody as Node));
     this.show(content, isNew);
   }

@@ -46,7 +46,7 @@ const kindSuffix = (q: api.Queue): string =>
 
 /** A queue without settings can be in use although it stores nothing. */
 export const isGone = (detail: api.QueueDetail, stats: native.Stats): boolean =>
-  !detail.exists && !stats.waiters && !stats.polled && !Object.values(stats.per_second).some(Boolean);
+  !detail.exists && !stats.waiters && !stats.polled;
 
 export async function pause(queues: { account: string; queue: string }[], take: boolean) {
   const change = { method: "PATCH", body: { paused: { take } }, fields: { Prefer: "hold-pause" } } as const;
