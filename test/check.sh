@@ -39,6 +39,7 @@ for part; do
   fi
 done
 if [ "$lists" ]; then echo "$@" && exit; fi
+deploy/check_tools --tests || exit
 
 # suites TREE JOBS [PART|PART...]: runs the suites of those parts, by default of the current one.
 suites() {

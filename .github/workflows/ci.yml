@@ -43,6 +43,7 @@ jobs:
           path: /var/cache/ci
           key: ci-${{ github.sha }}
           restore-keys: ci-
+      - uses: ./.github/actions/toolchain
       - run: .ci/run
       - if: failure() || cancelled() # as at the time limit
         uses: actions/upload-artifact@v6

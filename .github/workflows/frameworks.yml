@@ -31,16 +31,12 @@ jobs:
       - name: Install git
         run: |
           apt-get update -q
-          apt-get install -qy --no-install-recommends bzip2 ca-certificates git
+          apt-get install -qy --no-install-recommends ca-certificates git
           git config --system safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      # The tests take Python and PostgreSQL from conda-forge.
-      - uses: mamba-org/setup-micromamba@v3
-        with:
-          micromamba-binary-path: /usr/local/bin/micromamba
-          init-shell: none
+      - uses: ./.github/actions/toolchain
       - name: Build
         id: build
         run: |

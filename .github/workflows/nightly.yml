@@ -50,7 +50,7 @@ jobs:
       - name: Install git
         run: |
           apt-get update -q
-          apt-get install -qy --no-install-recommends bzip2 ca-certificates git zstd
+          apt-get install -qy --no-install-recommends ca-certificates git zstd
           git config --system safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v6
         with:
@@ -63,10 +63,7 @@ jobs:
           path: /var/cache/ci
           key: ci-${{ github.sha }}
           restore-keys: ci-
-      - uses: mamba-org/setup-micromamba@v3
-        with:
-          micromamba-binary-path: /usr/local/bin/micromamba
-          init-shell: none
+      - uses: ./.github/actions/toolchain
       - run: test/check.sh ${{ matrix.parts }}
       # The logs have the command that repeats each failed suite or seed.
       - if: failure() || cancelled() # as at the time limit

@@ -39,6 +39,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      - uses: ./.github/actions/toolchain
       - run: .github/release/build ${{ matrix.products }}
       - uses: actions/upload-artifact@v6
         with:
@@ -63,6 +64,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      - uses: ./.github/actions/toolchain
       - uses: actions/download-artifact@v7
         with:
           pattern: debian-*

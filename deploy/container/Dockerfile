@@ -2,11 +2,15 @@
 # There is no shell. For production, see deploy/manual/install.md.
 #   docker build -f deploy/container/Dockerfile -t burrow .
 #   docker run --rm -e BURROW_DEV=true -p 127.0.0.1:4566:4566 burrow      # a node for tests
-# Put the digest of the base that you have checked behind its name (docker buildx imagetools inspect debian:13).
-FROM debian:13 AS build
+# Put the digest of the base that you have checked behind its name (docker buildx imagetools inspect NAME).
+# The base is Debian 13 with micromamba, which installs the compiler and CMake.
+FROM mambaorg/micromamba:2-debian13 AS build
+USER root
 WORKDIR /src
-COPY deploy/packages.txt deploy/install deploy/
+COPY deploy/packages.txt deploy/install deploy/toolchain deploy/
 RUN deploy/install && rm -rf /var/lib/apt/lists/*
+RUN deploy/toolchain /opt/burrow-tools
+ENV PATH=/opt/burrow-tools/bin:$PATH
 COPY . .
 # With --build-arg BUILD=quick, the image has the program of deploy/run, which compiles sooner but runs more slowly.
 ARG BUILD=optimized

@@ -392,7 +392,7 @@ def main():
         checks.check('the test has namespaces of its own', False, reason)
         return checks.finish()
     with scratch_directory() as scratch, Engine(scratch + '/engine', compose) as engine:
-        engine.import_image(base, 'debian:13')
+        engine.import_image(base, 'mambaorg/micromamba:2-debian13')
         create_clone(scratch + '/clone')
         host = Host(engine, scratch + '/clone')
         host.shell(README_BUILD, 'the image is built')

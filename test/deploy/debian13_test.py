@@ -1,5 +1,6 @@
 #!/usr/bin/env test/python
-"""Burrow on Debian 13, in a root that debootstrap creates and systemd-nspawn enters. It tests the commit HEAD. Needs root.
+"""Burrow on Debian 13, in a root that debootstrap creates and systemd-nspawn enters. It tests the commit HEAD.
+Needs root and micromamba.
 
 usage: debian13_test.py [--root DIR] [STEP...]     prints `N passed, N failed`
   run       deploy/run installs, builds and serves
@@ -28,6 +29,7 @@ from support.ports import free_ports
 from support.waiting import eventually
 
 LOGS = ROOT + '/build/check'
+TOOLS = '/opt/burrow-tools'
 STEP_SECONDS = 3 * 3600
 checks = Checks()
 
@@ -50,7 +52,8 @@ def debootstrap(root):
 def inside(root, script, directory='/src'):
     """The command that runs a script in the root. It shares this machine's network, and may create namespaces."""
     return ['systemd-nspawn', '--quiet', '--register=no', '--keep-unit', '--as-pid2', '--console=pipe', '--capability=all',
-            '--setenv=LANG=C.UTF-8', f'--directory={root}', f'--chdir={directory}', 'bash', '-ec', script]
+            '--setenv=LANG=C.UTF-8', f'--directory={root}', f'--chdir={directory}', 'bash', '-ec',
+            f'PATH={TOOLS}/bin:$PATH; {script}']
 
 
 def clone(root):
@@ -59,6 +62,13 @@ def clone(root):
                   ('checkout', '--quiet', '--force', '--detach', 'FETCH_HEAD')):
         os.makedirs(root + '/src', exist_ok=True)
         subprocess.run(['git', '-C', root + '/src', *words], check=True)
+
+
+def install_tools(root: str) -> None:
+    """micromamba runs on this machine, and sees the root's directory at the path that it has inside the root."""
+    os.makedirs(root + '/opt', exist_ok=True)
+    script = 'mount --bind "$0/opt" /opt && exec "$0/src/deploy/toolchain" "$1"'
+    logged('toolchain', 'deploy/toolchain installs the tools', ['unshare', '--mount', 'sh', '-c', script, root, TOOLS])
 
 
 def step_run(root):
@@ -108,8 +118,8 @@ def step_image(root):
         shutil.rmtree(root + old, ignore_errors=True)
     copy_build_context(root + '/src', root + '/context')
     dockerfile = read(root + '/src/deploy/container/Dockerfile')
-    checks.check('the image is based on Debian 13', 'FROM debian:13 ' in dockerfile)
-    commands = ' && '.join(re.findall(r'^(?:RUN|ARG) (.*)', dockerfile, re.M))
+    checks.check('the image is based on Debian 13', '-debian13 AS build' in dockerfile)
+    commands = ' && '.join(re.findall(r'^(?:RUN|ARG|ENV(?= PATH=)) (.*)', dockerfile, re.M))
     if logged('image', "the Dockerfile's commands succeed", inside(root, commands, '/context')):
         check_image_runs('the program', root + '/image')
     if logged('quick-image', 'BUILD=quick succeeds', inside(root, 'deploy/container/compile quick /quick-image')):
@@ -168,6 +178,7 @@ def main():
     release = options.root + '/usr/lib/os-release'
     if checks.check('the root is Debian 13', os.path.exists(release) and 'VERSION_CODENAME=trixie' in read(release)):
         clone(options.root)
+        install_tools(options.root)
         for step in options.steps:
             try:
                 STEPS[step](options.root)

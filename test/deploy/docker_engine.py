@@ -34,8 +34,9 @@ def create_clone(directory):
     run('tar', '-cf', container / 'layout.tar', '-C', directory + '/layout', '.').check_returncode()
     (container / 'compile').write_text('#!/bin/sh\nmkdir "$2" && tar -xf deploy/container/layout.tar -C "$2"\n')
     shutil.copy(ROOT + '/deploy/packages.txt', container.parent)
-    Path(directory, 'deploy/install').write_text('#!/bin/sh\n')
-    Path(directory, 'deploy/install').chmod(0o755)
+    for script in ('deploy/install', 'deploy/toolchain'):
+        Path(directory, script).write_text('#!/bin/sh\n')
+        Path(directory, script).chmod(0o755)
 
 
 class Engine:

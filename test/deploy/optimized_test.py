@@ -78,7 +78,7 @@ def building(scratch):
     tree = Path(scratch, 'tree')
     shutil.copytree(f'{ROOT}/deploy/optimizer', tree / 'deploy/optimizer')
     shutil.copy(f'{ROOT}/deploy/optimize', tree / 'deploy')
-    for script in 'build', 'install':
+    for script in 'build', 'check_tools', 'install':
         (tree / 'deploy' / script).symlink_to(shutil.which('true'))
     (tree / 'build/optimized').mkdir(parents=True)
     (tree / 'build/release').symlink_to(f'{ROOT}/build/release')

@@ -122,10 +122,13 @@ def check_refusals(scratch, clone):
 
 def check_other_systems(scratch, clone):
     """Each system has only a few standard tools, and programs that print what its own would."""
-    ubuntu = {'uname': 'Linux', 'apt-get': 'install: called', 'apt-cache': '  Candidate: 3.22.1-1ubuntu1'}
-    for name, programs, reason in (('macOS', {'uname': 'Darwin'}, 'only on Linux'), ('Ubuntu 22.04', ubuntu, 'has 3.22.1'),
-                                   ('an old CMake', {**ubuntu, 'cmake': 'cmake version 3.9.6'}, 'has 3.9.6'),
-                                   ('a system without apt', {'uname': 'Linux'}, 'cmake is missing')):
+    bare = {'uname': 'Linux', 'apt-get': 'install: called'}
+    current = {**bare, 'g++': '16.2.0', 'cmake': 'cmake version 4.10.0'}
+    for name, programs, reason in (('macOS', {'uname': 'Darwin'}, 'only on Linux'),
+                                   ('a bare Debian', bare, 'deploy/toolchain'),
+                                   ('an old g++', {**current, 'g++': '12.2.0'}, 'g++ 16 or later, but the PATH has 12.2.0\nNothing'),
+                                   ('an old CMake', {**current, 'cmake': 'cmake version 3.25.1'}, 'needs:\n  CMake 4.4 or later'),
+                                   ('a system without apt', {'uname': 'Linux'}, 'Ninja')):
         path = pathlib.Path(tempfile.mkdtemp(dir=scratch))
         for tool in ('bash', 'cat', 'dirname', 'grep', 'sed', 'sort'):
             (path / tool).symlink_to(shutil.which(tool))
