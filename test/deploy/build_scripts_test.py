@@ -78,6 +78,37 @@ def parts_select_packages(scratch):
     checks.equal('--full installs all', selected('--full') & heavy, heavy)
 
 
+def check_refuses_old_tools(scratch: pathlib.Path) -> None:
+    scripts = ('test/check.sh', 'deploy/check_tools', 'CMakeLists.txt')
+    create_files(scratch, {name: pathlib.Path(ROOT, name).read_text() for name in scripts})
+    create_files(scratch, {'bin/python3': '#!/bin/sh\necho Python 3.9.2\n', 'bin/node': '#!/bin/sh\necho v18.19.0\n'})
+    printed = output_of(scratch / 'test/check.sh', PATH=f'{scratch}/bin:{os.environ["PATH"]}')
+    checks.equal('the check names the tools that are too old', re.findall(r'(\S+) \S+ or later, but the PATH has (\S+)', printed),
+                 [('Python', '3.9.2'), ('Node.js', '18.19.0')])
+    checks.check('and stops with the remedy', 'deploy/toolchain' in printed and not (scratch / 'build').exists(), printed)
+
+
+def toolchain_keeps_other_files(scratch: pathlib.Path) -> None:
+    create_files(scratch, {'bin/micromamba': '#!/bin/sh\n'})
+    printed = output_of(ROOT + '/deploy/toolchain', scratch, PATH=f'{scratch}/bin:{os.environ["PATH"]}')
+    checks.check('the toolchain refuses a directory in use', 'has other files' in printed and os.listdir(scratch) == ['bin'], printed)
+
+
+def copy_brings_its_runtime(scratch: pathlib.Path) -> None:
+    """The compiler's directory is deleted, and the copy is moved."""
+    create_files(scratch, {'main.cpp': '#include <print>\nint main() { std::println("hello"); }\n', 'gcc/keep': '', 'old/bin/keep': ''})
+    shutil.copy(output_of('g++', '-print-file-name=libstdc++.so.6').strip(), scratch / 'gcc')
+    output_of('g++', '-std=c++23', f'-Wl,-rpath,{scratch}/gcc', scratch / 'main.cpp', '-o', scratch / 'built')
+    copy = shutil.copy(scratch / 'built', scratch / 'old/bin')
+    output_of(ROOT + '/deploy/runtime/bundle', scratch / 'built', copy, scratch / 'old/lib', scratch / 'notice')
+    shutil.rmtree(scratch / 'gcc')
+    program = (scratch / 'old').rename(scratch / 'new') / 'bin/built'
+    checks.equal('a bundled program runs', output_of(program), 'hello\n')
+    checks.check('with its own libstdc++', f'{scratch}/new/bin/../lib/libstdc++.so.6' in output_of('ldd', program))
+    checks.equal('and searches no other directory', re.findall(r'PATH.*\[(.*)]', output_of('readelf', '-d', program)), ['$ORIGIN/../lib'])
+    checks.check('the notice has the licence', 'RUNTIME LIBRARY EXCEPTION' in (scratch / 'notice').read_text())
+
+
 def install_waits_for_apt(scratch):
     """The real apt, with its own directories and repository, and a dpkg that only records its arguments."""
     if os.geteuid() != 0:
@@ -134,7 +165,8 @@ def full_check_continues(scratch):
     create_files(scratch, {
         **{name: pathlib.Path(ROOT, name).read_text() for name in scripts},
         **{f'build/{tree}/test/CTestTestfile.cmake': suites for tree in ('dev', 'asan', 'tsan', 'release', 'arm64-dev')},
-        'deploy/build': '#!/bin/sh\n', 'deploy/packages.txt': '', 'test/packages.txt': '', '.gitignore': 'build\n',
+        'deploy/build': '#!/bin/sh\n', 'deploy/check_tools': '#!/bin/sh\n',
+        'deploy/packages.txt': '', 'test/packages.txt': '', '.gitignore': 'build\n',
         'deploy/optimize': '#!/bin/sh\ninstall -D /bin/true build/optimized/burrow\n', 'build/fail-sim': ''})
     total = len(parts) + 2 * ('optimized' in parts)  # `optimized` repeats `node` and `chaos`
 
@@ -164,6 +196,7 @@ def full_check_continues(scratch):
 
 if __name__ == '__main__':
     for case in (jobs_follow_memory, progress_follows_cost, plan_omits_current_batches, parts_select_packages,
+                 check_refuses_old_tools, toolchain_keeps_other_files, copy_brings_its_runtime,
                  install_waits_for_apt, services_stay_disabled, full_check_continues):
         with tempfile.TemporaryDirectory() as directory:
             case(pathlib.Path(directory))

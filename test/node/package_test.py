@@ -48,6 +48,10 @@ def build_released(tree):
     files = subprocess.run(['git', '-C', ROOT, 'archive', RELEASED_COMMIT, 'deploy', 'CMakeLists.txt'],
                            stdout=subprocess.PIPE, check=True).stdout
     subprocess.run(['tar', '-x', '-C', tree], input=files, check=True)
+    # The current program needs its compiler's runtime, which that release did not pack.
+    with open(tree + '/deploy/debian/rules', 'a') as rules:
+        rules.write(f'\noverride_dh_makeshlibs:\n\t"{ROOT}/deploy/runtime/bundle" burrow debian/burrow/usr/bin/burrow '
+                    'debian/burrow/usr/lib/burrow\n')
     return build(tree, 'burrow', os.environ.get('BURROW_RELEASED_BINARY', BINARY))
 
 
