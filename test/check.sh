@@ -120,6 +120,7 @@ case $? in
   3) echo "Continuing without those packages. The suites that need them will fail." ;;
   *) failures+=(--failed packages) && pending=() ;;
 esac
+test/python --install || { failures+=(--failed libraries) && pending=(); }
 trap 'exit 130' INT
 for part in "${pending[@]}"; do
   echo "== $part"

@@ -115,7 +115,7 @@ endif()
 # What CI runs: lint, suites, node and chaos. Nothing here depends on the date or draws a seed.
 
 foreach(script layers tidy references manual deploy lint_test)
-  burrow_test(${script} PART lint COMMAND python3 test/lint/${script}.py)
+  burrow_test(${script} PART lint COMMAND test/python test/lint/${script}.py)
 endforeach()
 burrow_test(combined_commands PART lint COMMAND test/lint/combined_commands.py)
 burrow_test(call_site PART lint COMMAND test/lint/call_site_test.py)

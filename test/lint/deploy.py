@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env test/python
 """What deploy/ ships for systemd and containers, as far as it can be judged without running it.
 
 The unit: `systemd-analyze verify` and `security`. Compose: yamllint and `docker-compose config`. The Dockerfile: rules of

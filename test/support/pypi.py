@@ -1,4 +1,4 @@
-"""Libraries from PyPI, whose releases are newer than Debian's. Only tests outside the quick check may use them."""
+"""The newest releases of libraries from PyPI. They change without a commit, so only tests outside CI may use them."""
 import os
 import subprocess
 import sys
