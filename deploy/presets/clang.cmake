@@ -6,3 +6,4 @@ execute_process(COMMAND g++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc OUTPU
 file(REAL_PATH "${libgcc}" libgcc)
 cmake_path(GET libgcc PARENT_PATH gcc_directory)
 set(CMAKE_CXX_FLAGS "--gcc-install-dir=${gcc_directory}" CACHE STRING "")
+set(CMAKE_EXE_LINKER_FLAGS "-Wl,-rpath,${gcc_directory}" CACHE STRING "")
