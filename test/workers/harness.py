@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 import tempfile
@@ -17,7 +18,9 @@ from support.waiting import wait
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 FRONT_ENDS = ('command', 'python', 'javascript')
-PYTHON, NODE = os.environ.get('WORKER_PYTHON', '/usr/bin/python3'), os.environ.get('WORKER_NODE', '/usr/bin/node')
+DEBIAN_PYTHON = '/usr/bin/python3'  # the oldest that the client supports, and the only one with Debian's libraries
+PYTHON = shutil.which(os.environ.get('WORKER_PYTHON', DEBIAN_PYTHON))
+NODE = shutil.which(os.environ.get('WORKER_NODE', 'node'))
 TRACE = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'
 LONGEST_NAME = 255  # of a queue. It leaves no room for the suffix -dead
 Event = collections.namedtuple('Event', 'kind id attempt worker detail')
