@@ -13,11 +13,30 @@ from datetime import datetime
 from support.burrow_node import TIMING, Checks
 from support.manual_pages import blocks
 from support.waiting import eventually, wait
-from workers.harness import HERE, PYTHON, Case, Worker, is_alive, one_node, three_nodes
+from workers.harness import DEBIAN_PYTHON, HERE, PYTHON, Case, Worker, is_alive, one_node, three_nodes
 from workers.result_cases import answers, status
 from workers.shared_cases import FaultyProxy
 
 SELECTED = [word for word in sys.argv[1:] if not word.startswith('--')]
+MAIN_MODULE = '''
+import functools, os, sys
+import burrow
+sys.path.append(os.getcwd())
+from shop.handlers import moved
+
+def handle(job=None):
+    return 'main'
+
+class Model:
+    def handle(self, job):
+        pass
+
+if __name__ == '__main__':
+    functions = {'handler': {'handler': handle}, 'initializer': {'handler': moved, 'initializer': handle}, 'moved': {'handler': moved},
+                 'partial': {'handler': functools.partial(handle)}, 'method': {'handler': Model().handle}}[sys.argv[1]]
+    queue = burrow.Queue(os.environ['QUEUE'], key_file=os.environ['BURROW_KEY_FILE'])
+    queue.work(**functions, processes=True, exit_when_empty=True)
+'''
 checks = Checks()
 
 
@@ -156,7 +175,7 @@ def failed_start(case: Case) -> None:
     os.remove(case.events_path + '.unguarded')
     case.check('wrong functions and options are refused', start(case, 'refusals').exit_code() == 0)
     patched = 'from gevent import monkey; monkey.patch_all(); import burrow, sys; burrow.Queue(sys.argv[1]).work(print, processes=True)'
-    worker = case.launch([PYTHON, '-c', patched, case.queue_urls()])
+    worker = case.launch([DEBIAN_PYTHON, '-c', patched, case.queue_urls()])
     case.check('so is gevent', worker.exit_code() == 1 and 'cannot be used with gevent' in worker.output())
     case.check('none of this uses an attempt', status(case, 'job')['attempts'] == 0)
 
@@ -195,6 +214,31 @@ def order_of_loading(case: Case) -> None:
     case.send('method')
     worker = start(case, 'work_with_methods', exit_when_empty=True)
     case.check('methods of one object share it', worker.exit_code() == 0 and status(case, 'method')['result'] == 'loaded')
+
+
+def main_modules(case: Case) -> None:
+    def run(*words: str) -> Worker:
+        worker = case.launch([PYTHON, *words], variables={'QUEUE': case.queue_urls(), 'SSL_CERT_FILE': case.service.ca})
+        worker.exit_code()
+        return worker
+
+    def is_refused(*words: str) -> bool:
+        last_line = run(*words).output().splitlines()[-1]
+        return last_line.startswith('TypeError') and 'move it to another module' in last_line
+
+    case.configure(keep_finished=600)
+    case.send('job')
+    os.mkdir(case.directory + '/shop')
+    case.write('shop/handlers.py', 'def moved(job):\n    return "moved"\n')
+    case.write('shop/__main__.py', MAIN_MODULE)
+    for function in ('handler', 'initializer', 'partial', 'method'):
+        case.check(f"a package's main module cannot have the {function}", is_refused('-m', 'shop', function))
+    case.check('nor can that of a directory, or of -c', is_refused('shop', 'handler') and is_refused('-c', MAIN_MODULE, 'handler'))
+    case.check('the remedy works', run('-m', 'shop', 'moved').exit_code() == 0 and answers(case, ['job']) == {'job': ('done', 1, 'moved')})
+    case.write('shop/worker.py', MAIN_MODULE)
+    for index, words in enumerate((['-m', 'shop.worker'], ['shop/__main__.py'])):
+        case.send(f'job-{index}')
+        case.check(f'so does python {" ".join(words)}', run(*words, 'handler').exit_code() == 0 and status(case, f'job-{index}')['result'] == 'main')
 
 
 def manual_example(case: Case) -> None:
@@ -246,7 +290,7 @@ def cost(case: Case) -> None:
 
 
 QUICK = (cancellation, time_limit, failed_restarts, crashes, grace_period, failed_start, outcomes, killed_worker, killed_during_import,
-         daemon_thread, slow_initializer, two_queues, order_of_loading, manual_example)
+         daemon_thread, slow_initializer, two_queues, order_of_loading, main_modules, manual_example)
 
 
 def main() -> int:

@@ -27,6 +27,7 @@ import time
 import weakref
 from collections.abc import Callable, Sequence
 from multiprocessing.connection import Connection
+from typing import Any
 
 from ..claim_protocol import RELEASE
 from ..clock import real_time
@@ -325,6 +326,25 @@ class Processes:
                     slot.child.kill()
 
 
+class SetupPickler(pickle.Pickler):
+    """Notices what the main module defines, also inside a `partial` or a method's object."""
+
+    part_of_main: object = None
+
+    def reducer_override(self, value: object) -> Any:
+        if getattr(value, '__module__', None) == '__main__':
+            self.part_of_main = value
+        return NotImplemented
+
+
+def _children_import_main() -> bool:
+    """multiprocessing skips the `__main__` of a package, a directory or an archive. A prompt has no file."""
+    main = sys.modules['__main__']
+    if spec := getattr(main, '__spec__', None):
+        return bool(spec.name.rpartition('.')[2] != '__main__')
+    return os.path.isfile(getattr(main, '__file__', ''))
+
+
 def _check_platform() -> None:
     if os.name != 'posix':
         raise ValueError(f'`processes` needs process groups, which {sys.platform} lacks; use threads')
@@ -343,13 +363,16 @@ def _pickled(handlers: Sequence[Handler], initializer: Callable[[], object] | No
     if not all(map(callable, handlers)):
         raise TypeError('the handler must be a function')
     setup = io.BytesIO()
-    pickler = pickle.Pickler(setup)  # one for both, so that methods of one object still share it
+    pickler = SetupPickler(setup)  # one for both, so that methods of one object still share it
     try:
         pickler.dump(initializer)
         pickler.dump(list(handlers))
     except Exception as error:  # __reduce__ can raise anything
         raise TypeError('with `processes`, the handler and the initializer must be picklable, as functions at the top '
                         f'level of a module are: {error_text(error)}') from None
+    if pickler.part_of_main is not None and not _children_import_main():
+        raise TypeError(f'with `processes`, {pickler.part_of_main!r} cannot be in __main__.py or an interactive '
+                        'session, which the children do not import; move it to another module')
     return setup.getvalue()
 
 
