@@ -1,5 +1,6 @@
 // Programs for the JavaScript client, which scenario_cases.py runs. usage: scenarios.cjs NAME URL [ARGUMENT...]
 const { deepEqual: equal, ok, rejects } = require('node:assert/strict');
+const { subscribe } = require('node:diagnostics_channel');
 const { existsSync } = require('node:fs');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { DuplicateError, Message, Queue, Release, Retry, work } = require('../../deploy/clients/javascript');
@@ -180,7 +181,7 @@ const scenarios = {
   },
 
   async custom_fetch() {
-    const queue = connect(), builtIn = fetch, dispatcher = Symbol.for('undici.globalDispatcher.1');
+    const queue = connect(), builtIn = fetch, dispatcher = Symbol.for('undici.globalDispatcher.2');
     let calls = 0, connections = 0;
     globalThis.fetch = (...words) => {
       calls++;
@@ -188,6 +189,10 @@ const scenarios = {
     };
     await queue.send('ü');
     globalThis.fetch = builtIn;
+    const dispatched = [];
+    subscribe('undici:request:create', ({ request }) => dispatched.push(request.path));
+    await queue.stats();
+    equal(dispatched, []); // the default dispatcher is no reason to use fetch()
     const Agent = globalThis[dispatcher].constructor;
     globalThis[dispatcher] = new Agent({ connect: { noDelay: true } }).on('connect', () => connections++); // as setGlobalDispatcher() does
     equal((await drained(queue)).map((job) => job.text), ['ü']);

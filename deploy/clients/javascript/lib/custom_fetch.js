@@ -3,8 +3,8 @@
 // Node.js has no interface for this question. Whatever is not recognized counts as changed, so no setting is ignored.
 'use strict';
 
-const DISPATCHERS = [1, 2].map((version) => Symbol.for(`undici.globalDispatcher.${version}`));
-const BUILT_IN_SOURCE = /lazyUndici|internal\/deps\/undici/;
+const DISPATCHER = Symbol.for('undici.globalDispatcher.2');
+const BUILT_IN_SOURCE = /internal\/deps\/undici/;
 
 /**
  * @param {any} object
@@ -29,8 +29,9 @@ function isDefault(dispatcher) {
 
 function hasCustomFetch() {
   if (!globalThis.fetch) return false;
-  const dispatchers = DISPATCHERS.map((symbol) => Reflect.get(globalThis, symbol)).filter(Boolean);
-  return !BUILT_IN_SOURCE.test(Function.prototype.toString.call(fetch)) || !dispatchers.every(isDefault);
+  if (!BUILT_IN_SOURCE.test(Function.prototype.toString.call(fetch))) return true;
+  const dispatcher = Reflect.get(globalThis, DISPATCHER);
+  return dispatcher !== undefined && !isDefault(dispatcher);
 }
 
 module.exports = { hasCustomFetch };
