@@ -102,6 +102,19 @@ def many_waiters(checks):
         checks.equal('and reads it once', sum('~jobs' not in each for each in proxy.requests[before:]), waiters)
 
 
+def refused_waiters(checks):
+    waiters = 20
+    with CeleryDeployment() as site, contextlib.closing(RecordingProxy(site.node.http)) as proxy:
+        app = site.configure(proxy.celery_url)
+        with concurrent.futures.ThreadPoolExecutor(waiters) as threads:
+            calls = [threads.submit(lambda id: app.AsyncResult(id).get(TIMEOUT), f'w{number}') for number in range(waiters)]
+            wait(lambda: len(set(re.findall(r'id=(w\d+)', ' '.join(proxy.requests)))) == waiters, 'a lookup for each waiter')
+            proxy.rules['~jobs'] = (403, {})
+        errors = [call.exception().__cause__ for call in calls]
+        checks.equal('a refused lookup fails its waiters', {error.status for error in errors}, {403})
+        checks.equal('each with an exception of its own', len(set(map(id, errors))), waiters)
+
+
 def shared_claims(checks):
     """The time limit of a refill is raised, so that only the number of free slots decides."""
     tasks, received = 40, []

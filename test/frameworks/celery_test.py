@@ -21,7 +21,7 @@ from support.pypi_environment import continue_with_newest
 QUICK = (features.features, features.foreign_messages, settings.schemes, settings.wrong_settings, settings.settings_as_text,
          settings.warnings, contracts.results_cross_processes, contracts.limited_lookups, patches.declarations, patches.hidden_keys,
          contracts.lowered_priorities, patches.sender_in_outage, patches.prompt_acknowledgements, patches.acknowledged_in_outage,
-         patches.removed_tasks, contracts.lone_waiter, contracts.many_waiters, contracts.shared_claims,
+         patches.removed_tasks, contracts.lone_waiter, contracts.many_waiters, contracts.refused_waiters, contracts.shared_claims,
          incidents.kept_failures, incidents.on_call, workers.running_times, workers.retries_and_run_now,
          defaults.rejected_tasks, defaults.masked_retries, settings.durable_fanout)
 FULL = (*QUICK, features.other_pools, features.routes_and_beat, features.shared_account, features.large_chord,

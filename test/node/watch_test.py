@@ -11,7 +11,7 @@ from support.burrow_node import ROOT, TIMING, Checks, latency
 from support.manual_pages import blocks
 from support.stand_in import StandIn
 from support.waiting import eventually, wait
-from workers.harness import HERE, NODE, PYTHON, Case, Worker, closed_url, one_node, three_nodes
+from workers.harness import DEBIAN_PYTHON, HERE, NODE, PYTHON, Case, Worker, closed_url, one_node, three_nodes
 
 SELECTED = [word for word in sys.argv[1:] if not word.startswith('--')]
 CLIENTS = ('python', 'javascript')
@@ -23,14 +23,17 @@ class CountingProxy(StandIn):
     def __init__(self, case: Case) -> None:
         super().__init__(case.service.nodes[0].http, '')
         self.times: list[float] = []
+        self.paths: list[str] = []
 
     def answer(self, request) -> None:
         self.times.append(time.monotonic())
+        self.paths.append(request.path)
         super().answer(request)
 
 
 def start(case: Case, scenario: str, urls: str = '', *arguments: object) -> Worker:
-    program = [NODE, HERE + '/viewers.cjs'] if case.front_end == 'javascript' else [PYTHON, HERE + '/viewers.py']
+    python = DEBIAN_PYTHON if case.front_end == 'gevent' else PYTHON
+    program = [NODE, HERE + '/viewers.cjs'] if case.front_end == 'javascript' else [python, HERE + '/viewers.py']
     variables = {'asyncio': {'ASYNC': '1'}, 'gevent': {'GEVENT': '1'}}.get(case.front_end)
     return case.launch([*program, scenario, urls or case.queue_urls(), *map(str, arguments)], case.service.tokens['owner'], variables)
 
@@ -79,6 +82,20 @@ def leaving(case: Case) -> None:
     left_at = time.monotonic()
     is_quiet = eventually(lambda: time.monotonic() > max(left_at, proxy.times[-1]) + 2.5)  # a request may be on its way
     case.check('a job whose viewers have left is not looked up', is_quiet and program.process.poll() is None)
+    proxy.close()
+
+
+def unknown_id(case: Case) -> None:
+    send_jobs(case, 1)
+    case.check("a viewer's error has only its own frames", succeeds(start(case, 'unknown_id')))
+
+
+def result_beside_viewers(case: Case) -> None:
+    send_jobs(case, JOBS)
+    finish(case, [each for each in claim(case, JOBS) if each['id'] == 'job-0'])
+    proxy = CountingProxy(case)
+    has_result = succeeds(start(case, 'result_beside_viewers', case.queue_urls([proxy.url]), JOBS))
+    case.check('watched jobs do not cost `result` its long poll', has_result and any('/job-0?wait=10' in path for path in proxy.paths))
     proxy.close()
 
 
@@ -140,7 +157,8 @@ def main() -> int:
             run(service, [leader_killed], (*CLIENTS, 'asyncio'), 1)
     else:
         with one_node() as service:
-            run(service, [] if TIMING else [one_job, leaving, manual_example], CLIENTS, 6)
+            run(service, [] if TIMING else [one_job, leaving, manual_example, result_beside_viewers], CLIENTS, 6)
+            run(service, [] if TIMING else [unknown_id], ['asyncio'], 1)
             run(service, [crowd], (*CLIENTS, 'asyncio', 'gevent'), 1 if TIMING else 2)
     return checks.finish()
 

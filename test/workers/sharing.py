@@ -94,6 +94,12 @@ async def cancelled():
     await last
 
 
+async def own_errors():
+    errors = await asyncio.gather(*(queue.send('x') for _ in range(200)), return_exceptions=True)
+    assert {type(error) for error in errors} == {KeyError}, errors
+    assert len(set(map(id, errors))) == len(errors)
+
+
 async def in_turn():
     sys.setswitchinterval(60)  # as with gevent, a thread runs until it blocks
     limit = ConnectionLimit()

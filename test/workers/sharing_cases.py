@@ -111,6 +111,14 @@ def shared_errors(case):
     case.check('an invalid message fails alone, with the error of a request of its own', failures(results) == alone, (failures(results), alone))
 
 
+def shared_foreign_response(case):
+    if case.front_end != 'asyncio':
+        return
+    with contextlib.closing(StandIn(case.service.nodes[0].http, '')) as proxy:
+        proxy.rules['~messages'] = (200, {'message': 'welcome'})
+        case.check('each call of a batch gets an exception of its own', start(case, 'own_errors', proxy=proxy).exit_code() == 0)
+
+
 def shared_retries(case):
     messages = numbered(40)
     with after_stalled_places(case, lambda insert: 'lose' if proxy.inserts.count(insert) <= 2 else None) as proxy:
@@ -390,6 +398,6 @@ def run_patched(case, program, tools, variables=None):
 
 FRONT_ENDS = ('python', 'asyncio', 'javascript')
 QUICK = (shared_errors, shared_retries, shared_after_fork, shared_cancellation, shared_refusals, shared_rate_limit, shared_fairness, shared_order,
-         shared_late_attempt, shared_expiring_key, shared_settings_lookup)
+         shared_late_attempt, shared_expiring_key, shared_settings_lookup, shared_foreign_response)
 FULL = (*QUICK, shared_size, shared_full_queue, shared_outage, shared_deadline, shared_connections, shared_burst,
         shared_full_batches, shared_backlog, shared_iterators, shared_unknown_outcomes)

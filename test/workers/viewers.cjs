@@ -66,6 +66,14 @@ const scenarios = {
     await sleep(600_000);
   },
 
+  async result_beside_viewers() {
+    const queue = connect();
+    const watches = Array.from({ length: jobs - 1 }, (_, index) => queue.watch(`job-${index + 1}`));
+    await Promise.all(watches.map(next));
+    assert.equal(await queue.result('job-0', { timeout: 600 }), 'job-0');
+    for (const statuses of watches) await statuses.return();
+  },
+
   async outage() {
     await fails(burrow.BurrowError, /no response/, next(connect({ deadline: 0.2 }).watch('job')));
   },

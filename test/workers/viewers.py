@@ -3,11 +3,13 @@
 With the variable ASYNC, `crowd` uses `AsyncQueue`. With GEVENT, sockets are patched and threads are not.
 """
 import asyncio
+import concurrent.futures
 import json
 import os
 import sys
 import threading
 import time
+import traceback
 import unittest
 
 import burrow
@@ -84,9 +86,38 @@ async def leaving():
     await asyncio.sleep(600)
 
 
+def unknown_id():
+    async def view(queue):
+        async for _ in queue.watch('unknown'):
+            pass
+
+    async def view_all(queue):
+        errors = await asyncio.gather(*(view(queue) for _ in range(200)), return_exceptions=True)
+        assert {type(error) for error in errors} == {burrow.UnknownJobError}, errors
+        depth = max(len(traceback.extract_tb(error.__traceback__)) for error in errors)
+        assert depth < 10, depth
+
+    return view_all(connect(burrow.AsyncQueue))
+
+
+def result_beside_viewers(jobs):
+    queue = connect()
+    watches = [queue.watch(f'job-{index}') for index in range(1, int(jobs))]
+    with concurrent.futures.ThreadPoolExecutor(len(watches)) as pool:
+        list(pool.map(next, watches))
+    assert queue.result('job-0', 600) == 'job-0'
+
+
 def outage():
     with raises(burrow.BurrowError, 'no response'):
         next(connect(deadline=0.2).watch('job'))
+
+    async def wait_for_all(queue):
+        errors = await asyncio.gather(*(queue.result(f'job-{index}', 600) for index in range(200)), return_exceptions=True)
+        assert {type(error) for error in errors} == {burrow.BurrowError}, errors
+        assert len(set(map(id, errors))) == len(errors), 'calls share an exception'
+
+    return wait_for_all(connect(burrow.AsyncQueue, deadline=0.2))
 
 
 def crowd(jobs, viewers):

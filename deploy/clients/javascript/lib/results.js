@@ -166,6 +166,7 @@ class Pace {
 class Results {
   #transport;
   #connections = new ConnectionLimit(MAX_POLLS + MAX_LOOKUPS);
+  #calls = 0; // of wait(), without the watched jobs
   #crowdedUntil = -Infinity;
   #polls = 0;
   /** @type {Set<Waiter>} */
@@ -191,10 +192,12 @@ class Results {
     const giveUp = () => waiter.finish();
     const timer = setTimeout(giveUp, timerDelay(Math.max(timeout, MIN_ATTEMPT_TIME)));
     signal?.addEventListener('abort', giveUp);
-    if (this.#polls + this.#parked.size >= CROWD_SIZE) this.#crowdedUntil = waiter.calledAt + SLOW_INTERVAL;
+    this.#calls++;
+    if (this.#calls > CROWD_SIZE) this.#crowdedUntil = waiter.calledAt + SLOW_INTERVAL;
     if (waiter.calledAt >= this.#crowdedUntil && this.#polls < MAX_POLLS) this.#serve(waiter, true);
     else this.#park(waiter);
     const error = await waiter.finished;
+    this.#calls--;
     this.#parked.delete(waiter);
     clearTimeout(timer);
     signal?.removeEventListener('abort', giveUp);

@@ -1,6 +1,7 @@
 """The errors that requests raise, and the outcomes that handlers raise. All can be pickled, for process pools."""
 from __future__ import annotations
 
+import copy
 import math
 from collections.abc import Mapping
 from types import TracebackType
@@ -14,6 +15,7 @@ MAX_ERROR_LENGTH = 1024
 MAX_STACK_LENGTH = 1024
 MAX_REASON_LENGTH = 256
 
+AnyError = TypeVar('AnyError', bound=Exception)
 AnyOutcome = TypeVar('AnyOutcome', bound='Outcome')
 
 
@@ -69,6 +71,16 @@ class JobFailedError(ResultError):
 
 class ResultOmittedError(ResultError):
     """The job has succeeded, but its result could not be kept."""
+
+
+def copy_of(error: AnyError) -> AnyError:
+    """Callers cannot share an exception, because each adds its frames to the traceback."""
+    try:
+        own = copy.copy(error)
+    except Exception:  # a foreign class whose constructor does not take its `args`
+        return error
+    own.__cause__ = error.__cause__
+    return own.with_traceback(error.__traceback__)
 
 
 class Outcome(Exception):

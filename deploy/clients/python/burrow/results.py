@@ -22,7 +22,7 @@ from typing import Any
 from . import values
 from .clock import real_time, sleep_or_skip
 from .connections import Interrupter, Request, Response
-from .errors import BurrowError, JobFailedError, ResultOmittedError, ResultTimeoutError, UnknownJobError
+from .errors import BurrowError, JobFailedError, ResultOmittedError, ResultTimeoutError, UnknownJobError, copy_of
 from .executor import DaemonExecutor
 from .greenlets import locks_block_greenlets
 from .lookups import JOB_NOT_FOUND, read_results, request_jobs
@@ -116,7 +116,7 @@ class Waiter:
     def result(self) -> Any:
         status = self.status
         if self.error:
-            raise self.error
+            raise copy_of(self.error)  # a failed round gives one error to all of its waiters
         if not status or not status.ended:
             raise ResultTimeoutError(self.timeout_text(self._timeout), status)
         if status.state != 'done':

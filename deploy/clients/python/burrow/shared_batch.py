@@ -14,7 +14,6 @@ import asyncio
 import collections
 import contextlib
 import contextvars
-import copy
 import math
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future, InvalidStateError
@@ -23,7 +22,7 @@ from typing import Any, Union
 from .clock import real_time
 from .connections import Interrupter, Request, Response
 from .encoding import Entry, batch_request
-from .errors import BurrowError
+from .errors import BurrowError, copy_of
 from .sending import INVALID_STATUSES
 from .transport import Attempts, Transport
 from .values import new_idempotency_key
@@ -66,7 +65,7 @@ class SharedBatch:
                     return
                 self._drop_ended_calls()
         except Exception as error:  # such as a response that is not a node's
-            self._finish(dict.fromkeys(self._open, error))
+            self._finish({call: copy_of(error) for call in self._open})
 
     def _create_request(self) -> None:
         self._calls = self._open  # one for each entry of the request
@@ -84,7 +83,7 @@ class SharedBatch:
         except BurrowError as error:
             if not self._should_split(error):
                 self._record_failure(error)
-                return {call: _copy_of(error) for call in self._open}
+                return {call: copy_of(error) for call in self._open}
         else:
             return self._record_results(response)
         self._send_halves()
@@ -183,10 +182,3 @@ def _set_results(results: Mapping[Call, Result]) -> None:
                 call.future.set_exception(result)
             else:
                 call.future.set_result(result)
-
-
-def _copy_of(error: BurrowError) -> BurrowError:
-    """Callers cannot share an exception, because each adds its traceback."""
-    own = copy.copy(error)
-    own.__cause__ = error.__cause__
-    return own

@@ -18,7 +18,7 @@ from collections.abc import AsyncGenerator, Callable, Generator, Iterator
 
 from . import values
 from .clock import real_time
-from .errors import ResultTimeoutError
+from .errors import ResultTimeoutError, copy_of
 from .greenlets import locks_block_greenlets
 from .results import ROUND_INTERVAL, SLOW_INTERVAL, Results, Waiter, next_multiple
 from .status import JobStatus
@@ -78,7 +78,7 @@ class Viewer:
     def take_change(self, job: WatchedJob) -> JobStatus | None:
         """Returns a copy, which the application may change. Raises the error that ends the watch."""
         if job.error:
-            raise job.error
+            raise copy_of(job.error)
         status = job.status
         is_overdue = self.patience() == 0
         if status and _differs(status, self._seen) and (status.ended or not self._seen or not is_overdue):

@@ -12,7 +12,7 @@ import threading
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from ..clock import real_time
-from ..errors import BurrowError
+from ..errors import BurrowError, copy_of
 from ..forks import PerProcess
 from ..frameworks.account import AccountQueue
 from ..frameworks.records import Record, Records
@@ -60,7 +60,7 @@ class Watch:
         return changes
 
     def fail(self, error: Exception) -> None:
-        self._changes.put(error)
+        self._changes.put(copy_of(error))
 
     def update(self, statuses: Mapping[str, JobStatus | None]) -> None:
         changes = []
