@@ -91,7 +91,8 @@ def main(slot: int, jobs: Connection, cancellations: Connection, lifeline: Conne
         try:
             handlers = _initialize(setup)
         except BaseException as error:
-            log.exception('the process of slot %d could not start', slot)
+            with contextlib.suppress(Exception):  # as in error_text()
+                log.exception('the process of slot %d could not start', slot)
             jobs.send(LoadFailure(error_text(error)))
             return
         _flush_output()
