@@ -255,8 +255,6 @@ async def error_groups():
         raise {'release': Release(600), 'retry': Retry(600, job.queue), 'broken': LookupError('no price')}[job.id]
 
     async def handle(job):
-        if sys.version_info < (3, 11):
-            await fail(job)
         async with asyncio.TaskGroup(), asyncio.TaskGroup() as inner:
             inner.create_task(fail(job))
 

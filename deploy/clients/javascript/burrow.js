@@ -1,4 +1,4 @@
-// A client for the Burrow message queue. It sends messages and runs workers, using only what Node.js 18 provides.
+// A client for the Burrow message queue. It sends messages and runs workers, using only what Node.js 26 provides.
 // burrow.d.ts documents the public interface.
 //
 // The package is CommonJS so that `import` and `require` load the same copy. With two copies, a worker would not

@@ -23,13 +23,21 @@ interface Agent {
   keepSocketAlive(): boolean;
 }
 
+// The parts of ES2024 that the client uses, which Debian's TypeScript does not know.
+declare global {
+  interface PromiseConstructor {
+    withResolvers<Value = void>(): { promise: Promise<Value>; resolve(value: Value): void };
+  }
+  interface String { isWellFormed(): boolean; toWellFormed(): string }
+}
+
 export const Buffer: {
   from(text: string, encoding?: string): Bytes;
   from(buffer: ArrayBufferLike, offset?: number, length?: number): Bytes;
   byteLength(text: string): number;
 };
 export const crypto: {
-  createHash(algorithm: string): { update(text: string): { digest(encoding: string): string } };
+  hash(algorithm: string, text: string): string;
   randomUUID(): string;
 };
 export const fs: { existsSync(path: string): boolean; readFileSync(path: string, encoding: string): string };

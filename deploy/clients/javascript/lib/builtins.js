@@ -1,18 +1,17 @@
-// What the client uses of Node.js. The other modules load it as `#builtins`, which package.json maps to
-// builtins.mjs for bundlers: a bundle that is an ES module cannot require() the modules of Node.js.
+// What the client uses of Node.js. A bundle that is an ES module could not require() these modules.
 'use strict';
 
 module.exports = {
-  Buffer: require('node:buffer').Buffer,
-  crypto: require('node:crypto'),
-  fs: require('node:fs'),
-  http: require('node:http'),
-  https: require('node:https'),
-  net: require('node:net'),
-  os: require('node:os'),
-  path: require('node:path'),
-  process: require('node:process'),
-  timers: require('node:timers/promises'),
-  util: require('node:util'),
-  workerThreads: require('node:worker_threads'),
+  Buffer: process.getBuiltinModule('node:buffer').Buffer,
+  crypto: process.getBuiltinModule('node:crypto'),
+  fs: process.getBuiltinModule('node:fs'),
+  http: process.getBuiltinModule('node:http'),
+  https: process.getBuiltinModule('node:https'),
+  net: process.getBuiltinModule('node:net'),
+  os: process.getBuiltinModule('node:os'),
+  path: process.getBuiltinModule('node:path'),
+  process,
+  timers: process.getBuiltinModule('node:timers/promises'),
+  util: process.getBuiltinModule('node:util'),
+  workerThreads: process.getBuiltinModule('node:worker_threads'),
 };

@@ -89,7 +89,7 @@ function encode({ body, options }) {
   if (ArrayBuffer.isView(body)) return { body: Buffer.from(body.buffer, body.byteOffset, body.byteLength), fields };
   if (util.types.isArrayBuffer(body)) return { body: Buffer.from(body), fields };
   if (typeof body === 'string') {
-    if (/\p{Surrogate}/u.test(body)) throw new TypeError('the body has a lone surrogate, which UTF-8 cannot represent');
+    if (!body.isWellFormed()) throw new TypeError('the body has a lone surrogate, which UTF-8 cannot represent');
     return { body, fields };
   }
   const json = values.toJson(body);

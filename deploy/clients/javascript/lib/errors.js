@@ -1,7 +1,6 @@
 // The errors that requests throw, and the outcomes that handlers throw.
 'use strict';
 
-const { Buffer } = require('#builtins');
 const { stackText } = require('./frames.js');
 const { MAX_HIDE, seconds } = require('./values.js');
 
@@ -91,7 +90,7 @@ class Outcome extends Error {
  * @param {number} length
  */
 function cutText(text, length) {
-  return Buffer.from(text.slice(0, length)).toString();
+  return text.slice(0, length).toWellFormed();
 }
 
 /**

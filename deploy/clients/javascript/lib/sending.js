@@ -158,7 +158,7 @@ class Sender {
    */
   #keyAt(position) {
     const key = position ? `${this.#key}#from-${position}` : this.#key;
-    return /^[!-~]{1,255}$/.test(key) ? key : crypto.createHash('sha256').update(key).digest('hex');
+    return /^[!-~]{1,255}$/.test(key) ? key : crypto.hash('sha256', key);
   }
 }
 

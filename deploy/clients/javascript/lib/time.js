@@ -35,8 +35,7 @@ function realTime() {
 async function realSleep(seconds, onAsleep) {
   if (seconds <= 0) return;
   const delay = Math.ceil(seconds * 1000);
-  let wake = () => {};
-  const woken = new Promise((resolve) => { wake = () => resolve(null); });
+  const { promise: woken, resolve: wake } = Promise.withResolvers();
   const timer = setTimeout(wake, delay);
   const isNative = '_idleTimeout' in Object(timer); // if Node.js renames this, sleeping only costs more
   const cancelBackup = isNative ? null : setSocketTimeout(wake, delay);

@@ -14,7 +14,7 @@ import ssl
 import threading
 import weakref
 from collections.abc import AsyncGenerator, Callable, Iterable, Mapping, Sequence
-from typing import Any, MutableMapping, TypeVar
+from typing import Any, MutableMapping, Self, TypeVar
 
 from .batching import can_share
 from .encoding import single_entry
@@ -34,7 +34,6 @@ MAX_CONCURRENT_CALLS = 256
 
 SendLimits = MutableMapping[asyncio.AbstractEventLoop, asyncio.Semaphore]
 Result = TypeVar('Result')
-AnyQueue = TypeVar('AnyQueue', bound='AsyncQueue')
 
 
 class AsyncQueue:
@@ -53,7 +52,7 @@ class AsyncQueue:
         self._encoder = PerProcess(functools.partial(DaemonExecutor, 1))  # more would only compete with the loop
         self._send_limits: PerProcess[SendLimits] = PerProcess(weakref.WeakValueDictionary)
 
-    async def __aenter__(self: AnyQueue) -> AnyQueue:
+    async def __aenter__(self) -> Self:
         return self
 
     async def __aexit__(self, *exception: object) -> None:

@@ -16,7 +16,6 @@ import itertools
 import math
 import threading
 from concurrent.futures import Future
-from typing import Union
 
 from .clock import real_time
 from .encoding import Entry
@@ -33,7 +32,7 @@ MAX_REQUESTS = 64  # with or without a place
 MAX_BYTES = 256 << 10  # proxies usually accept 1 MiB
 MAX_SPREAD = 0.25  # between the calls of a batch, which has the deadline of the last one
 
-Owner = Union[int, Call]  # of a request: a thread that sends its own message, or the first call of a batch
+Owner = int | Call  # of a request: a thread that sends its own message, or the first call of a batch
 
 
 def _is_large(entry: Entry) -> bool:

@@ -157,7 +157,7 @@ class Endpoint:
             except (OSError, http.client.HTTPException) as error:
                 connection.close()
                 request.is_in_doubt |= is_sent
-                if isinstance(error, (socket.timeout, TimeoutError)):
+                if isinstance(error, TimeoutError):
                     idle.close()  # after a failover, they are all silent
                 elif is_reused and not interrupter.is_interrupted:
                     continue  # the node may have closed it while it was idle

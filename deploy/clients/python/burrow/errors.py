@@ -5,7 +5,7 @@ import copy
 import math
 from collections.abc import Mapping
 from types import TracebackType
-from typing import Any, TypeVar
+from typing import Any, Self, TypeVar
 
 from .frames import message_text, stack_text
 from .status import JobStatus
@@ -16,7 +16,6 @@ MAX_STACK_LENGTH = 1024
 MAX_REASON_LENGTH = 256
 
 AnyError = TypeVar('AnyError', bound=Exception)
-AnyOutcome = TypeVar('AnyOutcome', bound='Outcome')
 
 
 class BurrowError(Exception):
@@ -98,7 +97,7 @@ class Outcome(Exception):
         elif isinstance(error, BaseException):
             self._with_frames(error.__traceback__)
 
-    def _with_frames(self: AnyOutcome, frames: TracebackType | None) -> AnyOutcome:
+    def _with_frames(self, frames: TracebackType | None) -> Self:
         """Adds the frames of its error."""
         if 'error' in self.fields and (stack := _cut(stack_text(frames, MAX_STACK_LENGTH), MAX_STACK_LENGTH)):
             self.fields['stack'] = stack

@@ -9,7 +9,7 @@ import threading
 import urllib.parse
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta, timezone
-from typing import Any, TypeVar
+from typing import Any, Self
 
 from . import values
 from .batching import Batcher, can_share
@@ -28,8 +28,6 @@ from .transport import Transport
 from .values import Duration, Meta, Name, Time
 from .watching import Viewer, Watches
 from .worker import Handler, Options, SignalWatch, Worker, blocking_handler
-
-AnyQueue = TypeVar('AnyQueue', bound='Queue')
 
 
 class Queue:
@@ -58,7 +56,7 @@ class Queue:
         results = self._result_waiters = PerProcess(functools.partial(Results, self._transport))
         self._job_watches = PerProcess(lambda: Watches(results.get()))
 
-    def __enter__(self: AnyQueue) -> AnyQueue:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *exception: object) -> None:

@@ -17,7 +17,7 @@ import contextvars
 import math
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future, InvalidStateError
-from typing import Any, Union
+from typing import Any
 
 from .clock import real_time
 from .connections import Interrupter, Request, Response
@@ -27,7 +27,7 @@ from .sending import INVALID_STATUSES
 from .transport import Attempts, Transport
 from .values import new_idempotency_key
 
-Result = Union[str, Exception]  # an id or an error
+Result = str | Exception  # an id or an error
 
 UNKNOWN_OUTCOME_STATUSES = (502, 504)
 SETTINGS_TIMEOUT = 3

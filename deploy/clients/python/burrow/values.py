@@ -15,12 +15,12 @@ import uuid
 from collections.abc import Collection, Iterator, Mapping
 from datetime import date, datetime, timedelta
 from datetime import time as time_of_day
-from typing import Any, SupportsFloat, Union
+from typing import Any, SupportsFloat
 
-Duration = Union[float, timedelta]  # a number is in seconds
-Time = Union[datetime, str]  # text is in RFC 3339
-Name = Union[str, int, uuid.UUID]
-Meta = Mapping[str, Union[Name, float]]
+Duration = float | timedelta  # a number is in seconds
+Time = datetime | str  # text is in RFC 3339
+Name = str | int | uuid.UUID
+Meta = Mapping[str, Name | float]
 
 MAX_HIDE = 14 * 24 * 3600
 MAX_BATCH_ENTRIES = 100
@@ -50,7 +50,7 @@ def timestamp(value: Time) -> str:
 
 
 def parse_time(value: str) -> datetime:
-    return datetime.fromisoformat(value.replace('Z', '+00:00'))
+    return datetime.fromisoformat(value)
 
 
 def text(value: object, argument: str) -> str:

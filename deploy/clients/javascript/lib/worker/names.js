@@ -42,7 +42,7 @@ function fitted(text, limit) {
   if (plain === text && text.length <= limit) return text;
   const room = limit - DIGEST_LENGTH - 1;
   if (plain.length > room) plain = `${plain.slice(0, room - TAIL_LENGTH - 1)}~${plain.slice(-TAIL_LENGTH)}`;
-  return `${plain}~${crypto.createHash('sha256').update(text).digest('hex').slice(0, DIGEST_LENGTH)}`;
+  return `${plain}~${crypto.hash('sha256', text).slice(0, DIGEST_LENGTH)}`;
 }
 
 module.exports = { chosenName };

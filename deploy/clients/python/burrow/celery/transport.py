@@ -3,7 +3,6 @@ from __future__ import annotations
 
 import functools
 import os
-import socket
 from typing import Any
 
 from celery.exceptions import ImproperlyConfigured
@@ -63,7 +62,7 @@ class Transport(virtual.Transport):  # type: ignore[misc]
 
     def drain_events(self, connection: Any, timeout: float | None = None) -> None:
         if not self.inbox.deliver_one(timeout):
-            raise socket.timeout()
+            raise TimeoutError()
 
     def register_with_event_loop(self, connection: Any, loop: Any) -> None:
         self._event_loop = loop

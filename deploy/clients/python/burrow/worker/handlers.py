@@ -2,14 +2,12 @@
 from __future__ import annotations
 
 import asyncio
-import builtins
 import concurrent.futures
 import contextlib
 import contextvars
 import functools
 import inspect
 import logging
-import sys
 from collections.abc import Awaitable, Callable, Mapping
 from typing import cast
 
@@ -114,7 +112,7 @@ def run_handler(handler: Handler, job: Job) -> Outcome:
 
 def _causes(error: BaseException) -> list[BaseException]:
     """The exceptions in a group, such as that of a `TaskGroup`, or else the exception itself."""
-    if sys.version_info >= (3, 11) and isinstance(error, builtins.BaseExceptionGroup):
+    if isinstance(error, BaseExceptionGroup):
         return [cause for member in error.exceptions for cause in _causes(member)]
     if isinstance(error, TaskExit) and error.__cause__:
         return [error.__cause__]
