@@ -1,4 +1,4 @@
-#!/usr/bin/env test/python
+#!/usr/bin/env -S test/python --debian
 """Back-off, rates and long delays as unchanged SQS and Zaqar clients see them.
 usage: job_clients_test.py [--full | --timing]
   --full    adds sqs-consumer from npm, and Celery on three nodes
@@ -99,7 +99,7 @@ def sqs_consumer_backs_off(node, sqs):
     folder = ROOT + '/build/sqs-consumer'
     if not os.path.isdir(folder + '/node_modules/sqs-consumer'):
         try:
-            subprocess.run(['npm', 'install', '--prefix', folder, '--no-audit', '--no-fund', 'sqs-consumer@14.2'],
+            subprocess.run(['npm', 'install', '--prefix', folder, '--no-audit', '--no-fund', 'sqs-consumer@15.0.5'],
                            capture_output=True, timeout=300, check=True)
         except (OSError, subprocess.SubprocessError) as error:
             return checks.skip('sqs-consumer', f'npm: {error}')

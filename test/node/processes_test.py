@@ -289,8 +289,8 @@ def cost(case: Case) -> None:
         case.check(f'a job of {size} bytes takes {processes:.2f} ms in a process, and {threads:.2f} ms on a thread', processes < 2 * threads)
 
 
-QUICK = (cancellation, time_limit, failed_restarts, crashes, grace_period, failed_start, outcomes, killed_worker, killed_during_import,
-         daemon_thread, slow_initializer, two_queues, order_of_loading, main_modules, manual_example)
+QUICK = (main_modules, cancellation, time_limit, failed_restarts, crashes, grace_period, failed_start, outcomes, killed_worker,
+         killed_during_import, daemon_thread, slow_initializer, two_queues, order_of_loading, manual_example)
 
 
 def main() -> int:

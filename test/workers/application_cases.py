@@ -10,7 +10,7 @@ from support.npm import npm_package
 from support.ports import free_ports
 from support.waiting import wait
 from workers.client_cases import succeeds
-from workers.harness import HERE, NODE, PYTHON
+from workers.harness import DEBIAN_PYTHON, HERE, NODE, PYTHON
 
 PAGE = 'deploy/manual/clients.md#FastAPI and Express'
 
@@ -52,10 +52,10 @@ def loaders(case):
     if case.front_end != 'javascript' or not install(case):
         return
     case.write('queue.test.js', JEST_TEST)
-    jest = case.launch([NODE, npm_package('jest', '29.7.0') + '/node_modules/jest/bin/jest.js', '--cacheDirectory=cache'],
+    jest = case.launch([NODE, npm_package('jest', '30.5.2') + '/node_modules/jest/bin/jest.js', '--cacheDirectory=cache'],
                        case.service.tokens['owner'], {'QUEUE_URL': f'{case.service.urls[0]}/v1.0/{case.queue}'})
-    case.check('the package works under Jest 29', jest.exit_code() == 0)
-    succeeds(case, npm_package('esbuild', '0.24.2') + '/node_modules/.bin/esbuild', case.write('bundled.mts', TYPESCRIPT), '--bundle',
+    case.check('the package works under Jest', jest.exit_code() == 0)
+    succeeds(case, npm_package('esbuild', '0.28.2') + '/node_modules/.bin/esbuild', case.write('bundled.mts', TYPESCRIPT), '--bundle',
              '--platform=node', '--format=esm', '--outfile=bundle.mjs')
     case.check('and in a bundle that is an ES module', case.launch([NODE, 'bundle.mjs']).exit_code() == 0)
     sources = [case.write(name, TYPESCRIPT) for name in ('typed.cts', 'typed.mts')]
@@ -69,7 +69,7 @@ def generated_worker(case):
         return
     if not shutil.which('npm'):
         return case.checks.skip(case.name, 'npm is not installed')
-    tools = npm_package('openapi-typescript', '7.4.4', 'openapi-fetch@0.13.3', 'typescript@5.6.3')
+    tools = npm_package('openapi-typescript', '7.13.0', 'openapi-fetch@0.17.0', 'typescript@5.9.3')  # the generator needs version 5
     os.symlink(tools + '/node_modules', case.directory + '/node_modules')
     token = case.service.tokens['owner']
     case.write('openapi.json', Client(case.service.nodes[0].http, token=token).call('GET', '/openapi.json').body.decode())
@@ -85,11 +85,11 @@ def start_application(case, urls, port):
     variables = {'MAIL_QUEUE': ','.join(f'{url}/v1.0/{case.queue}' for url in urls)}
     if case.front_end == 'python':
         case.write('shop.py', blocks(PAGE, 'python')[0])
-        command = [PYTHON, '-um', 'uvicorn', 'shop:app', '--port', str(port)]
+        command = [DEBIAN_PYTHON, '-um', 'uvicorn', 'shop:app', '--port', str(port)]
         variables.update(PYTHONPATH=case.directory + '/installed', SSL_CERT_FILE=case.service.ca)
     else:
         command = [NODE, case.write('shop.js', blocks(PAGE, 'js')[0].replace('8000', str(port)))]
-        variables.update(NODE_PATH=npm_package('express', '5.1.0') + '/node_modules')
+        variables.update(NODE_PATH=npm_package('express', '5.3.0') + '/node_modules')
     application = case.launch(command, case.service.tokens['owner'], variables)
     application.wait_for_output('running on')
     return application

@@ -7,7 +7,7 @@ import time
 from support.burrow_node import ROOT
 from support.manual_pages import read, run
 from support.stand_in import StandIn
-from workers.harness import NODE, PYTHON, TRACE, closed_url
+from workers.harness import DEBIAN_PYTHON, NODE, PYTHON, TRACE, closed_url
 from workers.shared_cases import LossyProxy
 
 
@@ -138,7 +138,7 @@ def python_package(case, wheel):
         succeeds(case, 'git', '-C', 'repository', *words)
     git_url = f'git+file://{case.directory}/repository#subdirectory=deploy/clients/python'
     for name, source in (('wheel', wheel), ('git', git_url)):
-        succeeds(case, PYTHON, '-m', 'pip', 'install', '--no-index', '--no-build-isolation', '--target', name, source)
+        succeeds(case, DEBIAN_PYTHON, '-m', 'pip', 'install', '--no-index', '--no-build-isolation', '--target', name, source)
         program = 'import burrow, os, sys\nq = burrow.Queue(sys.argv[1], open(os.environ["BURROW_KEY_FILE"]).read())\n' \
                   'q.send([7])\nq.work(lambda job: print(job.json[0], burrow.__file__), exit_when_empty=True)'
         worker = case.launch([PYTHON, '-c', program, f'http://127.0.0.1:{case.service.nodes[0].http}/v1.0/{case.queue}'],

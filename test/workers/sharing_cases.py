@@ -11,7 +11,7 @@ from support.pypi import python_with
 from support.stand_in import StandIn
 from support.waiting import eventually, wait
 from workers.connection_cases import ForwardProxy
-from workers.harness import HERE, NODE, PYTHON
+from workers.harness import DEBIAN_PYTHON, HERE, NODE, PYTHON
 
 PLACES, MAX_REQUESTS, MAX_CONNECTIONS = 4, 64, 128
 Insert = collections.namedtuple('Insert', 'key body entries')
@@ -372,11 +372,10 @@ def shared_iterators(case):
 def patched_runtime(case):
     """The tools are in patched.py and patched.cjs."""
     if case.front_end == 'python':
-        run_patched(case, [PYTHON, HERE + '/patched.py'], ['gevent', 'gevent-with-threads', 'freezegun'])
+        run_patched(case, [DEBIAN_PYTHON, HERE + '/patched.py'], ['gevent', 'gevent-with-threads', 'freezegun'])
     else:
-        variables = {'NODE_PATH': npm_package('@sinonjs/fake-timers', '13.0.5') + '/node_modules'}
-        has_mock_timers = case.launch([NODE, '-e', 'require("node:test").mock.timers.enable()']).exit_code() == 0
-        run_patched(case, [NODE, HERE + '/patched.cjs'], ['sinon', 'node-test'] if has_mock_timers else ['sinon'], variables)
+        variables = {'NODE_PATH': npm_package('@sinonjs/fake-timers', '16.0.1') + '/node_modules'}
+        run_patched(case, [NODE, HERE + '/patched.cjs'], ['sinon', 'node-test'], variables)
 
 
 def current_gevent(case):
