@@ -5,7 +5,6 @@ import subprocess
 import sys
 
 from support.burrow_node import ROOT
-from support.conda_tools import conda_tools
 
 ENVIRONMENTS = os.path.join(ROOT, 'build/tools/environments')
 
@@ -24,7 +23,7 @@ def continue_with_newest(extra, *packages):
     def run(*command, **variables):
         subprocess.run(command, env={**environment, **variables}, stdin=subprocess.DEVNULL, check=True)
 
-    run(conda_tools('python=3.13') + '/python', '-m', 'venv', '--clear', prefix)  # Debian 12's is too old for Django 6
+    run('python3', '-m', 'venv', '--clear', prefix)
     run(ROOT + '/deploy/clients/build', 'python', BURROW_CLIENTS_OUT=prefix)
     wheel, = glob.glob(prefix + '/*.whl')
     python = prefix + '/bin/python'
