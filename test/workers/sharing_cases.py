@@ -11,7 +11,7 @@ from support.pypi import python_with
 from support.stand_in import StandIn
 from support.waiting import eventually, wait
 from workers.connection_cases import ForwardProxy
-from workers.harness import HERE, NODE, PYTHON
+from workers.harness import DEBIAN_PYTHON, HERE, NODE, PYTHON
 
 PLACES, MAX_REQUESTS, MAX_CONNECTIONS = 4, 64, 128
 Insert = collections.namedtuple('Insert', 'key body entries')
@@ -109,6 +109,14 @@ def shared_errors(case):
     case.check('a warning about one of them is logged', 'priority-lowered' in case.workers[-1].output())
     alone = send(case, [{**message, 'idempotency_key': str(index)} for index, message in enumerate(invalid)])
     case.check('an invalid message fails alone, with the error of a request of its own', failures(results) == alone, (failures(results), alone))
+
+
+def shared_foreign_response(case):
+    if case.front_end != 'asyncio':
+        return
+    with contextlib.closing(StandIn(case.service.nodes[0].http, '')) as proxy:
+        proxy.rules['~messages'] = (200, {'message': 'welcome'})
+        case.check('each call of a batch gets an exception of its own', start(case, 'own_errors', proxy=proxy).exit_code() == 0)
 
 
 def shared_retries(case):
@@ -364,11 +372,10 @@ def shared_iterators(case):
 def patched_runtime(case):
     """The tools are in patched.py and patched.cjs."""
     if case.front_end == 'python':
-        run_patched(case, [PYTHON, HERE + '/patched.py'], ['gevent', 'gevent-with-threads', 'freezegun'])
+        run_patched(case, [DEBIAN_PYTHON, HERE + '/patched.py'], ['gevent', 'gevent-with-threads', 'freezegun'])
     else:
-        variables = {'NODE_PATH': npm_package('@sinonjs/fake-timers', '13.0.5') + '/node_modules'}
-        has_mock_timers = case.launch([NODE, '-e', 'require("node:test").mock.timers.enable()']).exit_code() == 0
-        run_patched(case, [NODE, HERE + '/patched.cjs'], ['sinon', 'node-test'] if has_mock_timers else ['sinon'], variables)
+        variables = {'NODE_PATH': npm_package('@sinonjs/fake-timers', '16.0.1') + '/node_modules'}
+        run_patched(case, [NODE, HERE + '/patched.cjs'], ['sinon', 'node-test'], variables)
 
 
 def current_gevent(case):
@@ -390,6 +397,6 @@ def run_patched(case, program, tools, variables=None):
 
 FRONT_ENDS = ('python', 'asyncio', 'javascript')
 QUICK = (shared_errors, shared_retries, shared_after_fork, shared_cancellation, shared_refusals, shared_rate_limit, shared_fairness, shared_order,
-         shared_late_attempt, shared_expiring_key, shared_settings_lookup)
+         shared_late_attempt, shared_expiring_key, shared_settings_lookup, shared_foreign_response)
 FULL = (*QUICK, shared_size, shared_full_queue, shared_outage, shared_deadline, shared_connections, shared_burst,
         shared_full_batches, shared_backlog, shared_iterators, shared_unknown_outcomes)

@@ -1,10 +1,11 @@
 """The errors that requests raise, and the outcomes that handlers raise. All can be pickled, for process pools."""
 from __future__ import annotations
 
+import copy
 import math
 from collections.abc import Mapping
 from types import TracebackType
-from typing import Any, TypeVar
+from typing import Any, Self, TypeVar
 
 from .frames import message_text, stack_text
 from .status import JobStatus
@@ -14,7 +15,7 @@ MAX_ERROR_LENGTH = 1024
 MAX_STACK_LENGTH = 1024
 MAX_REASON_LENGTH = 256
 
-AnyOutcome = TypeVar('AnyOutcome', bound='Outcome')
+AnyError = TypeVar('AnyError', bound=Exception)
 
 
 class BurrowError(Exception):
@@ -71,6 +72,16 @@ class ResultOmittedError(ResultError):
     """The job has succeeded, but its result could not be kept."""
 
 
+def copy_of(error: AnyError) -> AnyError:
+    """Callers cannot share an exception, because each adds its frames to the traceback."""
+    try:
+        own = copy.copy(error)
+    except Exception:  # a foreign class whose constructor does not take its `args`
+        return error
+    own.__cause__ = error.__cause__
+    return own.with_traceback(error.__traceback__)
+
+
 class Outcome(Exception):
     """How a job ended. `fields` go into its entry of a `~settle` request."""
 
@@ -86,7 +97,7 @@ class Outcome(Exception):
         elif isinstance(error, BaseException):
             self._with_frames(error.__traceback__)
 
-    def _with_frames(self: AnyOutcome, frames: TracebackType | None) -> AnyOutcome:
+    def _with_frames(self, frames: TracebackType | None) -> Self:
         """Adds the frames of its error."""
         if 'error' in self.fields and (stack := _cut(stack_text(frames, MAX_STACK_LENGTH), MAX_STACK_LENGTH)):
             self.fields['stack'] = stack
