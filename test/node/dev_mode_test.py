@@ -220,7 +220,7 @@ def pytest_example() -> None:
 def node_example() -> None:
     packages = Path(ROOT, 'build/sqs-javascript/node_modules')
     if not (packages / '@aws-sdk/client-sqs').is_dir():
-        subprocess.run(['npm', 'install', '--prefix', packages.parent, '--no-audit', '--no-fund', '@aws-sdk/client-sqs@3.1193.0'],
+        subprocess.run(['npm', 'install', '--prefix', packages.parent, '--no-audit', '--no-fund', '@aws-sdk/client-sqs@3.1197.0'],
                        check=True, timeout=240)
     with project() as home:
         (home / 'node_modules').mkdir()

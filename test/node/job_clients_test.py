@@ -1,4 +1,4 @@
-#!/usr/bin/env -S test/python --debian
+#!/usr/bin/env test/python
 """Back-off, rates and long delays as unchanged SQS and Zaqar clients see them.
 usage: job_clients_test.py [--full | --timing]
   --full    adds sqs-consumer from npm, and Celery on three nodes

@@ -10,7 +10,7 @@ import sys
 import time
 from datetime import datetime
 
-from support.burrow_node import TIMING, Checks
+from support.burrow_node import ROOT, TIMING, Checks
 from support.manual_pages import blocks
 from support.waiting import eventually, wait
 from workers.harness import DEBIAN_PYTHON, HERE, PYTHON, Case, Worker, is_alive, one_node, three_nodes
@@ -208,7 +208,8 @@ def order_of_loading(case: Case) -> None:
     case.configure(keep_finished=600)
     case.send('job')
     case.write('models.py', 'import os\nos.environ["IS_SET_UP"]\ndef handle(job):\n    return "imported"\n')
-    worker = start(case, 'work_after_setup', exit_when_empty=True)
+    command = [PYTHON, HERE + '/children.py', 'work_after_setup', case.queue_urls(), json.dumps({'exit_when_empty': True})]
+    worker = case.launch(command, variables={'PYTHONPATH': f'{ROOT}/deploy/clients/python:{case.directory}'})
     case.check("the initializer runs before the handler's module is imported, as django.setup must",
                worker.exit_code() == 0 and status(case, 'job')['result'] == 'imported')
     case.send('method')

@@ -146,7 +146,6 @@ def set_up():
 
 
 def work_after_setup(**options):
-    sys.path.append(os.getcwd())
     set_up()
     handler = importlib.import_module('models').handle
     del os.environ['IS_SET_UP']

@@ -1,14 +1,14 @@
 """The worker pages of the manual, the systemd unit and the Kubernetes deployment work as printed."""
-import json
 import os
 import re
 import shlex
-import subprocess
+
+import yaml
 
 from support.burrow_node import BINARY, ROOT, Node
 from support.manual_pages import blocks, pasted, read, replaced
 from workers.command_cases import Application, serving
-from workers.harness import DEBIAN_PYTHON, NODE, PYTHON, closed_url
+from workers.harness import NODE, PYTHON, closed_url
 
 MANUAL = 'deploy/manual/'
 
@@ -41,11 +41,6 @@ def dead_letter_and_redrive(case):
         case.check('and finishes after the redrive', (printed := session(repair)).count('sent to ann@example.org') == 1, printed)
 
 
-def read_yaml(path):
-    convert = 'import json, sys, yaml; json.dump(yaml.safe_load(sys.stdin), sys.stdout)'
-    return json.loads(subprocess.check_output([DEBIAN_PYTHON, '-c', convert], input=read(path), text=True))
-
-
 def shipped_files(case):
     case.send('for-systemd')
     settings = dict(line.split('=', 1) for line in blocks(MANUAL + 'worker-service.md', 'ini')[0].splitlines())
@@ -56,7 +51,7 @@ def shipped_files(case):
     case.check('the command line of the unit works', worker.stop() == 0 and 'done    for-systemd' in worker.output())
 
     case.send('for-kubernetes', '200')
-    container, = read_yaml(ROOT + '/deploy/kubernetes/worker.yaml')['spec']['template']['spec']['containers']
+    container, = yaml.safe_load(read(ROOT + '/deploy/kubernetes/worker.yaml'))['spec']['template']['spec']['containers']
     address = closed_url()
     with serving(address, Application):
         words = [replaced(word, {'shop/orders': case.queue, 'http://127.0.0.1:3000': address}) for word in container['args']]

@@ -298,7 +298,7 @@ def javascript(checks, port):
     if not os.path.isdir(folder + '/node_modules/@aws-sdk/client-sqs'):
         try:
             got = subprocess.run(['npm', 'install', '--prefix', folder, '--no-audit', '--no-fund',
-                                  '@aws-sdk/client-sqs@3.1193.0'], capture_output=True, text=True, timeout=240)
+                                  '@aws-sdk/client-sqs@3.1197.0'], capture_output=True, text=True, timeout=240)
         except (OSError, subprocess.TimeoutExpired) as why:
             return checks.skip('the SDK for JavaScript', f'npm: {why}')
         if got.returncode != 0:
