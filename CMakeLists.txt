@@ -45,7 +45,7 @@ include(deploy/presets/tools.cmake)
 include(deploy/presets/dependencies.cmake)
 
 # What every target of ours is compiled with. -Wconversion is absent: CAF's and Asio's templates, instantiated in our
-# code, set it off by the hundred. The three -Wno- are known false alarms of g++ 12 in its own headers at -O2
+# code, set it off by the hundred. The three -Wno- are known false alarms of g++ in its own headers at -O2
 # (std::string operator+, variant, coroutine frames); the clang build has the sound versions of them. Sources that are compiled together look like headers to the check
 # that no header has a type of an unnamed namespace.
 add_library(burrow_options INTERFACE)
@@ -54,6 +54,7 @@ target_compile_options(burrow_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wextra-semi -Wcast-align -Wundef
   -Wimplicit-fallthrough -Wformat=2 -fno-omit-frame-pointer
   $<$<BOOL:${BURROW_WERROR}>:-Werror>
+  $<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions;-Wno-cpp> # Debian's doctest uses __COUNTER__ and <ciso646>
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<BOOL:${CMAKE_UNITY_BUILD}>>:-Wno-subobject-linkage>
   $<$<CXX_COMPILER_ID:GNU>:-Wduplicated-cond;-Wlogical-op;-Wno-restrict;-Wno-maybe-uninitialized;-Wno-stringop-overflow>)
 if(BURROW_SANITIZE)
@@ -61,10 +62,7 @@ if(BURROW_SANITIZE)
   target_link_options(burrow_options INTERFACE -fsanitize=${BURROW_SANITIZE})
 endif()
 if(BURROW_SANITIZE MATCHES "undefined" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  # clang 14 puts this check's data before a function, which fails for the split functions of a coroutine
-  # ("Cannot represent a difference across sections").
-  target_compile_options(burrow_options INTERFACE -fno-sanitize=function
-    -fsanitize-ignorelist=${PROJECT_SOURCE_DIR}/test/support/sanitizer_ignore.txt)
+  target_compile_options(burrow_options INTERFACE -fsanitize-ignorelist=${PROJECT_SOURCE_DIR}/test/support/sanitizer_ignore.txt)
 endif()
 if(BURROW_SANITIZE STREQUAL "thread" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(burrow_options INTERFACE -Wno-tsan)  # fences of Asio, which TSan models badly

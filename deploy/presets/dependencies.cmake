@@ -50,3 +50,7 @@ add_library(burrow_asio INTERFACE)
 target_compile_definitions(burrow_asio INTERFACE BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_DISABLE_BOOST_ARRAY
   BOOST_ASIO_DISABLE_BOOST_REGEX BOOST_BEAST_USE_STD_STRING_VIEW)
 target_link_libraries(burrow_asio INTERFACE Boost::headers Threads::Threads OpenSSL::SSL OpenSSL::Crypto)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  # With clang, Asio 1.74 looks for coroutines only in clang's own library.
+  target_compile_definitions(burrow_asio INTERFACE BOOST_ASIO_HAS_CO_AWAIT BOOST_ASIO_HAS_STD_COROUTINE)
+endif()

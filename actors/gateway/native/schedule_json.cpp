@@ -196,10 +196,10 @@ void write_next_times(json_writer& json, const queue::schedule& item) {
 
 std::variant<queue::change_schedule, problem> read_schedule_change(std::string_view json, const std::string& name,
                                                                    bool is_patch, instant now) {
-  static const std::vector<std::string> of_put = schedule_field_names(), of_patch = {"paused"};
+  static const std::vector<std::string> put_fields = schedule_field_names(), patch_fields = {"paused"};
   schedule_fields fields;
-  if (auto invalid = is_patch ? read_schedule_fields(json, of_patch, "A PATCH of a schedule", fields)
-                              : read_schedule_fields(json, of_put, "A schedule", fields))
+  if (auto invalid = is_patch ? read_schedule_fields(json, patch_fields, "A PATCH of a schedule", fields)
+                              : read_schedule_fields(json, put_fields, "A schedule", fields))
     return *std::move(invalid);
   queue::change_schedule command{.run = {.name = name}};
   if (auto invalid = read_schedule_options(fields, command)) return *std::move(invalid);

@@ -29,9 +29,7 @@ void go_on_behind(scan_request& r, const std::string& last) {
 }
 
 /// The later of two ends of ranges; empty = no bound.
-const std::string& further(const std::string& a, const std::string& b) {
-  return a.empty() || (!b.empty() && a >= b) ? a : b;
-}
+std::string_view further(std::string_view a, std::string_view b) { return a.empty() || (!b.empty() && a >= b) ? a : b; }
 
 } // namespace
 
@@ -58,7 +56,7 @@ void loaded_set::add(const load_item& asked, loaded_value got) {
   auto at = pages_up_.emplace(request.from, std::move(page));
   if (at != pages_up_.begin()) at->second.reach = further(std::prev(at)->second.reach, at->second.reach);
   for (auto next = std::next(at); next != pages_up_.end(); ++at, ++next) {
-    const auto& reach = further(at->second.reach, next->second.reach);
+    const auto reach = further(at->second.reach, next->second.reach);
     if (reach == next->second.reach) break;
     next->second.reach = reach;
   }

@@ -219,7 +219,8 @@ void job_document::collect_paths(std::set<std::string>& paths, std::size_t paths
     each_json_member(parent.second, add);
     std::size_t index = 0;
     each_json_element(parent.second, [&](std::string_view value) {
-      return add(std::to_string(index), value) && ++index < elements_max;
+      const bool has_room = add(std::to_string(index++), value);
+      return has_room && index < elements_max;
     });
   }
 }

@@ -61,7 +61,7 @@ checked<purge_scope> read_purge_scope(std::string_view body) {
   if (body.empty()) return purge_scope{true, true};
   auto document = read_object(body);
   if (auto* const why = std::get_if<refusal>(&document)) return std::move(*why);
-  const auto invalid = invalid_request("resource_types must be a list of messages or subscriptions.");
+  auto invalid = invalid_request("resource_types must be a list of messages or subscriptions.");
   const auto types = as_array(std::get<json_fields>(document)["resource_types"]);
   if (!types) return invalid;
   purge_scope out;

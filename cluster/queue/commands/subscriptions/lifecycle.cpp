@@ -90,7 +90,7 @@ void configure_delivery(work& w, queue_state& q, const stored_subscription& x, s
                                            .expired = true,
                                            .fallback_ttl_s = x.fallback_ttl_s};
   }
-  if (paused) r.rules.pause_take = *paused;
+  if (paused) r.rules.pause_take = paused;
   if (r.rules.dead_letter != before.dead_letter && r.moves.lined > 0) w.edit_shard().line_moves = true;
   if (r.rules != before) q.shown += r.takeable();
   const bool is_new = !r.has_settings();

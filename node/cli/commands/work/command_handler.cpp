@@ -151,7 +151,7 @@ void detach_from_terminal() {
 
 /// posix_spawn() could not register the group before the command runs, and fork() would copy the page tables.
 [[gnu::noinline]] pid_t spawn_child(child_setup& setup) {
-  const pid_t child = ::vfork();
+  const pid_t child = ::vfork(); // NOLINT(bugprone-unsafe-functions)
   if (child == 0) execute_child(setup);
   return child;
 }

@@ -112,7 +112,7 @@ std::string with_quoted_progress(std::string_view body) {
   const char* copied = body.data();
   const auto quote = [&](std::string_view name, std::string_view value) {
     if (name != "progress") return true;
-    text.append(copied, value.data()).append(compact_json(cli_json(value)));
+    text.append(copied, static_cast<std::size_t>(value.data() - copied)).append(compact_json(cli_json(value)));
     copied = value.data() + value.size();
     return true;
   };
