@@ -23,3 +23,9 @@ int stat(const char* path, struct stat* result) {
   errno = ESTALE;
   return -1;
 }
+
+/* A libstdc++ that was built for glibc before 2.33, as conda-forge's is, calls this instead. */
+int __xstat(int version, const char* path, struct stat* result) {
+  (void)version;
+  return stat(path, result);
+}
