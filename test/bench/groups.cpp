@@ -126,7 +126,7 @@ void regroup(std::size_t count) {
 } // namespace
 
 int main(int argc, char** argv) {
-  const std::size_t deep = argc > 1 ? static_cast<std::size_t>(std::atoll(argv[1])) : 1'000'000;
+  const std::size_t deep = argc > 1 ? static_cast<std::size_t>(std::stoll(argv[1])) : 1'000'000;
   compare();
   for (const auto blocked : {std::size_t{10}, deep}) take_behind(blocked);
   regroup(deep);

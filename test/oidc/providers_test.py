@@ -32,7 +32,7 @@ ACCOUNTS = '/api/v1/namespaces/shop/serviceaccounts'
 
 
 def install() -> dict[str, str]:
-    return {'provider': npm_package('oidc-provider', '9.16.1'), 'sdk': npm_package('@aws-sdk/client-sqs', '3.1193.0'),
+    return {'provider': npm_package('oidc-provider', '9.16.1'), 'sdk': npm_package('@aws-sdk/client-sqs', '3.1197.0'),
             'boto3': conda_tools('boto3=1.43'),
             'kubernetes': conda_tools('kubernetes-helm=4.2', 'kubernetes-client=1.34', 'kubernetes-server=1.34', 'etcd=3.4')}
 

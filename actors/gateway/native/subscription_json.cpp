@@ -257,7 +257,7 @@ problem invalid_subscription_field(std::string_view field, std::string detail) {
 }
 
 std::variant<subscription_fields, problem> read_subscription_fields(std::string_view text) {
-  const problem not_an_object{problem_type::invalid_json, "The body must be a JSON object.", {}};
+  problem not_an_object{problem_type::invalid_json, "The body must be a JSON object.", {}};
   if (!json_is_valid(text)) return not_an_object;
   subscription_fields out;
   field_problem why;

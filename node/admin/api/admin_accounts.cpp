@@ -16,7 +16,7 @@ constexpr std::uint32_t accounts_page_max = 1000;
 
 /// The account that a request is about. A tenant need not name its own, and cannot name another.
 std::variant<std::string, problem> requested_account(const admin_request& request) {
-  const auto account = query_value(request.query, "account");
+  auto account = query_value(request.query, "account");
   if (request.viewer && !account.empty() && account != request.viewer->account) return not_theirs();
   if (request.viewer) return request.viewer->account;
   if (account.empty() || name_problem(account).empty()) return account;

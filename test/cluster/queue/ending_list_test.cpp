@@ -10,7 +10,8 @@ TEST_CASE_FIXTURE(endings_fixture, "ending list: a filter examines a limited num
   finish_many(1500);
   const auto first = ask<queue::endings_answer>(queue::list_endings{job_state::deleted});
   CHECK(first.items.empty());
-  const auto second = ask<queue::endings_answer>(queue::list_endings{job_state::deleted, first.next.value()});
+  REQUIRE(first.next);
+  const auto second = ask<queue::endings_answer>(queue::list_endings{job_state::deleted, first.next});
   CHECK(second.items.at(0).position.id == "cancelled");
   CHECK_FALSE(second.next.has_value());
 }

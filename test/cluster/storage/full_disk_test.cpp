@@ -64,7 +64,7 @@ TEST_CASE("filling a small disk" * doctest::skip()) {
   if (bytes == nullptr || directory == nullptr) return;
   auto options = small_store(directory);
   options.write_buffer_bytes = options.wal_bytes_max = std::size_t{1} << 20; // so that it flushes and compacts
-  options.file_system = std::make_shared<small_disk>(std::atoll(bytes));
+  options.file_system = std::make_shared<small_disk>(std::stoll(bytes));
   options.write_failed = [](const error& why) { std::_Exit(why == errc::no_space ? status_full : status_other); };
   const auto s = rocks_store::open(options);
   for (int n = 0; s.ok(); ++n) {
