@@ -165,7 +165,7 @@ def full_check_continues(scratch):
     create_files(scratch, {
         **{name: pathlib.Path(ROOT, name).read_text() for name in scripts},
         **{f'build/{tree}/test/CTestTestfile.cmake': suites for tree in ('dev', 'asan', 'tsan', 'release', 'arm64-dev')},
-        'deploy/build': '#!/bin/sh\n', 'deploy/check_tools': '#!/bin/sh\n',
+        'deploy/build': '#!/bin/sh\n', 'test/python': '#!/bin/sh\n', 'deploy/check_tools': '#!/bin/sh\n',
         'deploy/packages.txt': '', 'test/packages.txt': '', '.gitignore': 'build\n',
         'deploy/optimize': '#!/bin/sh\ninstall -D /bin/true build/optimized/burrow\n', 'build/fail-sim': ''})
     total = len(parts) + 2 * ('optimized' in parts)  # `optimized` repeats `node` and `chaos`
