@@ -53,8 +53,20 @@ class Queue:
         self._transport = Transport(url, credentials, values.seconds(deadline, 'deadline'), ca_file, context,
                                     Proxy(proxy) if proxy else None)
         self._send_batcher = PerProcess(functools.partial(Batcher, self._transport))
-        results = self._result_waiters = PerProcess(functools.partial(Results, self._transport))
+        self._result_waiters = PerProcess(functools.partial(Results, self._transport))
+        self._add_job_watches()
+
+    def _add_job_watches(self) -> None:
+        results = self._result_waiters
         self._job_watches = PerProcess(lambda: Watches(results.get()))
+
+    def __getstate__(self) -> dict[str, Any]:
+        """Watches belong to their viewers, so a copy has its own."""
+        return {name: value for name, value in vars(self).items() if name != '_job_watches'}
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        vars(self).update(state)
+        self._add_job_watches()
 
     def __enter__(self) -> Self:
         return self
