@@ -50,6 +50,9 @@ include(deploy/presets/dependencies.cmake)
 # that no header has a type of an unnamed namespace.
 add_library(burrow_options INTERFACE)
 target_include_directories(burrow_options INTERFACE ${PROJECT_SOURCE_DIR})
+# conda-forge's libstdc++ is configured for an old glibc. Without this, its timed waits would follow the wall clock, and
+# stall when that is set back.
+target_compile_definitions(burrow_options INTERFACE _GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1)
 target_compile_options(burrow_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wextra-semi -Wcast-align -Wundef
   -Wimplicit-fallthrough -Wformat=2 -fno-omit-frame-pointer
