@@ -40,6 +40,7 @@ class queue_index {
                                                                      std::string_view key, std::string_view value) {
   auto stored = queue::decode_message({queue::key::last_number(key)}, value);
   if (stored && retention.is_running()) queue::apply_retention(retention, *stored);
+  if (stored) queue::forget_parts(stored->item);
   if (stored) queue::forget_attempts(stored->item); // no claim is restored
   return stored;
 }

@@ -216,6 +216,8 @@ result<void> tenant_copy::visit_leaving(shard_id shard, std::string_view key, st
   const auto number = queue::key::move_of(key);
   auto leaving = queue::decode_leaving(number, value);
   if (!leaving) return undecodable(shard);
+  queue::forget_parts(leaving->moved.what);
+  queue::forget_parts(leaving->original);
   const auto arrival = get(destination, queue::key::arrived(shard, number));
   const auto settled = get(destination, queue::key::source(shard));
   const auto target_queue = get(destination, queue::key::queue(leaving->moved.to));

@@ -18,6 +18,22 @@ std::string_view store_error_name(errc code) {
   }
 }
 
+std::string_view replica_error_name(errc code) {
+  switch (code) {
+  case errc::not_leader: return "not-leader";
+  case errc::busy: return "busy";
+  case errc::transferring: return "transferring";
+  case errc::unknown_outcome: return "unknown-outcome";
+  case errc::no_space: return "no-space";
+  case errc::unavailable: return "unavailable";
+  case errc::draining: return "draining";
+  case errc::too_many_waiters: return "too-many-waiters";
+  case errc::timed_out: return "timed-out";
+  case errc::quota_contended: return "quota-contended";
+  default: return "unnamed";
+  }
+}
+
 } // namespace
 
 std::string_view to_string(errc code) {
@@ -62,18 +78,13 @@ std::string_view to_string(errc code) {
     case errc::moved: return "moved";
     case errc::behind: return "behind";
     case errc::no_dead_letter: return "no-dead-letter";
+    case errc::parts_mismatch: return "parts-mismatch";
+    case errc::parts_unsupported: return "parts-unsupported";
     case errc::message_claimed: return "message-claimed";
-    case errc::not_leader: return "not-leader";
-    case errc::busy: return "busy";
-    case errc::transferring: return "transferring";
-    case errc::unknown_outcome: return "unknown-outcome";
-    case errc::no_space: return "no-space";
-    case errc::unavailable: return "unavailable";
-    case errc::draining: return "draining";
-    case errc::too_many_waiters: return "too-many-waiters";
-    case errc::timed_out: return "timed-out";
-    case errc::quota_contended: return "quota-contended";
     // clang-format off
+    case errc::not_leader: case errc::busy: case errc::transferring: case errc::unknown_outcome: case errc::no_space:
+    case errc::unavailable: case errc::draining: case errc::too_many_waiters: case errc::timed_out:
+    case errc::quota_contended: return replica_error_name(code);
     case errc::not_here: case errc::corrupt: case errc::too_large: case errc::malformed: case errc::io_failed:
     case errc::lost_writes: case errc::config_invalid: case errc::sync_failed: break;
       // clang-format on

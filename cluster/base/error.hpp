@@ -46,11 +46,13 @@ enum class errc : std::uint16_t {
   no_dead_letter = 33,         ///< a rejected message has no dead-letter queue to go to; nothing was done
   message_claimed = 34,        ///< a claimed message cannot be rescheduled; nothing was done
   schedule_not_found = 35,
-  group_required = 36,  ///< the message of a schedule has no group, but its queue is an SQS FIFO queue
-  topic_changed = 37,   ///< the recipients of an insert were not chosen at the topic's revision; nothing was done
-  is_topic = 38,        ///< a topic cannot do this, because it stores no messages; nothing was done
-  not_a_topic = 39,     ///< a subscription has options that need a topic; nothing was done
-  queue_not_empty = 50, ///< only an empty queue can become a topic; nothing was done
+  group_required = 36,    ///< the message of a schedule has no group, but its queue is an SQS FIFO queue
+  topic_changed = 37,     ///< the recipients of an insert were not chosen at the topic's revision; nothing was done
+  is_topic = 38,          ///< a topic cannot do this, because it stores no messages; nothing was done
+  not_a_topic = 39,       ///< a subscription has options that need a topic; nothing was done
+  queue_not_empty = 50,   ///< only an empty queue can become a topic; nothing was done
+  parts_mismatch = 51,    ///< the parts that exist are not those that the parent says it has sent; nothing was done
+  parts_unsupported = 52, ///< this kind of queue cannot hold parts; nothing was done
   // Answers of the replica and the actors.
   not_leader = 40,      ///< nothing was done; try the leader
   busy = 41,            ///< a bound is reached; nothing was done (503 overloaded)

@@ -65,7 +65,42 @@ bool fits(const queue::topic_audience& audience) {
          std::ranges::adjacent_find(ids, std::greater_equal<>{}) == ids.end();
 }
 
+bool fits(const queue::parts_sender& sender) {
+  return sender.key.serial != 0 && sender.round > 0 && queue::is_name(sender.parent.queue);
+}
+bool fits(const queue::parts_plan& plan) {
+  return queue::is_name(plan.queue) && fits(plan.group, limits::name_bytes_max) &&
+         plan.total.value_or(0) <= queue::parts_max;
+}
+bool fits(const queue::seal_parts& command) {
+  return fits(command.sender) && command.total <= queue::parts_max && fits(command.fallback);
+}
+bool fits(const queue::report_parts& command) {
+  const auto is_valid = [](const queue::tally_report& report) {
+    return queue::is_valid(report.tally.queue) && queue::is_name(report.parent.queue) &&
+           report.counts.total.value_or(0) <= queue::parts_max;
+  };
+  return command.items.size() <= queue::tally_batch_max && std::ranges::all_of(command.items, is_valid);
+}
+bool fits(const queue::revise_tallies& command) {
+  const auto is_valid = [](const queue::tally_revision& revision) {
+    return queue::is_valid(revision.tally.queue) && (!revision.moved_to || queue::is_name(revision.moved_to->queue));
+  };
+  return command.items.size() <= queue::tally_batch_max && std::ranges::all_of(command.items, is_valid);
+}
+
+/// A part is always a new message, whose record the machine writes at once.
+bool fits_as_parts(const queue::insert& command, const queue::parts_sender& sender) {
+  const auto is_part = [](const queue::insert_item& item) {
+    return item.part < queue::parts_max && item.name.empty() && item.sequence == 0 &&
+           item.once == queue::once_in::always;
+  };
+  return fits(sender) && !command.atomic && !command.scheduled && !command.audience &&
+         command.idempotency_key.empty() && std::ranges::all_of(command.items, is_part);
+}
+
 bool fits(const queue::insert& c) {
+  if (c.sender && !fits_as_parts(c, *c.sender)) return false;
   if (c.audience && !fits(*c.audience)) return false;
   if (c.scheduled && !fits(c.scheduled->name, limits::name_bytes_max)) return false;
   for (const auto& i : c.items) {
@@ -100,7 +135,7 @@ bool fits(const std::vector<queue::target>& targets) {
   for (const auto& t : targets) {
     if (!fits(t.id, limits::name_bytes_max) || !fits(t.guard) || !fits(t.progress, queue::job_progress_bytes_max))
       return false;
-    if (!fits_running_time(t.running)) return false;
+    if (!fits_running_time(t.running) || (t.parts && !fits(*t.parts))) return false;
   }
   return targets.size() <= limits::entry_messages_max;
 }
@@ -111,7 +146,7 @@ bool fits(const queue::change& c) {
 bool fits(const queue::settle& c) {
   std::size_t results_bytes = 0;
   for (const auto& one : c.targets) {
-    if (!fits(one.id, limits::name_bytes_max) || !fits(one.guard) || one.outcome > queue::job_outcome::release ||
+    if (!fits(one.id, limits::name_bytes_max) || !fits(one.guard) || one.outcome > queue::job_outcome::wait ||
         !fits(one.after, limits::hide_s_max) || !fits(one.error, queue::job_error_bytes_max))
       return false;
     if (!fits(one.result, queue::job_result_bytes_max) || one.result_omitted > queue::result_omission::invalid)

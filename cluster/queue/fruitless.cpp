@@ -83,6 +83,8 @@ answer_if_idle try_targets(work& w, queue_state& q, const What& what) {
     if (!w.ok()) return std::nullopt;
     const errc problem = made.items.front().problem;
     if (problem == errc::busy || (problem == errc::ok && changes_what_it_finds(what))) return std::nullopt;
+    if constexpr (std::same_as<What, change>)
+      if (one.parts && q.changed) return std::nullopt; // only the first request of a round changes its parent
     out.items.push_back(std::move(made.items.front()));
   }
   out.now = w.now();
@@ -156,7 +158,7 @@ answer_if_idle try_it(work& w, queue_state& q, const insert& what) {
 /// These are proposed without a trial.
 template <class Command>
 concept always_logged = one_of<Command, unclaim, erase_job, redrive_step, arrive, left, clock, registry_put,
-                               set_version, begin_life, hold_arrivals>;
+                               set_version, begin_life, hold_arrivals, seal_parts, report_parts, revise_tallies>;
 
 } // namespace
 

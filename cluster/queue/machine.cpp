@@ -60,7 +60,7 @@ struct refusal {
     r.problem = problem;
     return r;
   }
-  reply operator()(const one_of<unclaim, change_schedule, retry_jobs, erase_job> auto&) const {
+  reply operator()(const one_of<unclaim, change_schedule, retry_jobs, erase_job, seal_parts> auto&) const {
     return done_reply{.problem = problem, .changed = false, .value = {}};
   }
 
@@ -200,6 +200,7 @@ pending_work pending(view& state) {
   waiting.life = shard.life;
   waiting.version = shard.version;
   waiting.moving = shard.moving;
+  waiting.tallies = shard.tallies;
   if (shard.moving > 0) {
     const auto pairs = w.state().scan({.from = std::string(1, key::pair_family),
                                        .to = key::family_end(key::pair_family),

@@ -44,6 +44,7 @@ struct pending_work {
   std::uint64_t life = 1;             ///< as the state knows it (begin_life)
   std::uint16_t version = 0;          ///< of the machine, in force
   std::uint64_t moving = 0;           ///< messages that leave for other shards
+  std::uint64_t tallies = 0;
   std::vector<shard_id> leaving_to;   ///< shards that something leaves for
   struct due_task {
     queue_ref queue;

@@ -7,6 +7,7 @@
 #include "cluster/queue/records/endings.hpp"
 #include "cluster/queue/records/frozen/rehash.hpp"
 #include "cluster/queue/records/idempotency_records.hpp"
+#include "cluster/queue/records/parent_trails.hpp"
 #include "cluster/queue/records/retry_records.hpp"
 #include "cluster/queue/records/shared_bodies.hpp"
 
@@ -28,6 +29,7 @@ void begin(queue_state& q, const queue_record& was, instant now) {
   q.record.discards = {.counts = was.discards.counts}; // storing it registers the deadline again
   q.record.discards.last_consumed = was.discards.last_consumed;
   q.record.schedules = {}; // as for the subscriptions
+  q.record.tallies = {};   // their counters could not be trusted, so parents send their parts again
   // A damaged store may hold the ending of an earlier job with the same id, so none is kept.
   if (was.rules.keeps_endings()) q.record.endings = {.horizon = std::max(now, was.endings.horizon)};
   q.record.rejections = was.rejections;
@@ -69,7 +71,7 @@ void rebuilder::pair(std::string_view key, std::string_view value) {
     case key::due_family:
       // A queue whose record is lost may have its name here.
       if (key.size() == 17 && is_queue_name(value) && !is_subscription_deadline(value) && !is_discard_deadline(value) &&
-          !is_about_endings(value))
+          !is_about_endings(value) && !is_trail_deadline(value))
         registered_.emplace(key::last_number(key),
                             key::queue_of(std::string(1, key::queue_family) + std::string(value)));
       return;
@@ -86,6 +88,7 @@ void rebuilder::pair(std::string_view key, std::string_view value) {
       if (const auto old = decode_pair(value)) pairs_[key::shard_of(key)].last = old->last;
       return;
     case key::purge_family:
+    case key::tally_family:
     case key::memory_family: case key::task_family: return void(++report_.lost_records);
     case key::remembered_family: case key::memory_due_family: case key::line_family: case key::step_family:
     case key::regroup_family:
@@ -94,6 +97,7 @@ void rebuilder::pair(std::string_view key, std::string_view value) {
     case key::shared_body_family:
     case key::ids_family:
     case key::forget_family:
+    case key::trail_family:
     case key::gateway_family:
     case key::kept_family: return;
     default: raw_.push_back({std::string(key), std::string(value), std::nullopt});
@@ -137,6 +141,7 @@ void rebuilder::take_message(std::string_view key, std::string_view value) {
   const log_index newest{std::max(message->item.body.index.value, at.value >> number_bits)};
   report_.newest = std::max(report_.newest, newest);
   apply_retention(found->second.record.retention, *message);
+  forget_parts(message->item);
   pending_.emplace_back(number, std::move(*message));
 }
 

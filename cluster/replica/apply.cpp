@@ -144,6 +144,7 @@ void replica::impl::finish_entry(const local_entry& local, queue::outcome& out) 
   if (local.origins.empty()) finish_own(commands.front());
   if (!leads) return;
   for (const auto to : out.leaving_to) moves.note(to);
+  for (const auto& change : out.tallies) parts.note(change);
   for (const auto& a : out.activity) {
     rates.add(now.steady, a.queue, a.did);
     did += a.did;

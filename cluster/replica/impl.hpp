@@ -3,6 +3,7 @@
 // persist.cpp, due.cpp (what it does by itself, and the timer), peers.cpp and snapshot_transfer/switch.cpp.
 #pragma once
 
+#include "cluster/replica/part_reporter.hpp"
 #include "cluster/replica/state/bodies.hpp"
 #include "cluster/replica/context.hpp"
 #include "cluster/replica/time/due.hpp"
@@ -24,6 +25,8 @@
 #include <optional>
 
 namespace burrow {
+
+inline constexpr duration replica_idle_after{30'000};
 
 struct replica::impl : replica_context {
   impl(replica_options o, const store& from, const stored_replica& stored, clock_reading at);
@@ -79,14 +82,12 @@ struct replica::impl : replica_context {
 
   // due.cpp
   void check_due();
-  /// True if it has asked what is to be sent next.
+  /// Also drives the reports of parts. True if it has asked what is to be sent next.
   bool drive_moves();
   void propose_step(std::optional<queue::task_id> task);
   void tell_time_ahead();
   void emit_timer();
   [[nodiscard]] std::optional<duration> next_wake();
-
-  static constexpr duration idle_after{30'000};
 
   // Each part may use those above it.
   log_writes writes;
@@ -96,6 +97,7 @@ struct replica::impl : replica_context {
   response_bodies with_bodies{*this};
   read_queue reads{*this, with_bodies};
   move_driver moves{*this, reads};
+  part_reporter parts{options.shard, record.start.value};
   due_work due{*this};
   peer_reports reports{*this};
   peer_outbox outbox{*this, writes};
@@ -128,8 +130,7 @@ struct replica::impl : replica_context {
   std::unique_ptr<switch_state> switching; ///< it is on its way to the disk
 
   std::optional<duration> delta_since; ///< when the oldest unsent delta was made
-  duration clock_proposed{-1'000'000};
-  duration active{now.steady}; ///< when something was last asked of it
+  duration active{now.steady};         ///< when something was last asked of it
   std::optional<std::optional<duration>> last_timer;
   std::optional<duration> time_ahead_told; ///< when; no value: there is no alarm
 };

@@ -13,7 +13,8 @@ bool is_page(const question& read) {
   const auto& query = read.what.what;
   if (std::holds_alternative<queue::list_leaving>(query)) return false;
   return read.want_bodies || std::holds_alternative<queue::list_messages>(query) ||
-         std::holds_alternative<queue::list_endings>(query) || std::holds_alternative<queue::list_queues>(query);
+         std::holds_alternative<queue::list_endings>(query) || std::holds_alternative<queue::list_queues>(query) ||
+         std::holds_alternative<queue::list_parts>(query);
 }
 
 } // namespace

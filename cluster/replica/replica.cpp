@@ -72,6 +72,7 @@ void replica::impl::lose_leadership() {
   }
   rates.clear();
   moves.clear();
+  parts.clear();
   reports.forget();
   catch_up.stop();
   sender.close_all();
@@ -149,11 +150,17 @@ void replica::tick(clock_reading now) { impl_->advance_time(now); }
 
 void replica::called(clock_reading now, correlation_id call, result<queue::reply> outcome) {
   impl_->advance_time(now);
-  if (!impl_->damaged) impl_->propose_step(impl_->moves.called(call, outcome));
+  if (part_reporter::is_own(call))
+    impl_->parts.called(call, outcome);
+  else if (!impl_->damaged)
+    impl_->propose_step(impl_->moves.called(call, outcome));
 }
 void replica::called(clock_reading now, correlation_id call, result<queue::answer> outcome) {
   impl_->advance_time(now);
-  if (!impl_->damaged) impl_->propose_step(impl_->moves.called(call, outcome));
+  if (part_reporter::is_own(call))
+    impl_->parts.called(call, outcome);
+  else if (!impl_->damaged)
+    impl_->propose_step(impl_->moves.called(call, outcome));
 }
 
 void replica::know_version(std::uint16_t version) {

@@ -30,6 +30,12 @@ bool receipts_belong_to(shard_id shard, const operation& part) {
   return all_belong;
 }
 
+std::optional<queue::parts_key> tally_named_by(const operation& request) {
+  if (const auto* const seal = std::get_if<queue::seal_parts>(&request.what)) return seal->sender.key;
+  if (const auto* const list = std::get_if<queue::list_parts>(&request.what)) return list->key;
+  return std::nullopt;
+}
+
 } // namespace
 
 known_queue::known_queue(router_state& router, queue_ref name)
@@ -103,6 +109,8 @@ job_ptr known_queue::job_for(const operation& what) {
   if (is_one_of<queue::get_jobs>(what)) return make_get_jobs_job();
   if (is_one_of<queue::list_endings>(what)) return make_list_endings_job();
   if (is_one_of<queue::erase_job>(what)) return make_erase_ending_job();
+  if (const auto tally = tally_named_by(what))
+    return make_partition_job(layout_.shards[queue::partition_of_hash(tally->group_hash, layout_.keyed)]);
   if (is_one_of<queue::queue_stats>(what)) return make_stats_job();
   if (const auto* const retry = std::get_if<queue::retry_jobs>(&what.what))
     return retry->group.empty() ? make_retry_job() : make_group_retry_job();

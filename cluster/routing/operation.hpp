@@ -53,13 +53,13 @@ struct shard_unclaim {
   queue::unclaim undo;
 };
 
-using operation_body = large_variant<
-    std::variant<queue::insert, queue::take, queue::change, queue::remove, queue::purge, queue::unclaim,
-                 queue::configure, queue::redrive, queue::cancel_task, queue::list_tasks, queue::get_task,
-                 queue::list_messages, queue::get_message, queue::queue_stats, queue::get_settings, queue::list_queues,
-                 queue::list_tenants, delete_queues, delete_tenants, read_limits, queue::renew, queue::get_claim,
-                 queue::subscribe, queue::list_subscriptions, queue::look, queue::settle, queue::change_schedule,
-                 queue::list_schedules, queue::retry_jobs, queue::get_jobs, queue::list_endings, queue::erase_job>>;
+using operation_body = large_variant<std::variant<
+    queue::insert, queue::take, queue::change, queue::remove, queue::purge, queue::unclaim, queue::configure,
+    queue::redrive, queue::cancel_task, queue::list_tasks, queue::get_task, queue::list_messages, queue::get_message,
+    queue::queue_stats, queue::get_settings, queue::list_queues, queue::list_tenants, delete_queues, delete_tenants,
+    read_limits, queue::renew, queue::get_claim, queue::subscribe, queue::list_subscriptions, queue::look,
+    queue::settle, queue::change_schedule, queue::list_schedules, queue::retry_jobs, queue::get_jobs,
+    queue::list_endings, queue::erase_job, queue::seal_parts, queue::list_parts>>;
 
 struct operation {
   queue_ref queue;
@@ -111,7 +111,7 @@ struct operation_result {
                              queue::stats_answer, queue::settings_answer, queue::queues_answer, queue::tenants_answer,
                              queue::task_reply, queue::tasks_answer, queue::task_answer, queue::subscription_reply,
                              queue::subscriptions_answer, queue::look_answer, queue::layout_mismatch,
-                             queue::schedules_answer, queue::jobs_answer, queue::endings_answer>>
+                             queue::schedules_answer, queue::jobs_answer, queue::endings_answer, queue::parts_answer>>
       what = error{errc::unknown_outcome};
   std::vector<shared_bytes> bodies; ///< one for each message in it, in order, if they were wanted
   std::uint64_t waiters = 0;        ///< stats_answer: requests held on this queue

@@ -51,6 +51,7 @@ inline void add_stats(queue::stats_answer& total, const queue::stats_answer& mor
   total.retrying += more.retrying;
   total.republished += more.republished;
   total.setbacks += more.setbacks;
+  total.parts += more.parts;
   total.uncounted = std::max(total.uncounted, more.uncounted);
   total.queue_exists = total.queue_exists || more.queue_exists;
   total.now = std::max(total.now, more.now);

@@ -20,14 +20,18 @@ struct queue_visibility {
   const dialect_list& dialects;
 };
 
+void hide_parts_queue(const pattern_list& patterns, std::optional<queue::parent_link>& link) {
+  if (link && !identity::matches(patterns, link->queue)) link->queue = hidden_queue;
+}
+
 void hide_in(const queue_visibility& visible, queue::message& what) { hide_origin(visible.patterns, what); }
 
 void hide_in(const queue_visibility& visible, std::optional<queue::job_status>& job) {
   if (job) hide_dead_letter_queue(visible.patterns, *job);
 }
 
-void hide_in(const queue_visibility& visible, queue::listed_ending& ending) {
-  hide_dead_letter_queue(visible.patterns, ending.job);
+void hide_in(const queue_visibility& visible, queue::one_of<queue::listed_ending, queue::listed_part> auto& listed) {
+  hide_dead_letter_queue(visible.patterns, listed.job);
 }
 
 void hide_in(const queue_visibility& visible, queue::task_view& task) {
@@ -211,7 +215,8 @@ bool confine_to_patterns(const std::vector<std::string>& patterns, plan& planned
 
 bool reads_jobs(const operation& requested) {
   return std::holds_alternative<queue::get_jobs>(requested.what) ||
-         std::holds_alternative<queue::list_endings>(requested.what);
+         std::holds_alternative<queue::list_endings>(requested.what) ||
+         std::holds_alternative<queue::list_parts>(requested.what);
 }
 
 bool reveals_bodies(const operation& what) {
@@ -252,10 +257,12 @@ void apply_bounds(const identity::tenant& owner, plan& planned) {
 
 void hide_origin(const std::vector<std::string>& patterns, queue::message& what) {
   if (what.dead_letter && !identity::matches(patterns, what.dead_letter->queue)) what.dead_letter.reset();
+  hide_parts_queue(patterns, what.parent);
 }
 
 void hide_dead_letter_queue(const std::vector<std::string>& patterns, queue::job_status& job) {
   if (!job.dead_queue.empty() && !identity::matches(patterns, job.dead_queue)) job.dead_queue = hidden_queue;
+  hide_parts_queue(patterns, job.parts);
 }
 
 void hide_other_queues(const std::vector<std::string>& patterns, const dialect_list& dialects,

@@ -1,5 +1,6 @@
 #include "actors/gateway/api/job_json.hpp"
 
+#include "actors/text/hex.hpp"
 #include "cluster/base/time_format.hpp"
 
 namespace burrow {
@@ -28,6 +29,7 @@ void write_job_members(json_writer& json, std::string_view id, const queue::job_
   if (!job.kind.empty()) json.member("kind", job.kind);
   if (!job.task_id.empty()) json.member("task_id", job.task_id);
   if (job.running) json.member("running_ms", job.running->count());
+  if (job.parts) write_parent_link(json.key("parts"), *job.parts);
   json.key("progress").raw(stored_json_or_null(job.progress));
   write_job_error(json.key("last_error"), job.last_error);
   if (job.result_omitted != queue::result_omission::none)
@@ -40,6 +42,36 @@ void write_job_error(json_writer& json, const std::optional<queue::job_error>& f
     json.begin_object().member("text", failure->text).member("at", failure->at).end_object();
   else
     json.null();
+}
+
+void write_part_counts(json_writer& json, const queue::part_counts& counts) {
+  json.member("total", counts.total).member("done", counts.done).member("failed", counts.failed);
+}
+
+void write_parent_link(json_writer& json, const queue::parent_link& link) {
+  json.begin_object().member("queue", link.queue).member("key", parts_key_text(link.key));
+  write_part_counts(json, link.counts);
+  json.end_object();
+}
+
+void write_part(json_writer& json, const queue::listed_part& part, bool with_result) {
+  json.begin_object().member("part", part.number);
+  write_job_members(json, part.job.id.text26(), part.job, with_result);
+  json.end_object();
+}
+
+std::string parts_key_text(const queue::parts_key& key) {
+  constexpr int word_digits = 16;
+  std::string text;
+  for (const std::uint64_t word : {key.serial, key.group_hash}) append_hex(text, word, word_digits);
+  return text;
+}
+
+std::optional<queue::parts_key> parse_parts_key(std::string_view text) {
+  const auto bytes = hex_decoded(text);
+  if (!bytes || bytes->size() != sizeof(queue::parts_key)) return std::nullopt;
+  byte_reader in(*bytes);
+  return queue::parts_key{in.u64(), in.u64()};
 }
 
 std::string unknown_job_detail(const queue::jobs_answer& found) {

@@ -32,6 +32,8 @@ constexpr std::array problem_table = {
     problem_facts{404, "schedule-not-found", "No such schedule", false},
     problem_facts{404, "job-not-found", "No such job", false},
     problem_facts{409, "job-not-finished", "Job has not finished", false},
+    problem_facts{404, "parts-not-found", "No such parts", false},
+    problem_facts{409, "parts-mismatch", "Parts do not match their total", false},
     problem_facts{405, "method-not-allowed", "Method not allowed", false},
     problem_facts{406, "not-acceptable", "No acceptable media type", false},
     problem_facts{415, "unsupported-media-type", "Unsupported Content-Type", false},
@@ -114,6 +116,8 @@ problem_type problem_of(errc code) {
     case errc::receipt_stale: return receipt_stale;
     case errc::receipt_required: return receipt_required;
     case errc::no_dead_letter: return no_dead_letter;
+    case errc::parts_mismatch: return parts_mismatch;
+    case errc::parts_unsupported: return invalid_parameter;
     case errc::message_claimed: return message_claimed;
     case errc::etag_mismatch: return etag_mismatch;
     case errc::already_exists: return already_exists;
@@ -166,6 +170,9 @@ problem_type problem_of(errc code) {
 // clang-format on
 
 std::string insert_refusal_detail(errc code) {
+  if (code == errc::parts_unsupported)
+    return "A fifo queue, a topic or a delivery queue cannot hold parts. Send them to another queue.";
+  if (code == errc::parts_mismatch) return "This claim has already sent a total that does not include this part.";
   if (code == errc::subscription_not_found)
     return "This is the delivery queue of a subscription that was deleted or has expired. Use another queue.";
   if (code == errc::is_topic) return "A topic stores no messages, so an insert into it cannot skip the copies.";

@@ -35,6 +35,8 @@ enum class problem_type : std::uint8_t {
   schedule_not_found,
   job_not_found,
   job_not_finished,
+  parts_not_found,
+  parts_mismatch,
   method_not_allowed,
   not_acceptable,
   unsupported_media_type,

@@ -81,17 +81,19 @@ constexpr std::array<std::string_view, 16> message_members = {
 constexpr std::array<std::string_view, 2> message_envelope = {"messages", "atomic"};
 constexpr std::string_view batch_envelope_remedy =
     "a batch has only messages and atomic. To store a JSON document as one message, use ~raw.";
+constexpr std::array<std::string_view, 4> parts_envelope = {"parent", "messages", "group", "total"};
+constexpr std::string_view parts_envelope_remedy = "~parts has only parent, messages, group and total.";
 constexpr std::array<std::string_view, 2> receipt_members = {"id", "receipt"};
 constexpr std::array<std::string_view, 2> receipt_envelope = {"messages", "hide"};
 
 /// Members that messages are shown with. Whoever sends back what a list has given him means them as they are, so they
 /// are ignored; but not `body_encoding` of a message to be stored, since its body would be kept as Base64.
 bool is_shown(std::string_view name) {
-  constexpr std::array<std::string_view, 19> shown = {
+  constexpr std::array<std::string_view, 21> shown = {
       "created",          "expires",  "claims", "claims_total",   "receipt",     "cursor",
       "sender",           "trace",    "etag",   "dead_letter",    "due",         "last_error",
       "replacement_hide", "progress", "topic",  "expired_claims", "default_ttl", "original_deduplication_id",
-      "run_now"};
+      "run_now",          "part",     "parts"};
   return std::ranges::find(shown, name) != shown.end();
 }
 
@@ -122,6 +124,7 @@ struct raw_message {
       tracestate, producer, sequence, dialect_data, at;
   std::string_view dead_letter, last_error, topic; ///< used only with keep_origin
   std::string_view default_ttl, deduplication_id;  ///< used only with from_export
+  std::string_view part;                           ///< used only by ~parts
 
   std::string unknown; ///< what is said of the first member that is none of these
 
@@ -142,6 +145,7 @@ bool read_raw(field_scan& scan, raw_message& out) {
     if (name == "dead_letter") out.dead_letter = *value;
     if (name == "last_error") out.last_error = *value;
     if (name == "topic") out.topic = *value;
+    if (name == "part") out.part = *value;
     if (name == "default_ttl") out.default_ttl = *value;
     if (name == "original_deduplication_id") out.deduplication_id = *value;
     if (auto* member = out.member(name))
@@ -277,6 +281,29 @@ std::optional<problem_type> interpret(const raw_message& raw, batch_message& out
   return std::nullopt;
 }
 
+/// Reads a field of the envelope other than `messages`. Sets `unknown` for the first that the batch cannot have.
+bool read_envelope_field(field_scan& scan, std::string_view name, batch_kind kind, message_batch& out,
+                         std::string& unknown) {
+  const auto value = raw_value(scan);
+  if (!value) return false;
+  const bool has_parts = kind == batch_kind::parts;
+  if (!has_parts && name == "atomic") {
+    out.atomic = *value == "true";
+    return out.atomic || *value == "false" || *value == "null";
+  }
+  const auto text = *value == "null" ? std::string_view{} : *value;
+  if (has_parts && name == "parent")
+    out.parent = text;
+  else if (has_parts && name == "group")
+    out.group = text;
+  else if (has_parts && name == "total")
+    out.total = text;
+  else if (unknown.empty())
+    unknown = has_parts ? unknown_member(name, parts_envelope, parts_envelope_remedy)
+                        : unknown_member(name, message_envelope, batch_envelope_remedy);
+  return true;
+}
+
 /// The text as one object, its members given to `member`.
 template <class Member>
 bool whole_object(std::string_view text, field_scan& scan, Member member) {
@@ -305,22 +332,13 @@ bool add_meta(queue::message_attributes& to, std::string_view name, std::string 
   return to.meta.size() <= limits::meta_count_max && bytes <= limits::meta_bytes_max;
 }
 
-std::variant<message_batch, problem> read_message_batch(std::string_view text) {
+std::variant<message_batch, problem> read_message_batch(std::string_view text, batch_kind kind) {
   message_batch out;
   std::string unknown;
   bool too_long = false;
   field_scan scan{text, batch_fields_max};
   const bool ok = whole_object(text, scan, [&](std::string_view name) {
-    if (name == "atomic") {
-      const auto value = raw_value(scan);
-      if (!value || (*value != "true" && *value != "false" && *value != "null")) return false;
-      out.atomic = *value == "true";
-      return true;
-    }
-    if (name != "messages") {
-      if (unknown.empty()) unknown = unknown_member(name, message_envelope, batch_envelope_remedy);
-      return scan.value();
-    }
+    if (name != "messages") return read_envelope_field(scan, name, kind, out, unknown);
     out.entries.clear();
     return array(scan, [&] {
       raw_message raw;
@@ -331,6 +349,7 @@ std::variant<message_batch, problem> read_message_batch(std::string_view text) {
       entry.dead_letter = raw.dead_letter;
       entry.last_error = raw.last_error;
       entry.topic = raw.topic;
+      entry.part = raw.part;
       entry.default_ttl = raw.default_ttl;
       entry.deduplication_id = raw.deduplication_id;
       return true;
@@ -340,7 +359,7 @@ std::variant<message_batch, problem> read_message_batch(std::string_view text) {
   if (scan.is_over_limit()) return too_many_fields();
   if (!ok) return bad_json("The body must be valid JSON of the form {\"messages\": [{...}, ...]}.");
   if (!unknown.empty()) return bad_json(std::move(unknown));
-  if (out.entries.empty())
+  if (out.entries.empty() && kind == batch_kind::messages)
     return bad_json("A batch must have at least one entry. To store a JSON document as one message, use ~raw.");
   return out;
 }

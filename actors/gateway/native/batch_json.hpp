@@ -27,15 +27,20 @@ struct batch_message {
   std::string_view dead_letter;                   ///< that field's JSON text, within the request; empty if it is absent
   std::string_view last_error, topic;             ///< likewise
   std::string_view default_ttl, deduplication_id; ///< likewise
+  std::string_view part;                          ///< likewise
   std::optional<problem_type> refused; ///< this entry alone is bad
   std::string why;                     ///< what is to be said of it beyond the problem's title
 };
 struct message_batch {
   std::vector<batch_message> entries;
   bool atomic = false;
+  std::string_view parent, group, total; ///< of ~parts: their JSON text; empty if absent or null
 };
+/// The batch of ~parts has other fields beside `messages`, and may have no entries.
+enum class batch_kind : std::uint8_t { messages, parts };
 /// Errors of the envelope as a whole: invalid_json, batch_too_large.
-[[nodiscard]] std::variant<message_batch, problem> read_message_batch(std::string_view text);
+[[nodiscard]] std::variant<message_batch, problem> read_message_batch(std::string_view text,
+                                                                      batch_kind kind = batch_kind::messages);
 
 struct receipt_entry {
   std::string id;

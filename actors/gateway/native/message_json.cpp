@@ -49,10 +49,12 @@ void write_dead_letter(json_writer& json, const queue::message& message) {
 void write_retry_members(json_writer& json, const queue::message& message, instant now) {
   if (!message.claimed && message.hidden_until > now) json.member("due", message.hidden_until);
   if (message.rerun_at != no_instant) json.member("replacement_hide", seconds_left(message.rerun_at, now));
-  if (message.expired_claims > 0) json.member("expired_claims", message.expired_claims);
+  if (message.notes.expired_claims > 0) json.member("expired_claims", message.notes.expired_claims);
   if (message.notes.runs_now) json.member("run_now", true);
   if (message.last_error) write_job_error(json.key("last_error"), message.last_error);
-  if (!message.progress.empty()) json.key("progress").raw(message.progress);
+  if (!message.notes.progress.empty()) json.key("progress").raw(message.notes.progress);
+  if (message.parent && message.parent->is_shown()) write_parent_link(json.key("parts"), *message.parent);
+  if (message.part && message.is_live_part()) json.member("part", message.part->number);
 }
 
 /// The whole length of its ttl; 0 = never.

@@ -89,6 +89,10 @@ constexpr native_answer of_jobs[] = {
 constexpr native_answer of_job_erased[] = {{204, "The job is erased", media::none, {}, out_durability}};
 constexpr native_answer of_finished[] = {{200, "A page, newest first; it may be empty before the end", media::json,
                                           "FinishedJobs", out_no_store | out_keep_finished | out_link}};
+constexpr native_answer of_parts_sent[] = {
+    {200, "One result per entry, and after `total` the key", media::json, "PartsSent", out_durability}};
+constexpr native_answer of_tally[] = {{200, "A page, by number; with `state` it may be empty before the end",
+                                       media::json, "Parts", out_no_store | out_link}};
 constexpr native_answer of_stats[] = {{200, "Counts, ages and rates", media::json, "Stats"}};
 constexpr native_answer of_limits[] = {
     {200, "Each limit in effect and its current usage", media::json, "Limits", out_no_store}};
@@ -188,6 +192,10 @@ constexpr problem_type for_job[] = {invalid_name, invalid_parameter, job_not_fou
 constexpr problem_type for_jobs[] = {invalid_name, invalid_parameter, batch_too_large};
 constexpr problem_type for_job_erase[] = {invalid_name, invalid_parameter, job_not_found, job_not_finished};
 constexpr problem_type for_finished[] = {invalid_name, invalid_parameter, invalid_cursor};
+constexpr problem_type for_parts[] = {invalid_name,    invalid_parameter, invalid_json,  unsupported_media_type,
+                                      batch_too_large, message_not_found, receipt_stale, parts_mismatch,
+                                      queue_paused,    quota_exceeded,    no_space,      subscription_not_found};
+constexpr problem_type for_tally[] = {invalid_name, invalid_parameter, invalid_cursor, parts_not_found};
 constexpr problem_type for_queue[] = {invalid_name, invalid_parameter};
 constexpr problem_type for_limits[] = {invalid_name, invalid_parameter};
 constexpr problem_type for_settings_read[] = {invalid_name, invalid_parameter, etag_mismatch};
@@ -304,6 +312,13 @@ constexpr native_method at_job[] = {
 constexpr native_method at_finished[] = {
     {get, native::list_finished_jobs, right::read, "listFinishedJobs", "List up to 100 finished jobs, with results",
      with_state | with_limit | with_cursor, in_prefer, media::none, {}, of_finished, for_finished}};
+constexpr native_method at_parts[] = {
+    {post, native::post_parts, right::insert, "sendParts", "Send up to 100 parts of a claimed job, or their total",
+     with_ttl | with_hide | hide_is_delay | with_at | with_priority, in_prefer,
+     media::json, "PartBatch", of_parts_sent, for_parts}};
+constexpr native_method at_tally[] = {
+    {get, native::list_parts, right::read, "listParts", "List up to 100 parts of a job, with results",
+     with_state | of_parts | with_cursor, in_prefer, media::none, {}, of_tally, for_tally}};
 constexpr native_method at_stats[] = {
     {get, native::show_stats, right::read, "queueStats", "Get a queue's depth, ages and rates",
      0, in_prefer, media::none, {}, of_stats, for_queue}};
@@ -433,6 +448,8 @@ constexpr native_route routes[] = {
     {place_kind::jobs, "/v1.0/{account}/{queue}/~jobs", "jobs", at_jobs},
     {place_kind::job, "/v1.0/{account}/{queue}/~jobs/{message}", "jobs", at_job},
     {place_kind::finished, "/v1.0/{account}/{queue}/~finished", "jobs", at_finished},
+    {place_kind::parts, "/v1.0/{account}/{queue}/~parts", "parts", at_parts},
+    {place_kind::tally, "/v1.0/{account}/{queue}/~parts/{key}", "parts", at_tally},
     {place_kind::stats, "/v1.0/{account}/{queue}/~stats", "stats", at_stats},
     {place_kind::settings, "/v1.0/{account}/{queue}/~settings", "settings", at_settings},
     {place_kind::redrive, "/v1.0/{account}/{queue}/~redrive", "redrive", at_redrive},

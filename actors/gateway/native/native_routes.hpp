@@ -38,6 +38,8 @@ enum class place_kind : std::uint8_t {
   jobs,
   job,
   finished,
+  parts,
+  tally,
   stats,
   settings,
   redrive,
@@ -136,7 +138,7 @@ struct native_method {
 
 struct native_route {
   place_kind kind = place_kind::nowhere;
-  std::string_view path;   ///< with {account}, {queue}, {message}, {task}, {subscription}, {schedule}, {slug}
+  std::string_view path;   ///< with {account}, {queue}, {message}, {task}, {subscription}, {schedule}, {key}, {slug}
   std::string_view metric; ///< the label `route`
   std::span<const native_method> methods;
 

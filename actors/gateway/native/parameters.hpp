@@ -54,6 +54,8 @@ enum parameter_name : parameter_set {
   with_state = 1U << 30U,
   with_group = 1U << 31U,
   with_run_now = 1ULL << 32U,
+  /// `state` is that of a part.
+  of_parts = 1ULL << 33U,
 };
 
 struct parameters {

@@ -59,6 +59,12 @@ constexpr std::array pages = {
                  "Check the id. To look up jobs that have ended, set or raise keep_finished."},
     problem_page{"Only a finished job can be erased, and this one is still in the queue.",
                  "Wait for its end, or delete its message. Then erase it."},
+    problem_page{"The queue has no tally with this key. A tally is erased when its parent has ended or was replaced.",
+                 "Use the queue and the key that the parent shows in `parts`."},
+    problem_page{"The parts that exist are not exactly those below `total`, or the outcome `wait` has come without the "
+                 "`total` of the same claim.",
+                 "Number the parts from 0 without gaps, and send the same parts in every attempt. Then send `total`, "
+                 "and wait with the key that it returns."},
     problem_page{"The path does not support this method.", "Use one of the methods in the Allow header."},
     problem_page{"The Accept header allows none of the available media types.",
                  "Accept a different media type, or */*."},

@@ -1,5 +1,6 @@
 #include "actors/gateway/native/settle_json.hpp"
 
+#include "actors/gateway/api/job_json.hpp"
 #include "actors/gateway/api/setting_advice.hpp"
 #include "actors/gateway/native/job_values.hpp"
 #include "actors/text/json_members.hpp"
@@ -15,18 +16,19 @@ namespace burrow {
 namespace {
 
 // Indexed by queue::job_outcome and by queue::settled_state.
-constexpr std::array<std::string_view, 4> outcome_names = {"done", "retry", "reject", "release"};
+constexpr std::array<std::string_view, 5> outcome_names = {"done", "retry", "reject", "release", "wait"};
 constexpr std::array<std::string_view, 5> settled_state_names = {"", "deleted", "delayed", "visible", "dead"};
 
 /// The JSON text of each field of an entry; empty if it is absent or null.
 struct raw_outcome {
-  std::string_view id, receipt, result, result_omitted, stack, reason;
+  std::string_view id, receipt, result, result_omitted, stack, reason, parts;
   outcome_fields report;
 
   std::string_view* field(std::string_view name) {
     if (name == "id") return &id;
     if (name == "stack") return &stack;
     if (name == "reason") return &reason;
+    if (name == "parts") return &parts;
     if (name == "result") return &result;
     if (name == "result_omitted") return &result_omitted;
     return name == "receipt" ? &receipt : report.field(name);
@@ -66,6 +68,16 @@ std::string read_diagnostic_fields(const raw_outcome& raw, queue::settle_target&
   return {};
 }
 
+/// Returns what is wrong with the field; empty if nothing is.
+std::string read_parts_field(const raw_outcome& raw, queue::settle_target& target) {
+  if (target.outcome != queue::job_outcome::wait)
+    return raw.parts.empty() ? "" : "Field parts applies only to the outcome wait.";
+  const auto key = raw.parts.starts_with('"') ? parse_parts_key(json_unquoted(raw.parts)) : std::nullopt;
+  if (!key) return "The outcome wait needs the field parts, with the key that ~parts has returned for the total.";
+  target.parts = *key;
+  return {};
+}
+
 /// Returns what is wrong with the entry; empty if nothing is.
 std::string read_outcome(const raw_outcome& raw, settle_entry& entry) {
   auto& target = entry.target;
@@ -75,6 +87,7 @@ std::string read_outcome(const raw_outcome& raw, settle_entry& entry) {
   entry.receipt = json_unquoted(raw.receipt);
   if (auto why = raw.report.read_into(target); !why.empty()) return why;
   if (auto why = read_diagnostic_fields(raw, target); !why.empty()) return why;
+  if (auto why = read_parts_field(raw, target); !why.empty()) return why;
   target.running = raw.report.running_time();
   if (!target.running && !raw.report.running_ms.empty()) return "Field running_ms must be a whole number, 0 or more.";
   return read_result_fields(raw, target);
@@ -122,7 +135,7 @@ class settle_reader {
       auto* const field = raw.field(name);
       if (field == nullptr)
         return refuse_entry(unknown_field(name) +
-                            "use id, receipt, outcome, after, error, stack, reason, result and running_ms.");
+                            "use id, receipt, outcome, after, error, stack, reason, result, parts and running_ms.");
       *field = value == "null" ? std::string_view{} : value;
       return true;
     });
@@ -164,7 +177,7 @@ std::optional<queue::job_outcome> outcome_fields::kind() const {
 std::string outcome_fields::read_into(queue::settle_target& target) const {
   using queue::job_outcome;
   const auto known = kind();
-  if (!known) return "Field outcome must be done, retry, reject or release.";
+  if (!known) return "Field outcome must be done, retry, reject, release or wait.";
   target.outcome = *known;
   if (!after.empty()) {
     if (target.outcome != job_outcome::retry && target.outcome != job_outcome::release)

@@ -9,6 +9,7 @@ namespace {
 place_kind place_below_tail(const std::vector<std::string_view>& segments) {
   const auto tail = percent_decoded(segments[3]);
   if (segments.size() == 5 && tail == "~jobs") return place_kind::job;
+  if (segments.size() == 5 && tail == "~parts") return place_kind::tally;
   if (segments.size() == 5 && tail == "~tasks") return place_kind::task;
   if (segments.size() == 5 && tail == "~schedules") return place_kind::schedule;
   if (segments.size() == 6 && tail == "~schedules" && percent_decoded(segments[5]) == "~run") return place_kind::run;

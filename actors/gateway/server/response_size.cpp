@@ -13,6 +13,8 @@ std::size_t expected_response_bytes(const operation_result& outcome) {
     for (const auto& job : jobs->items) bytes += job ? job->result.size() : 0;
   if (const auto* const endings = std::get_if<queue::endings_answer>(&outcome.what))
     for (const auto& ending : endings->items) bytes += listed_message_bytes + ending.job.result.size();
+  if (const auto* const parts = std::get_if<queue::parts_answer>(&outcome.what))
+    for (const auto& part : parts->items) bytes += listed_message_bytes + part.job.result.size();
   return bytes;
 }
 

@@ -13,6 +13,9 @@ queue::action read_action(reader& r, const proto::command& in) {
   case proto::command::kSettle: return read(r, in.settle());
   case proto::command::kRetryJobs: return queue::retry_jobs{in.retry_jobs().group()};
   case proto::command::kEraseJob: return queue::erase_job{in.erase_job().id()};
+  case proto::command::kSealParts: return read(r, in.seal_parts());
+  case proto::command::kReportParts: return read(r, in.report_parts());
+  case proto::command::kReviseTallies: return read(r, in.revise_tallies());
   case proto::command::kRenew: return read(r, in.renew());
   case proto::command::kPurge: return read(in.purge());
   case proto::command::kUnclaim: return read(in.unclaim());
@@ -41,6 +44,9 @@ decltype(queue::query::what) read_query_body(reader& r, const proto::query& in) 
   case proto::query::kGetMessage: return read(r, in.get_message());
   case proto::query::kGetJobs: return read(r, in.get_jobs());
   case proto::query::kListEndings: return read(r, in.list_endings());
+  case proto::query::kListParts: return read(r, in.list_parts());
+  case proto::query::kListTallies: return read(r, in.list_tallies());
+  case proto::query::kCheckParents: return read(r, in.check_parents());
   case proto::query::kGetClaim: return read(in.get_claim());
   case proto::query::kQueueStats: return queue::queue_stats{};
   case proto::query::kLook: return read(r, in.look());
@@ -155,6 +161,9 @@ queue::answer read(reader& r, const proto::answer& in) {
   case proto::answer::kMessage: return read(r, in.message());
   case proto::answer::kJobs: return read(r, in.jobs());
   case proto::answer::kEndings: return read(r, in.endings());
+  case proto::answer::kParts: return read(r, in.parts());
+  case proto::answer::kTallies: return read(r, in.tallies());
+  case proto::answer::kParents: return read(r, in.parents());
   case proto::answer::kStats: return read(r, in.stats());
   case proto::answer::kLook: return read(in.look());
   case proto::answer::kQueues: return read(r, in.queues());

@@ -51,7 +51,7 @@ queue::topic_audience read(reader& r, const proto::topic_audience& in) {
 
 void write(proto::insert_item& out, const queue::insert_item& in) {
   const auto& [name, body, body_size, body_hash, ttl, hide, attributes, sequence, once, guard, refused, origin, due,
-               last_error, recipients, default_ttl, deduplication_id] = in;
+               last_error, recipients, default_ttl, deduplication_id, part] = in;
   stays_local(body_size, body_hash); // the reader takes them from the bodies
   out.set_name(name);
   out.set_body(body);
@@ -68,6 +68,7 @@ void write(proto::insert_item& out, const queue::insert_item& in) {
   if (due) out.set_due_ms(due->ms);
   if (last_error) write(*out.mutable_last_error(), *last_error);
   if (recipients.any()) write_recipients(out, recipients);
+  out.set_part(part);
 }
 
 queue::insert_item read(reader& r, const proto::insert_item& in) {
@@ -95,6 +96,7 @@ queue::insert_item read(reader& r, const proto::insert_item& in) {
   if (in.has_due_ms()) out.due = instant{in.due_ms()};
   if (in.has_last_error()) out.last_error = read(in.last_error());
   out.recipients = read_recipients(r, in);
+  out.part = in.part();
   return out;
 }
 
@@ -172,7 +174,7 @@ queue::condition read(const proto::condition& in) {
 
 void write(proto::command& out, const queue::insert& in) {
   const auto& [items, atomic, idempotency_key, request_hash, fallback, bounds, copies, skips_copies, waits_for_claim,
-               scheduled, audience, only_replays, waits_for_receipt, untraced_hash] = in;
+               scheduled, audience, only_replays, waits_for_receipt, untraced_hash, sender] = in;
   auto& encoded = *out.mutable_insert();
   for (const auto& item : items) write(*encoded.add_items(), item);
   encoded.set_atomic(atomic);
@@ -184,6 +186,7 @@ void write(proto::command& out, const queue::insert& in) {
   encoded.set_waits_for_claim(waits_for_claim);
   encoded.set_waits_for_receipt(waits_for_receipt);
   if (untraced_hash) write(*encoded.mutable_untraced_hash(), *untraced_hash);
+  if (sender) write(*encoded.mutable_sender(), *sender);
   if (!idempotency_key.empty()) encoded.set_idempotency_key(idempotency_key);
   if (request_hash != hash128{}) write(*encoded.mutable_request_hash(), request_hash);
   if (fallback != queue::defaults{}) write(*encoded.mutable_fallback(), fallback);
@@ -203,6 +206,7 @@ queue::insert read(reader& r, const proto::insert& in) {
   out.waits_for_claim = in.waits_for_claim();
   out.waits_for_receipt = in.waits_for_receipt();
   if (in.has_untraced_hash()) out.untraced_hash = read(in.untraced_hash());
+  if (in.has_sender()) out.sender = read(r, in.sender());
   out.idempotency_key = in.idempotency_key();
   out.request_hash = read(in.request_hash());
   out.fallback = read(r, in.fallback());

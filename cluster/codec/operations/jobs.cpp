@@ -4,9 +4,22 @@
 namespace burrow::codec {
 namespace {
 
-void write_job_status(proto::job_status& out, const queue::job_status& in) {
+void write_ending_position(proto::ending_position& out, const queue::ending_position& in) {
+  const auto& [ended, bytes, id] = in;
+  out.set_ended_ms(ended.ms);
+  out.set_size(bytes);
+  out.set_id(id);
+}
+
+queue::ending_position read_ending_position(reader& r, const proto::ending_position& in) {
+  return {{in.ended_ms()}, in.size(), read_name(r, in.id())};
+}
+
+} // namespace
+
+void write(proto::job_status& out, const queue::job_status& in) {
   const auto& [state, id, attempts, created, ended, due, first_claimed, progress, result_text, result_omitted,
-               last_error, dead_queue, dead_reason, lacks_result, kind, task_id, running] = in;
+               last_error, dead_queue, dead_reason, lacks_result, kind, task_id, running, parts] = in;
   out.set_state(static_cast<std::uint32_t>(state));
   out.set_id_high(id.high);
   out.set_id_low(id.low);
@@ -25,9 +38,10 @@ void write_job_status(proto::job_status& out, const queue::job_status& in) {
   out.set_kind(kind);
   out.set_task_id(task_id);
   if (running) out.set_running_ms(ms(*running));
+  if (parts) write(*out.mutable_parts(), *parts);
 }
 
-queue::job_status read_job_status(reader& r, const proto::job_status& in) {
+queue::job_status read(reader& r, const proto::job_status& in) {
   read_name(r, in.last_error().text(), queue::job_error_bytes_max);
   return {.state = r.one_of(in.state(), queue::job_state::dropped),
           .id = {in.id_high(), in.id_low()},
@@ -45,21 +59,9 @@ queue::job_status read_job_status(reader& r, const proto::job_status& in) {
           .lacks_result = in.lacks_result(),
           .kind = read_name(r, in.kind(), queue::job_label_bytes_max),
           .task_id = read_name(r, in.task_id(), queue::job_label_bytes_max),
-          .running = in.has_running_ms() ? std::optional(r.time(in.running_ms())) : std::nullopt};
+          .running = in.has_running_ms() ? std::optional(r.time(in.running_ms())) : std::nullopt,
+          .parts = in.has_parts() ? std::optional(read(r, in.parts())) : std::nullopt};
 }
-
-void write_ending_position(proto::ending_position& out, const queue::ending_position& in) {
-  const auto& [ended, bytes, id] = in;
-  out.set_ended_ms(ended.ms);
-  out.set_size(bytes);
-  out.set_id(id);
-}
-
-queue::ending_position read_ending_position(reader& r, const proto::ending_position& in) {
-  return {{in.ended_ms()}, in.size(), read_name(r, in.id())};
-}
-
-} // namespace
 
 void write(proto::query& out, const queue::get_jobs& in) {
   const auto& [ids, with_results] = in;
@@ -81,7 +83,7 @@ void write(proto::answer& out, const queue::jobs_answer& in) {
   auto& encoded = *out.mutable_jobs();
   for (const auto& item : items) {
     auto& added = *encoded.add_items();
-    if (item) write_job_status(added, *item);
+    if (item) write(added, *item);
   }
   encoded.set_now_ms(now.ms);
   encoded.set_kept_since_ms(kept_since.ms);
@@ -93,7 +95,7 @@ queue::jobs_answer read(reader& r, const proto::jobs_answer& in) {
   bounded(r, in.items_size(), queue::job_lookup_ids_max);
   if (!r.ok) return out;
   for (const auto& item : in.items())
-    out.items.push_back(item.has_state() ? std::optional(read_job_status(r, item)) : std::nullopt);
+    out.items.push_back(item.has_state() ? std::optional(read(r, item)) : std::nullopt);
   out.now = {in.now_ms()};
   out.kept_since = {in.kept_since_ms()};
   out.keep_finished_s = in.keep_finished_s();
@@ -122,7 +124,7 @@ void write(proto::answer& out, const queue::endings_answer& in) {
   for (const auto& [position, job] : items) {
     auto& added = *encoded.add_items();
     write_ending_position(*added.mutable_position(), position);
-    write_job_status(*added.mutable_job(), job);
+    write(*added.mutable_job(), job);
   }
   if (next) write_ending_position(*encoded.mutable_next(), *next);
   encoded.set_kept_since_ms(kept_since.ms);
@@ -134,7 +136,7 @@ queue::endings_answer read(reader& r, const proto::endings_answer& in) {
   bounded(r, in.items_size(), queue::ending_page_items_max);
   if (!r.ok) return out;
   for (const auto& item : in.items())
-    out.items.push_back({read_ending_position(r, item.position()), read_job_status(r, item.job())});
+    out.items.push_back({read_ending_position(r, item.position()), read(r, item.job())});
   if (in.has_next()) out.next = read_ending_position(r, in.next());
   out.kept_since = {in.kept_since_ms()};
   out.keep_finished_s = in.keep_finished_s();

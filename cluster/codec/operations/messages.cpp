@@ -128,9 +128,10 @@ queue::body_ref read(const proto::body_reference& in) {
 void write(proto::message_view& out, const queue::message& in) {
   const auto& [id, position, name, body, attributes, created, expires, hidden_until, claim, claimed, claims,
                claims_total, revision, in_ttl_order, dead_letter, ttl_from, ttl_restarted, first_claimed, last_error,
-               rerun_at, rejected, due_date, expired_claims, lateness, outlives_ttl, postponed, overrun_from, redriven,
-               progress, notes] = in;
-  const auto& [release_reason, holder, runs_now, republished, lacks_receipt, copies_from] = notes;
+               rerun_at, rejected, due_date, lateness, outlives_ttl, postponed, overrun_from, redriven, notes, parent,
+               part] = in;
+  const auto& [release_reason, holder, runs_now, republished, lacks_receipt, copies_from, expired_claims, progress] =
+      notes;
   // Only the machine uses these.
   stays_local(rejected, due_date, lateness, outlives_ttl, overrun_from, lacks_receipt, copies_from);
   out.set_id_high(id.high);
@@ -164,6 +165,8 @@ void write(proto::message_view& out, const queue::message& in) {
   if (holder) write_holder(*out.mutable_holder(), *holder);
   out.set_runs_now(runs_now);
   out.set_republished(republished);
+  if (parent) write(*out.mutable_parent(), *parent);
+  if (part) write(*out.mutable_part(), *part);
 }
 
 queue::message read(reader& r, const proto::message_view& in) {
@@ -189,14 +192,16 @@ queue::message read(reader& r, const proto::message_view& in) {
   if (in.has_dead_letter()) out.dead_letter = read(r, in.dead_letter());
   if (in.has_last_error()) out.last_error = read(in.last_error());
   out.rerun_at = {in.rerun_at_ms()};
-  out.expired_claims = r.narrow<std::uint8_t>(in.expired_claims());
+  out.notes.expired_claims = r.narrow<std::uint8_t>(in.expired_claims());
   out.postponed = in.postponed();
-  if (!in.progress().empty()) out.progress = read_name(r, in.progress(), queue::job_progress_bytes_max);
+  if (!in.progress().empty()) out.notes.progress = read_name(r, in.progress(), queue::job_progress_bytes_max);
   if (!in.release_reason().empty())
     out.notes.release_reason = read_name(r, in.release_reason(), queue::release_reason_bytes_max);
   if (in.has_holder()) out.notes.holder = read_holder(r, in.holder());
   out.notes.runs_now = in.runs_now();
   out.notes.republished = in.republished();
+  if (in.has_parent()) out.parent = read(r, in.parent());
+  if (in.has_part()) out.part = read(r, in.part());
   if (!within_limits(out)) r.ok = false;
   return out;
 }

@@ -37,11 +37,11 @@ void write(proto::moved_message& out, const queue::moved_message& in) {
   out.set_queue(to.queue);
   const auto& [id, position, name, body, attributes, created, expires, hidden_until, claim, claimed, claims,
                claims_total, revision, in_ttl_order, dead_letter, ttl_from, ttl_restarted, first_claimed, last_error,
-               rerun_at, rejected, due_date, expired_claims, lateness, outlives_ttl, postponed, overrun_from, redriven,
-               progress, notes] = item;
+               rerun_at, rejected, due_date, lateness, outlives_ttl, postponed, overrun_from, redriven, notes, parent,
+               part] = item;
   // The target places the message, which arrives without a claim.
-  stays_local(position, hidden_until, claim, claimed, in_ttl_order, rerun_at, rejected, expired_claims, lateness,
-              outlives_ttl, postponed, overrun_from, progress, notes);
+  stays_local(position, hidden_until, claim, claimed, in_ttl_order, rerun_at, rejected, lateness, outlives_ttl,
+              postponed, overrun_from, notes);
   out.set_id_high(id.high);
   out.set_id_low(id.low);
   out.set_name(name);
@@ -68,11 +68,15 @@ void write(proto::moved_message& out, const queue::moved_message& in) {
   out.set_naming(static_cast<std::uint32_t>(naming));
   if (last_error) write(*out.mutable_last_error(), *last_error);
   if (route.revision != 0) write_route(*out.mutable_route(), route);
+  if (parent) write(*out.mutable_parent(), *parent);
+  if (part) write(*out.mutable_part(), *part);
 }
 
 queue::moved_message read(reader& r, const proto::moved_message& in) {
   queue::moved_message out;
   auto& m = out.what;
+  if (in.has_parent()) m.parent = read(r, in.parent());
+  if (in.has_part()) m.part = read(r, in.part());
   if (in.body() >= r.bodies.size()) {
     r.ok = false;
     return out;

@@ -39,6 +39,8 @@ void write(proto::answer& out, const queue::message_answer& in);
 [[nodiscard]] queue::message_answer read(reader& r, const proto::message_answer& in);
 
 // jobs.cpp
+void write(proto::job_status& out, const queue::job_status& in);
+[[nodiscard]] queue::job_status read(reader& r, const proto::job_status& in);
 void write(proto::query& out, const queue::get_jobs& in);
 [[nodiscard]] queue::get_jobs read(reader& r, const proto::get_jobs& in);
 void write(proto::answer& out, const queue::jobs_answer& in);
@@ -48,6 +50,38 @@ void write(proto::query& out, const queue::list_endings& in);
 void write(proto::answer& out, const queue::endings_answer& in);
 [[nodiscard]] queue::endings_answer read(reader& r, const proto::endings_answer& in);
 void write(proto::command& out, const queue::erase_job& in);
+
+// parts.cpp
+void write(proto::parts_key& out, const queue::parts_key& in);
+[[nodiscard]] queue::parts_key read(const proto::parts_key& in);
+void write(proto::parent_link& out, const queue::parent_link& in);
+[[nodiscard]] queue::parent_link read(reader& r, const proto::parent_link& in);
+void write(proto::part_link& out, const queue::part_link& in);
+[[nodiscard]] queue::part_link read(reader& r, const proto::part_link& in);
+void write(proto::parts_plan& out, const queue::parts_plan& in);
+[[nodiscard]] queue::parts_plan read(reader& r, const proto::parts_plan& in);
+void write(proto::parts_sender& out, const queue::parts_sender& in);
+[[nodiscard]] queue::parts_sender read(reader& r, const proto::parts_sender& in);
+void write(proto::parts_summary& out, const queue::parts_summary& in);
+[[nodiscard]] queue::parts_summary read(reader& r, const proto::parts_summary& in);
+void write(proto::command& out, const queue::seal_parts& in);
+[[nodiscard]] queue::seal_parts read(reader& r, const proto::seal_parts& in);
+void write(proto::command& out, const queue::report_parts& in);
+[[nodiscard]] queue::report_parts read(reader& r, const proto::report_parts& in);
+void write(proto::command& out, const queue::revise_tallies& in);
+[[nodiscard]] queue::revise_tallies read(reader& r, const proto::revise_tallies& in);
+void write(proto::query& out, const queue::list_parts& in);
+[[nodiscard]] queue::list_parts read(reader& r, const proto::list_parts& in);
+void write(proto::query& out, const queue::list_tallies& in);
+[[nodiscard]] queue::list_tallies read(reader& r, const proto::list_tallies& in);
+void write(proto::query& out, const queue::check_parents& in);
+[[nodiscard]] queue::check_parents read(reader& r, const proto::check_parents& in);
+void write(proto::answer& out, const queue::parts_answer& in);
+[[nodiscard]] queue::parts_answer read(reader& r, const proto::parts_answer& in);
+void write(proto::answer& out, const queue::tallies_answer& in);
+[[nodiscard]] queue::tallies_answer read(reader& r, const proto::tallies_answer& in);
+void write(proto::answer& out, const queue::parents_answer& in);
+[[nodiscard]] queue::parents_answer read(reader& r, const proto::parents_answer& in);
 
 // inserts.cpp
 void write(proto::defaults& out, const queue::defaults& in);

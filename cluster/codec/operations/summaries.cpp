@@ -158,8 +158,8 @@ void write(proto::query& out, const queue::queue_stats&) {
 }
 
 void write(proto::answer& out, const queue::stats_answer& in) {
-  const auto& [summary, last_minute, queue_exists, now, retrying, uncounted, setbacks, groups, republished_delayed] =
-      in;
+  const auto& [summary, last_minute, queue_exists, now, retrying, uncounted, setbacks, groups, republished_delayed,
+               parts] = in;
   auto& encoded = *out.mutable_stats();
   write(*encoded.mutable_summary(), summary);
   const auto& [inserted, claimed, deleted, expired, dead, retried, rejected, finished, failed, abandoned, refused_by,
@@ -180,6 +180,7 @@ void write(proto::answer& out, const queue::stats_answer& in) {
   write(*encoded.mutable_setbacks(), setbacks);
   if (groups != queue::group_waits{}) write(*encoded.mutable_groups(), groups);
   encoded.set_retrying(retrying);
+  if (parts != queue::parts_summary{}) write(*encoded.mutable_parts(), parts);
   encoded.set_uncounted_ms(static_cast<std::uint32_t>(uncounted.count()));
   encoded.set_queue_exists(queue_exists);
   encoded.set_now_ms(now.ms);
@@ -195,7 +196,8 @@ queue::stats_answer read(reader& r, const proto::stats_answer& in) {
           duration{in.uncounted_ms()},
           read(r, in.setbacks()),
           read(r, in.groups()),
-          in.republished_delayed()};
+          in.republished_delayed(),
+          read(r, in.parts())};
 }
 
 void write(proto::query& out, const queue::list_queues& in) {

@@ -9,11 +9,12 @@ namespace {
 template <class Message>
 void write_targets(Message& out, const std::vector<queue::target>& in) {
   for (const auto& one : in) {
-    const auto& [id, guard, progress, running] = one;
+    const auto& [id, guard, progress, running, parts] = one;
     auto& target = *out.add_targets();
     target.set_id(id);
     if (!is_plain(guard)) write(*target.mutable_guard(), guard);
     if (!progress.empty()) target.set_progress(progress);
+    if (parts) write(*target.mutable_parts(), *parts);
     if (running) target.set_running_ms(ms(*running));
   }
 }
@@ -26,7 +27,10 @@ std::optional<duration> read_running_time(reader& r, const Target& in) {
 template <class Message>
 std::vector<queue::target> read_targets(reader& r, const Message& in) {
   std::vector<queue::target> out;
-  for (const auto& t : in.targets()) out.push_back({t.id(), read(t.guard()), t.progress(), read_running_time(r, t)});
+  for (const auto& t : in.targets()) {
+    out.push_back({t.id(), read(t.guard()), t.progress(), read_running_time(r, t)});
+    if (t.has_parts()) out.back().parts = read(r, t.parts());
+  }
   return out;
 }
 
@@ -229,7 +233,8 @@ void write(proto::command& out, const queue::settle& in) {
   if (dead_letter_shard) encoded.set_dead_letter_shard(dead_letter_shard->value);
   if (in.has_results() || dead_letter_shard) write(*encoded.mutable_fallback(), fallback); // no other one uses it
   for (const auto& one : targets) {
-    const auto& [id, guard, outcome, after, error_text, result_text, result_omitted, stack, reason, running] = one;
+    const auto& [id, guard, outcome, after, error_text, result_text, result_omitted, stack, reason, running, parts] =
+        one;
     auto& target = *encoded.add_targets();
     target.set_id(id);
     write(*target.mutable_guard(), guard);
@@ -240,6 +245,7 @@ void write(proto::command& out, const queue::settle& in) {
     target.set_result_omitted(static_cast<std::uint32_t>(result_omitted));
     if (!stack.empty()) target.set_stack(stack);
     if (!reason.empty()) target.set_reason(reason);
+    if (parts != queue::parts_key{}) write(*target.mutable_parts(), parts);
     if (running) target.set_running_ms(ms(*running));
   }
 }
@@ -248,9 +254,9 @@ queue::settle read(reader& r, const proto::settle& in) {
   queue::settle out;
   for (const auto& one : in.targets()) {
     const auto after = one.has_after_ms() ? std::optional(r.time(one.after_ms())) : std::nullopt;
-    out.targets.push_back({one.id(), read(one.guard()), r.one_of(one.outcome(), queue::job_outcome::release), after,
+    out.targets.push_back({one.id(), read(one.guard()), r.one_of(one.outcome(), queue::job_outcome::wait), after,
                            one.error(), one.result(), r.one_of(one.result_omitted(), queue::result_omission::invalid),
-                           one.stack(), one.reason(), read_running_time(r, one)});
+                           one.stack(), one.reason(), read_running_time(r, one), read(one.parts())});
   }
   if (in.has_dead_letter_shard()) out.dead_letter_shard = shard_id{r.narrow<std::uint16_t>(in.dead_letter_shard())};
   if (out.has_results() || out.dead_letter_shard) out.fallback = read(r, in.fallback());

@@ -14,6 +14,7 @@ namespace burrow::queue {
 [[nodiscard]] targets_reply run(work& w, queue_state& q, const renew& what);
 [[nodiscard]] done_reply run(work& txn, queue_state& queue, const retry_jobs& command);
 [[nodiscard]] done_reply run(work& txn, queue_state& queue, const erase_job& command);
+[[nodiscard]] done_reply run(work& txn, queue_state& queue, const seal_parts& command);
 [[nodiscard]] purge_reply run(work& w, queue_state& q, const purge& what);
 [[nodiscard]] done_reply run(work& w, queue_state& q, const unclaim& what);
 [[nodiscard]] settings_reply run(work& w, queue_state& q, const configure& what);
@@ -28,6 +29,8 @@ namespace burrow::queue {
 [[nodiscard]] done_reply run(work& txn, const clock& request);
 [[nodiscard]] done_reply run(work& txn, const registry_put& put);
 [[nodiscard]] done_reply run(work& txn, const set_version& request);
+[[nodiscard]] done_reply run(work& txn, const report_parts& command);
+[[nodiscard]] done_reply run(work& txn, const revise_tallies& command);
 
 /// Runs a query. The caller discards the draft.
 [[nodiscard]] answer run_query(work& txn, const query& request);

@@ -2,6 +2,7 @@
 #include "cluster/queue/commands/arrivals/destination.hpp"
 #include "cluster/queue/commands/arrivals/entry.hpp"
 #include "cluster/queue/commands/commands.hpp"
+#include "cluster/queue/commands/parts/sending.hpp"
 #include "cluster/queue/commands/redate.hpp"
 #include "cluster/queue/commands/retries/deduplication.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
@@ -64,6 +65,15 @@ errc insert_message(work& txn, queue_state& queue, const insert_request& request
   if (!request.item.name.empty() && !is_name(request.item.name)) return errc::invalid_name;
   if (request.item.due && is_too_far_ahead(*request.item.due, txn.now())) return errc::invalid_parameter;
   arrival in;
+  if (const auto& sender = request.command.sender) {
+    const auto link = admit_part(txn, queue, sender->key, request.item.part);
+    if (!link && link.error() != errc::already_exists) return link.error();
+    if (!link) {
+      result.status = insert_status::duplicate;
+      return txn.spend() ? errc::ok : errc::busy;
+    }
+    in.item.part = *link;
+  }
   describe(txn, request, body, in);
   arrival_outcome out;
   const errc problem = enter_queue(txn, queue, in, out);
@@ -274,7 +284,17 @@ insert_reply put_scheduled(work& txn, queue_state& queue, const insert& command,
   return out;
 }
 
+insert_reply put_parts(work& txn, queue_state& queue, const insert& command, const parts_sender& sender) {
+  const auto tally = begin_sending(txn, queue, sender, command.fallback);
+  if (tally) request_parts(txn, tally->record, command);
+  if (tally && txn.ok()) return put_all(txn, queue, command);
+  insert_reply out;
+  refuse(txn, command, tally.error_or(errc::not_here), out);
+  return out;
+}
+
 insert_reply put_request(work& w, queue_state& q, const insert& what) {
+  if (what.sender) return put_parts(w, q, what, *what.sender);
   if (const errc problem = check_audience(w, q, what); problem != errc::ok || !w.ok()) {
     insert_reply refused;
     refuse(w, what, problem, refused);

@@ -21,24 +21,26 @@ std::optional<held> find_unended(work& txn, const queue_state& queue, std::strin
 std::optional<job_status> find_live_job(work& txn, queue_state& queue, std::string_view id) {
   auto loaded = queue.record.rules.keeps_endings() ? find_unended(txn, queue, id) : find(txn, queue, id);
   if (!loaded) return std::nullopt;
-  const message job = as_seen(queue.record, std::move(loaded->item()), txn.now());
-  job_status status = status_of(job, job_state::visible);
-  if (job.hidden_until != no_instant) status.state = job.claimed ? job_state::claimed : job_state::delayed;
-  status.due = job.hidden_until;
-  status.first_claimed = job.first_claimed;
-  return status;
+  return status_of_live_job(txn, queue, std::move(loaded->item()));
 }
 
 /// After a failed read, this lets all ids load together.
 void request_keys_of_job(work& txn, const queue_state& queue, std::string_view id) {
   static_cast<void>(find_by_name(txn, queue, id));
-  if (const auto generated = message_id::parse26(id)) {
-    static_cast<void>(read(txn, queue, {generated->number()}));
-    static_cast<void>(txn.state().get(key::id(queue.record.number, *generated)));
-  }
+  if (const auto generated = message_id::parse26(id)) request_message(txn, queue, *generated);
 }
 
 } // namespace
+
+job_status status_of_live_job(const work& txn, const queue_state& queue, message&& item) {
+  const message job = as_seen(queue.record, std::move(item), txn.now());
+  job_status status = status_of(job, job_state::visible);
+  if (job.hidden_until != no_instant) status.state = job.claimed ? job_state::claimed : job_state::delayed;
+  status.due = job.hidden_until;
+  status.first_claimed = job.first_claimed;
+  if (job.parent && job.parent->is_shown()) status.parts = job.parent;
+  return status;
+}
 
 jobs_answer read_jobs(work& txn, queue_state& queue, const get_jobs& request) {
   jobs_answer found;

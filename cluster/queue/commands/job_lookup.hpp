@@ -12,5 +12,6 @@ namespace burrow::queue {
 
 /// The caller discards the draft. Check txn.ok().
 [[nodiscard]] jobs_answer read_jobs(work& txn, queue_state& queue, const get_jobs& request);
+[[nodiscard]] job_status status_of_live_job(const work& txn, const queue_state& queue, message&& item);
 
 } // namespace burrow::queue

@@ -5,6 +5,7 @@
 #include "cluster/queue/commands/subscriptions/copies.hpp"
 #include "cluster/queue/indexes/groups.hpp"
 #include "cluster/queue/records/loaded_message.hpp"
+#include "cluster/queue/records/part_records.hpp"
 #include "cluster/queue/records/schedule_records.hpp"
 #include "cluster/queue/types/operation_traits.hpp"
 
@@ -34,6 +35,7 @@ struct key_collector {
       return is_sequenced(item) || item.once != once_in::always;
     };
     if (batch.scheduled) keys.insert(key::schedule(queue, batch.scheduled->name));
+    if (batch.sender) keys.insert(key::tally(queue, batch.sender->key));
     add_queue(!batch.idempotency_key.empty() || std::ranges::any_of(batch.items, is_remembered));
   }
   void operator()(const take& request) const { add_queue(!request.idempotency_key.empty() || request.named); }
@@ -46,6 +48,19 @@ struct key_collector {
   void operator()(const change_schedule& command) const {
     add_queue(false);
     keys.insert(key::schedule(queue, command.run.name));
+  }
+  void operator()(const seal_parts& command) const {
+    add_queue(false);
+    keys.insert(key::tally(queue, command.sender.key));
+  }
+  void operator()(const report_parts& batch) const {
+    for (const auto& report : batch.items) keys.insert(key::queue({report.tally.queue.tenant, report.parent.queue}));
+  }
+  void operator()(const revise_tallies& batch) const {
+    for (const auto& revision : batch.items) {
+      key_collector{keys, revision.tally.queue}.add_queue(false);
+      keys.insert(key::tally(revision.tally.queue, revision.tally.key));
+    }
   }
   void operator()(const configure&) const {
     add_queue(false);
@@ -107,7 +122,7 @@ class prefetcher {
   }
   void add(const queue_ref& ref, const unclaim& request) { load_messages(txn_.open(ref), request.places); }
   void add(const queue_ref& ref, const one_of<renew, purge, retry_jobs, erase_job, configure, subscribe,
-                                              change_schedule, redrive, cancel_task, redrive_step> auto&) {
+                                              change_schedule, redrive, cancel_task, redrive_step, seal_parts> auto&) {
     static_cast<void>(txn_.open(ref));
   }
   void add(const queue_ref&, const arrive& batch) {
@@ -119,7 +134,8 @@ class prefetcher {
       load(key::id(queue.record.number, item.what.id));
     }
   }
-  void add(const queue_ref&, const one_of<left, clock, registry_put, set_version, begin_life, hold_arrivals> auto&) {}
+  void add(const queue_ref&, const one_of<left, clock, registry_put, set_version, begin_life, hold_arrivals,
+                                          report_parts, revise_tallies> auto&) {}
 
   /// All takes of a queue start at the front of its line, so they are predicted together.
   void finish() {
@@ -199,6 +215,7 @@ class prefetcher {
       if (!loaded) continue;
       load_deadline(loaded->item().hidden_until, loaded->now.hide_group);
       load_deadline(loaded->indexed_expiry(), loaded->now.ttl_group);
+      if (const auto& link = loaded->item().part) load(key::tally(queue.ref, link->key));
       if (mode_of(queue.record, loaded->item()) == group_mode::none) continue;
       ++per_group[loaded->item().attributes.group];
       grouped.push_back(std::move(loaded->item()));

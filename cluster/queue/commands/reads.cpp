@@ -8,6 +8,9 @@
 #include "cluster/queue/commands/moves/tasks.hpp"
 #include "cluster/queue/commands/partitions/layout_changes.hpp"
 #include "cluster/queue/commands/partitions/revision_check.hpp"
+#include "cluster/queue/commands/parts/parents.hpp"
+#include "cluster/queue/commands/parts/part_list.hpp"
+#include "cluster/queue/commands/parts/tally_upkeep.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/schedules/schedules.hpp"
 #include "cluster/queue/commands/subscriptions/lifecycle.hpp"
@@ -49,6 +52,10 @@ answer read_queue(work& txn, queue_state& queue, const get_jobs& request) { retu
 answer read_queue(work& txn, queue_state& queue, const list_endings& request) {
   return read_endings(txn, queue, request);
 }
+
+answer read_queue(work& txn, queue_state& queue, const list_parts& request) { return read_parts(txn, queue, request); }
+answer list(work& txn, const list_tallies& request) { return read_tallies(txn, request); }
+answer list(work& txn, const check_parents& request) { return read_parents(txn, request); }
 
 /// In a `fair` queue, a take can get several messages of each group in line, although all but the first are `behind`.
 bool has_fair_groups_in_line(const queue_record& queue) {
@@ -180,6 +187,7 @@ answer read_queue(work& w, queue_state& q, const queue_stats&) {
   a.retrying = q.record.retrying;
   a.republished = q.record.republished;
   a.setbacks = setbacks_of(w, q);
+  a.parts = summarize_parts(w, q);
   a.queue_exists = q.exists();
   return a;
 }
@@ -397,7 +405,7 @@ needs_deadlines(const one_of<list_messages, get_message, get_claim, queue_stats,
   return true;
 }
 constexpr bool needs_deadlines(const one_of<look, get_settings, list_tasks, get_task, list_subscriptions,
-                                            list_schedules, get_jobs, list_endings> auto&) {
+                                            list_schedules, get_jobs, list_endings, list_parts> auto&) {
   return false;
 }
 

@@ -4,6 +4,7 @@
 #include "cluster/queue/commands/commands.hpp"
 #include "cluster/queue/commands/moves/moving.hpp"
 #include "cluster/queue/commands/moves/tasks.hpp"
+#include "cluster/queue/commands/parts/tally_upkeep.hpp"
 #include "cluster/queue/commands/reindex.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/retries/retry_cache.hpp"
@@ -13,6 +14,8 @@
 #include "cluster/queue/indexes/group_limits.hpp"
 #include "cluster/queue/records/discards.hpp"
 #include "cluster/queue/records/endings.hpp"
+#include "cluster/queue/records/parent_trails.hpp"
+#include "cluster/queue/records/tallies.hpp"
 
 #include <algorithm>
 
@@ -139,6 +142,11 @@ void work_off_queues(work& w, std::size_t floor) {
         if (!w.ok()) return;
         continue;
       }
+      if (is_trail_deadline(name)) {
+        expire_trail(w, key, name);
+        if (!w.ok()) return;
+        continue;
+      }
       if (is_about_endings(name)) {
         if (!expire_endings(w, name, retention_floor)) is_last_page = true;
         if (!w.ok()) return;
@@ -193,6 +201,12 @@ bool sweep_purged_queue(work& w, queue_number number) {
   return true;
 }
 
+/// `value` is that of the key::sweep key. False if some keys remain.
+bool sweep_number(work& txn, queue_number number, std::string_view value) {
+  if (const auto parts_queue = queue_of_erased_tally(value)) return sweep_tally(txn, *parts_queue, number);
+  return is_about_endings(value) ? sweep_endings(txn, number) : sweep_purged_queue(txn, number);
+}
+
 } // namespace
 
 void work_off_shard(work& w, std::size_t messages_max) {
@@ -214,7 +228,7 @@ void sweep(work& w) {
     BURROW_ASSERT(!open.items.empty());
     const auto& [sweep_key, value] = open.items.front();
     const queue_number number{key::last_number(sweep_key)};
-    if (!(is_about_endings(value) ? sweep_endings(w, number) : sweep_purged_queue(w, number))) return;
+    if (!sweep_number(w, number, value)) return;
     w.state().erase(sweep_key, value);
     --w.edit_shard().sweeps;
     next = sweep_key + '\0';

@@ -1,5 +1,6 @@
 #include "cluster/queue/commands/arrivals/caveats.hpp"
 #include "cluster/queue/commands/commands.hpp"
+#include "cluster/queue/commands/parts/parents.hpp"
 #include "cluster/queue/commands/reschedule.hpp"
 #include "cluster/queue/commands/retries/deduplication.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
@@ -93,7 +94,8 @@ bool would_shorten_replacement(const message& item, const target& one, const ttl
 
 /// The worker of a replaced body still has a valid receipt, but its progress is not that of the job.
 bool accepts_progress(const queue_record& queue, const message& job, const target& report) {
-  return !report.progress.empty() && report.guard.receipt && queue.rules.keeps_endings() && !is_replaced(job);
+  const bool is_kept = queue.rules.keeps_endings() || job.is_live_part();
+  return !report.progress.empty() && report.guard.receipt && is_kept && !is_replaced(job);
 }
 
 /// A worker reports no final time if keep_finished was off at its claim, but it may have reported the start.
@@ -113,6 +115,7 @@ targets_reply run(work& w, queue_state& q, const change& what) {
   const bool too_long = what.ttl && q.record.rules.too_long(*what.ttl);
   return each(w, q, what, too_long ? errc::ttl_too_long : errc::ok,
               [&](held& h, const target& one, targets_reply& out) {
+                if (one.parts) return one.guard.receipt ? plan_parts(w, q, h, *one.parts) : errc::receipt_required;
                 if (what.due) return reschedule(w, q, h, *what.due, what.ttl);
                 if (what.runs_now) return run_now(w, q, h, what.ttl);
                 if (one.guard.receipt && what.hide) note_heartbeat(h.item(), one.running, w.now());

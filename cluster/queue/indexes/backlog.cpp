@@ -3,6 +3,7 @@
 #include "cluster/base/assert.hpp"
 #include "cluster/queue/indexes/groups.hpp"
 #include "cluster/queue/records/endings.hpp"
+#include "cluster/queue/records/tallies.hpp"
 #include "cluster/queue/types/stored_size.hpp"
 
 #include <algorithm>
@@ -140,10 +141,14 @@ std::uint64_t& counter_of(queue_record& record, const message& item) {
   return item.claimed ? record.claimed : record.delayed;
 }
 
-/// Adds the message to the counters of jobs that wait to retry, or subtracts it if `sign` is -1.
+/// Adds the message to the counters of jobs that wait to retry or for parts, or subtracts it if `sign` is -1.
 void count_retrying(queue_record& record, const message& item, int sign) {
-  if (item.hidden_until == no_instant || item.claimed || !(item.last_error || item.notes.republished)) return;
-  (item.last_error ? record.retrying : record.republished) += static_cast<std::uint64_t>(sign); // modulo 2^64
+  if (item.hidden_until == no_instant || item.claimed) return;
+  const auto change = static_cast<std::uint64_t>(sign); // modulo 2^64
+  if (item.waits_for_parts())
+    record.parents.waiting += change;
+  else if (item.last_error || item.notes.republished)
+    (item.last_error ? record.retrying : record.republished) += change;
 }
 
 /// Counts and indexes the message as visible or hidden.
@@ -286,7 +291,8 @@ void replace_contents(message& item, message& incoming) {
   item.ttl_from = incoming.ttl_from;
   item.ttl_restarted = incoming.ttl_restarted;
   item.last_error = std::move(incoming.last_error);
-  item.progress.clear();
+  item.notes.progress.clear();
+  item.parent.reset();
   item.notes.release_reason.clear();
   item.rejected = item.notes.runs_now = false;
   item.notes.republished = incoming.notes.republished;
@@ -294,6 +300,13 @@ void replace_contents(message& item, message& incoming) {
   item.rerun_at = incoming.rerun_at;
   if (!is_replaced(item)) reset_claims(item);
   ++item.revision;
+}
+
+void set_parent_state(queue_record& record, message& item, parent_state state) {
+  BURROW_ASSERT(item.parent);
+  count_retrying(record, item, -1);
+  item.parent->state = state;
+  count_retrying(record, item, 1);
 }
 
 /// `member` belongs to the message, and its size to the surcharge.
@@ -306,25 +319,6 @@ void set_counted_text(queue_record& record, stored_message& stored, std::string&
 }
 
 } // namespace
-
-std::optional<held> find_by_name(work& txn, const queue_state& queue, std::string_view name) {
-  const auto at = txn.state().get(key::name(queue.record.number, name));
-  if (!at) return std::nullopt;
-  auto loaded = read(txn, queue, decode_places(*at).front());
-  BURROW_ASSERT(loaded || !txn.ok());
-  return loaded;
-}
-
-std::optional<held> find_by_id(work& txn, const queue_state& queue, const message_id& id) {
-  auto loaded = read(txn, queue, {id.number()});
-  if (!txn.ok()) return std::nullopt;
-  if (!loaded || loaded->item().id != id) {
-    const auto at = txn.state().get(key::id(queue.record.number, id));
-    loaded = at ? read(txn, queue, decode_places(*at).front()) : std::nullopt;
-  }
-  if (!loaded || !loaded->item().name.empty()) return std::nullopt;
-  return loaded;
-}
 
 bool is_free(work& txn, queue_state& queue, std::string_view id) {
   if (!queue.exists()) return true;
@@ -348,6 +342,7 @@ errc append(work& txn, queue_state& queue, message&& item, held& added) {
     assign_id(txn, item);
     if (is_id_in_use_as_name(txn, queue.record, item)) continue;
     if (!item.name.empty()) erase_ending(queue, item);
+    if (item.part) add_part(txn, queue, *item.part, item.id);
     add_message(txn, queue, std::move(item), added, true);
     return errc::ok;
   }
@@ -368,6 +363,7 @@ void append_moved(work& txn, queue_state& queue, message item, held& added) {
     assign_id(txn, item);
   }
   erase_ending(queue, item);
+  if (item.part) resume_part(txn, queue, item);
   if (txn.ok()) add_message(txn, queue, std::move(item), added, true);
 }
 
@@ -381,6 +377,7 @@ void put_back(work& txn, queue_state& queue, message item, held& added) {
   record.first = std::min(record.first, item.place);
   queue.line_begins = std::min(queue.line_begins, item.place.value);
   erase_ending(queue, item);
+  if (item.part) resume_part(txn, queue, item);
   add_message(txn, queue, std::move(item), added, false);
 }
 
@@ -392,6 +389,7 @@ void readmit(work& txn, queue_state& queue, stored_message stored) {
 void set_hide(work& txn, queue_state& queue, held& loaded, instant until, bool by_claim) {
   message& item = loaded.item();
   const bool claimed = until != no_instant && by_claim;
+  if (item.waits_for_parts()) set_parent_state(queue.record, item, parent_state::sending);
   if (item.hidden_until == until && item.claimed == claimed) return;
   const bool was_visible = item.hidden_until == no_instant, was_claimed = item.claimed, was_waiting = loaded.now.lined;
   unindex_state(txn, queue, loaded.now);
@@ -420,6 +418,12 @@ void set_hide(work& txn, queue_state& queue, held& loaded, instant until, bool b
   queue.altered = queue.altered || becomes_visible;
 }
 
+void hide_for_parts(work& txn, queue_state& queue, held& loaded, instant until) {
+  set_hide(txn, queue, loaded, until, false);
+  set_parent_state(queue.record, loaded.item(), parent_state::waiting);
+  loaded.item().postponed = true; // it is no back-off
+}
+
 void set_expiry(work& txn, queue_state& queue, held& loaded, instant expires) {
   const instant before = loaded.item().expires, indexed = loaded.indexed_expiry();
   set_ttl_end(loaded.item(), expires);
@@ -441,7 +445,7 @@ void set_priority(work& txn, queue_state& queue, held& loaded, std::uint8_t prio
 void reset_claims(message& item) {
   item.set_claim({});
   item.claims = item.claims_total = 0;
-  item.expired_claims = 0;
+  item.notes.expired_claims = 0;
   item.lateness = late_retry::unknown;
   item.first_claimed = item.rerun_at = no_instant;
 }
@@ -456,7 +460,7 @@ void set_last_error(queue_state& queue, held& loaded, job_error failure) {
 }
 
 void set_progress(queue_state& queue, held& loaded, const std::string& progress) {
-  set_counted_text(queue.record, loaded.now, loaded.item().progress, progress);
+  set_counted_text(queue.record, loaded.now, loaded.item().notes.progress, progress);
 }
 
 void set_release_reason(queue_state& queue, held& loaded, const std::string& reason) {
@@ -559,6 +563,8 @@ void remove_message(work& txn, queue_state& queue, const held& loaded, removal_r
   erase_message(txn, queue, loaded);
   if (queue.record.rules.keeps_endings())
     if (const auto state = ending_state_of(reason)) note_ending(txn, queue, loaded.now, *state);
+  if (const message& item = loaded.item(); item.part && item.is_live_part())
+    end_part(txn, queue, *item.part, ending_of_part(txn, item, ending_state_of(reason).value_or(job_state::deleted)));
   finish_removal(txn, queue, loaded.item(), reason);
 }
 

@@ -22,10 +22,6 @@ namespace burrow::queue {
 
 // ---- lookups --------------------------------------------------------------------------------------------------------
 
-/// The message that has this name, even if it has expired.
-[[nodiscard]] std::optional<held> find_by_name(work& txn, const queue_state& queue, std::string_view name);
-/// The message without a name that has this id, even if it has expired.
-[[nodiscard]] std::optional<held> find_by_id(work& txn, const queue_state& queue, const message_id& id);
 /// Whether no live message shows this id. An expired message gives up its name here.
 [[nodiscard]] bool is_free(work& txn, queue_state& queue, std::string_view id);
 
@@ -45,8 +41,10 @@ void readmit(work& txn, queue_state& queue, stored_message stored);
 
 // ---- changing: the caller finishes with save() ----------------------------------------------------------------------
 
-/// Hides the message by a claim or a delay. no_instant makes it visible.
+/// Hides the message by a claim or a delay. no_instant makes it visible. This ends a wait for parts.
 void set_hide(work& txn, queue_state& queue, held& loaded, instant until, bool by_claim);
+/// Delays a message that has a parent_link, which then waits for its parts.
+void hide_for_parts(work& txn, queue_state& queue, held& loaded, instant until);
 /// Sets the end of its ttl, which a claim may outlive. no_instant = never.
 void set_expiry(work& txn, queue_state& queue, held& loaded, instant expires);
 inline void set_outlives_ttl(work& txn, queue_state& queue, held& loaded, bool outlives) {

@@ -183,7 +183,7 @@ job_status status_of(const message& job, job_state state) {
           .id = job.id,
           .attempts = job.claims,
           .created = job.created,
-          .progress = job.progress,
+          .progress = job.notes.progress,
           // Without the stack, which would make an ending several times larger.
           .last_error =
               job.last_error ? std::optional(job_error{job.last_error->text, job.last_error->at}) : std::nullopt};

@@ -25,6 +25,35 @@ std::optional<held> read(work& txn, const queue_state& queue, place at) {
   return hold(queue.record, at, std::move(*bytes));
 }
 
+std::optional<held> find_by_name(work& txn, const queue_state& queue, std::string_view name) {
+  const auto at = txn.state().get(key::name(queue.record.number, name));
+  if (!at) return std::nullopt;
+  auto loaded = read(txn, queue, decode_places(*at).front());
+  BURROW_ASSERT(loaded || !txn.ok());
+  return loaded;
+}
+
+std::optional<held> find_by_internal_id(work& txn, const queue_state& queue, const message_id& id) {
+  auto loaded = read(txn, queue, {id.number()});
+  if (!txn.ok()) return std::nullopt;
+  if (!loaded || loaded->item().id != id) {
+    const auto at = txn.state().get(key::id(queue.record.number, id));
+    loaded = at ? read(txn, queue, decode_places(*at).front()) : std::nullopt;
+  }
+  return loaded;
+}
+
+void request_message(work& txn, const queue_state& queue, const message_id& id) {
+  if (!queue.exists() || txn.state().get(key::message(queue.record.number, {id.number()}))) return;
+  static_cast<void>(txn.state().get(key::id(queue.record.number, id)));
+}
+
+std::optional<held> find_by_id(work& txn, const queue_state& queue, const message_id& id) {
+  auto loaded = find_by_internal_id(txn, queue, id);
+  if (loaded && !loaded->item().name.empty()) loaded.reset();
+  return loaded;
+}
+
 instant visible_from(const queue_record& record, const message& item) {
   const instant end = item.hidden_until;
   if (is_replaced(item)) return std::max(end, item.rerun_at);

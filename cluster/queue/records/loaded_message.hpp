@@ -23,6 +23,14 @@ struct held {
 [[nodiscard]] std::optional<held> hold(const queue_record& record, place at, std::string stored);
 /// The message at this place, even if it has expired. Check txn.ok() if there is none.
 [[nodiscard]] std::optional<held> read(work& txn, const queue_state& queue, place at);
+/// The message that has this name, even if it has expired.
+[[nodiscard]] std::optional<held> find_by_name(work& txn, const queue_state& queue, std::string_view name);
+/// The message that has this internal id, even if it has a name or has expired.
+[[nodiscard]] std::optional<held> find_by_internal_id(work& txn, const queue_state& queue, const message_id& id);
+/// Requests the first keys that it needs. This works after a failed read too, so that many messages load together.
+void request_message(work& txn, const queue_state& queue, const message_id& id);
+/// The message without a name that has this id, even if it has expired.
+[[nodiscard]] std::optional<held> find_by_id(work& txn, const queue_state& queue, const message_id& id);
 /// Updates a message in memory, if the change has not reached it yet.
 void apply_retention(const retention_change& change, stored_message& stored);
 

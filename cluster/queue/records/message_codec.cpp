@@ -1,4 +1,5 @@
 // The value of a message key: two words of flags say what is there, so that a plain message costs few bytes.
+#include "cluster/queue/records/part_records.hpp"
 #include "cluster/queue/records/records.hpp"
 #include "cluster/queue/records/times.hpp"
 
@@ -51,6 +52,7 @@ constexpr std::uint64_t runs_now_flag = std::uint64_t{1} << 39, republished_flag
 constexpr std::uint64_t copied_flag = std::uint64_t{1} << 40, topic_flag_bit = std::uint64_t{1} << 41;
 constexpr std::uint64_t lacks_receipt_flag = std::uint64_t{1} << 43; // no field follows
 constexpr std::uint64_t copies_from_flag = std::uint64_t{1} << 44;
+constexpr std::uint64_t parent_flag = std::uint64_t{1} << 45, part_flag = std::uint64_t{1} << 46;
 constexpr std::uint64_t due_date_flag = std::uint64_t{1} << 48;
 constexpr std::uint64_t expired_claims_flag = std::uint64_t{1} << 49, overrun_flag = std::uint64_t{1} << 50;
 constexpr std::uint64_t valid_claim_flag = std::uint64_t{1} << 51;
@@ -170,17 +172,18 @@ void read_job_fields(byte_reader& in, message& m, std::uint64_t flags) {
 
 std::uint64_t progress_flags_of(const stored_message& stored) {
   const message& item = stored.item;
-  return (item.expired_claims == 0 ? 0 : expired_claims_flag) | (item.overrun_from == no_instant ? 0 : overrun_flag) |
+  return (item.notes.expired_claims == 0 ? 0 : expired_claims_flag) |
+         (item.overrun_from == no_instant ? 0 : overrun_flag) |
          (stored.first_valid_claim.value == 0 ? 0 : valid_claim_flag) | (item.outlives_ttl ? outlives_ttl_flag : 0) |
          (item.postponed ? postponed_flag : 0) | (static_cast<std::uint64_t>(item.lateness) << lateness_shift);
 }
 void write_progress_fields(byte_writer& out, const stored_message& stored) {
-  if (stored.item.expired_claims != 0) out.u8(stored.item.expired_claims);
+  if (stored.item.notes.expired_claims != 0) out.u8(stored.item.notes.expired_claims);
   if (stored.item.overrun_from != no_instant) out.varint(ms(stored.item.overrun_from));
   if (stored.first_valid_claim.value != 0) out.varint(stored.first_valid_claim.value);
 }
 void read_progress_fields(byte_reader& in, stored_message& stored, std::uint64_t flags) {
-  if (flags & expired_claims_flag) stored.item.expired_claims = in.u8();
+  if (flags & expired_claims_flag) stored.item.notes.expired_claims = in.u8();
   if (flags & overrun_flag) stored.item.overrun_from = read_instant(in);
   if (flags & valid_claim_flag) stored.first_valid_claim = {in.varint()};
   stored.item.outlives_ttl = (flags & outlives_ttl_flag) != 0;
@@ -207,6 +210,18 @@ void read_holder(byte_reader& in, claim_holder& holder) {
   };
   holder.heard = after_claim(in.varint());
   if (const std::uint64_t started = in.varint(); started != 0) holder.started = after_claim(started - 1);
+}
+
+std::uint64_t link_flags_of(const message& item) {
+  return (item.parent ? parent_flag : 0) | (item.part ? part_flag : 0);
+}
+void write_links(byte_writer& out, const message& item) {
+  if (item.parent) write_link(out, *item.parent);
+  if (item.part) write_link(out, *item.part);
+}
+void read_links(byte_reader& in, message& item, std::uint64_t flags) {
+  if ((flags & parent_flag) != 0) read_link(in, item.parent.emplace());
+  if ((flags & part_flag) != 0) read_link(in, item.part.emplace());
 }
 
 void write_topic_origin(byte_writer& out, const topic_origin& origin) {
@@ -240,8 +255,8 @@ std::string encode(const stored_message& x) {
   out.varint(flags | job_flags_of(m) | (is_copied ? copied_flag : 0) |
              (x.visible_since == no_instant ? 0 : visible_since_flag) | (m.attributes.topic ? topic_flag_bit : 0) |
              (m.due_date == no_instant ? 0 : due_date_flag) | progress_flags_of(x) |
-             (m.redriven.count == 0 ? 0 : redriven_flag) | (m.progress.empty() ? 0 : progress_text_flag) |
-             worker_flags_of(m) | (m.notes.copies_from == place{} ? 0 : copies_from_flag));
+             (m.redriven.count == 0 ? 0 : redriven_flag) | (m.notes.progress.empty() ? 0 : progress_text_flag) |
+             worker_flags_of(m) | (m.notes.copies_from == place{} ? 0 : copies_from_flag) | link_flags_of(m));
   // The mark takes the top bit of the time, which is always clear. A flag would lengthen every record.
   out.u64(m.id.high | (m.id.low & message_id::mark));
   if (flags & own_number) out.u64(m.id.number());
@@ -281,9 +296,10 @@ std::string encode(const stored_message& x) {
     out.varint(ms(m.redriven.at));
     out.u8(m.redriven.count);
   }
-  if (!m.progress.empty()) out.sized(m.progress);
+  if (!m.notes.progress.empty()) out.sized(m.notes.progress);
   if (m.notes.holder) write_holder(out, *m.notes.holder);
   if (m.notes.copies_from != place{}) out.varint(m.notes.copies_from.value);
+  write_links(out, m);
   return bytes;
 }
 
@@ -343,9 +359,10 @@ bool decode_message(place at, std::string_view bytes, stored_message& x) {
   if (all_flags & due_date_flag) m.due_date = read_instant(in);
   read_progress_fields(in, x, all_flags);
   if (all_flags & redriven_flag) m.redriven = {read_instant(in), in.u8()};
-  if (all_flags & progress_text_flag) m.progress = in.sized();
+  if (all_flags & progress_text_flag) m.notes.progress = in.sized();
   if (all_flags & holder_flag) read_holder(in, m.notes.holder.emplace());
   if (all_flags & copies_from_flag) m.notes.copies_from = {in.varint()};
+  read_links(in, m, all_flags);
   m.notes.lacks_receipt = (all_flags & lacks_receipt_flag) != 0;
   m.notes.runs_now = (all_flags & runs_now_flag) != 0;
   m.notes.republished = (all_flags & republished_flag) != 0;

@@ -137,14 +137,18 @@ queue_ref queue_of(std::string_view key) {
 
 namespace {
 
-using shard_section = tagged_section<>;
+using shard_section = tagged_section<tagged_field<1, &shard_record::tallies>>;
 using queue_section =
     tagged_section<tagged_field<1, &queue_record::consumers, &queue_consumers::is_known>,
                    tagged_field<2, &queue_record::consumers, &queue_consumers::was_taken>,
                    tagged_field<3, &queue_record::consumers, &queue_consumers::has_expiring_originals>,
                    tagged_field<4, &queue_record::rejections, &rejection_target::queue>,
                    tagged_field<5, &queue_record::rejections, &rejection_target::shard>,
-                   tagged_field<6, &queue_record::rejections, &rejection_target::fallback_ttl_s>>;
+                   tagged_field<6, &queue_record::rejections, &rejection_target::fallback_ttl_s>,
+                   tagged_field<7, &queue_record::tallies, &queue_tallies::count>,
+                   tagged_field<8, &queue_record::tallies, &queue_tallies::bytes>,
+                   tagged_field<9, &queue_record::parents, &queue_parents::waiting>,
+                   tagged_field<10, &queue_record::parents, &queue_parents::stalled>>;
 using tenant_section = tagged_section<>;
 using more_settings_section = tagged_section<>;
 

@@ -4,9 +4,11 @@
 //   0x10                                     shard record: earliest deadline, open sweeps
 //   0x11 number:8                            a purged queue number whose keys are still to be swept; value empty
 //                                            With the value 0x02: the number of forgotten endings (endings.hpp)
+//                                            After 0x03: that of an erased tally (tallies.hpp)
 //   0x12 deadline:8 number:8                 the queue's earliest deadline or earlier; value: its queue key's rest
 //                                            After 0x01: the deadline of its counts of discards (discards.hpp)
 //                                            After 0x02: that of its endings (endings.hpp)
+//                                            After 0x03: that of a parent's trail (parent_trails.hpp)
 //   0x13 number:8                            a queue whose messages are indexed anew; value: as of 0x12
 //   0x20 tenant 0x00 queue                   queue record
 //   0x21 tenant                              tenant record: counters of this shard
@@ -24,10 +26,12 @@
 //   0x30 number:8 0x06 id:16                 place of the message of that id, if its number is not the place (varint)
 //   0x30 number:8 0x07 to 0x09               groups of messages (group_records.hpp)
 //   0x30 number:8 0x0A, 0x0B                 endings of jobs, under a number of their own (ending_records.hpp)
+//   0x30 number:8 0x0C                       parts, under the number of their tally (part_records.hpp)
 //   0x31 to 0x39                             moves and tasks (move_records.hpp)
 //   0x3A, 0x3B                               subscriptions and shared bodies (subscription_records.hpp)
 //   0x3C                                     purges by age (move_records.hpp)
 //   0x3D to 0x3F                             schedules (schedule_records.hpp)
+//   0x40, 0x41                               tallies, and trails of parents (part_records.hpp)
 //   0x60 key                                 registry of the cluster (shard 0)
 //
 // Numbers are big endian. Names have no byte below 0x20, so 0x00 sorts before all of them.
@@ -84,6 +88,7 @@ struct shard_record {
   instant held_until{};         ///< arrivals are refused before this time
   std::uint64_t schedules = 0;  ///< those that are not paused
   shard_dates dates{};
+  std::uint64_t tallies = 0;
   bool operator==(const shard_record&) const = default;
 };
 
@@ -291,6 +296,19 @@ struct queue_endings {
   bool operator==(const queue_endings&) const = default;
 };
 
+/// The tallies of parts that were sent to a queue (tallies.hpp). They outlive its messages.
+struct queue_tallies {
+  std::uint64_t count = 0, bytes = 0;
+  bool operator==(const queue_tallies&) const = default;
+};
+
+/// The messages of a queue that wait for their parts (commands/parts/parents.hpp).
+struct queue_parents {
+  std::uint64_t waiting = 0; ///< `delayed` counts them too, but `retrying` does not
+  std::uint64_t stalled = 0; ///< the place of the last one that was found stalled; it may have resumed since
+  bool operator==(const queue_parents&) const = default;
+};
+
 /// One queue that holds messages or has settings, or tasks, or of which something is moving. Messages of the lowest
 /// priority in [head, tail) are fresh: a visible one has no ready key there, and has one everywhere else, as every
 /// visible one of a higher priority has.
@@ -330,6 +348,8 @@ struct queue_record {
   queue_endings endings;
   queue_consumers consumers;
   rejection_target rejections;
+  queue_tallies tallies;
+  queue_parents parents;
   bool operator==(const queue_record&) const = default;
   [[nodiscard]] std::uint64_t messages() const { return visible + delayed + claimed; }
   [[nodiscard]] bool has_settings() const { return settings_revision != 0; }
@@ -352,7 +372,8 @@ struct queue_record {
   }
   /// Whether it has a record.
   [[nodiscard]] bool is_kept() const {
-    return is_in_use() || partition.has_layout() || !discards.counts.empty() || group_timers.count() > 0;
+    return is_in_use() || partition.has_layout() || !discards.counts.empty() || group_timers.count() > 0 ||
+           tallies.count > 0;
   }
   /// Whether it counts as a queue of its tenant.
   [[nodiscard]] bool is_counted() const { return is_in_use() && partition.index == 0; }
@@ -379,6 +400,7 @@ struct queue_record {
     r.schedules = schedules;
     r.endings = endings;
     r.consumers = consumers;
+    r.tallies = tallies;
     r.bytes = moves.moving_bytes;
     r.moves = moves;
     r.surcharge = surcharge;
@@ -450,7 +472,8 @@ enum class kind : std::uint8_t {
   follower = 8,
   timer = 9,
   ending = 10,
-  ending_time = 11
+  ending_time = 11,
+  part = 12
 };
 [[nodiscard]] kind kind_of(std::string_view key);
 /// Of any key of the state.

@@ -297,9 +297,13 @@ struct most_kept {
   std::uint64_t operator()(const one_of<purge, unclaim, configure, subscribe, redrive, cancel_task> auto&) const {
     return fixed;
   }
-  std::uint64_t operator()(const one_of<change_schedule, retry_jobs, erase_job> auto&) const { return fixed; }
+  std::uint64_t operator()(const one_of<change_schedule, retry_jobs, erase_job, seal_parts> auto&) const {
+    return fixed;
+  }
   // The replies to these are never kept.
-  template <one_of<redrive_step, arrive, left, clock, registry_put, set_version, begin_life, hold_arrivals> Command>
+  template <one_of<redrive_step, arrive, left, clock, registry_put, set_version, begin_life, hold_arrivals,
+                   report_parts, revise_tallies>
+                Command>
   std::uint64_t operator()(const Command&) const {
     return fixed;
   }

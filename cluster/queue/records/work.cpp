@@ -43,6 +43,7 @@ void add_change(tenant_record& sum, const queue_state& q) {
   sum.schedules += q.record.schedules.count - q.before.schedules.count;
   sum.bytes += q.record.schedules.bytes - q.before.schedules.bytes;
   sum.bytes += q.record.endings.bytes - q.before.endings.bytes;
+  sum.bytes += q.record.tallies.bytes - q.before.tallies.bytes;
   sum.discarding_queues +=
       std::uint64_t{!q.record.discards.counts.empty()} - std::uint64_t{!q.before.discards.counts.empty()};
   if (q.memory) sum.bytes += q.memory->record.bytes() - q.memory->before.bytes();
@@ -356,6 +357,7 @@ void work::finish(outcome& out) {
     if (!q.discarded.empty() || q.discards_erased) out.discards.push_back({q.ref, q.discarded, q.discards_erased});
     if (q.before.settings_revision != q.record.settings_revision) report_subscription_change(q, out.effects);
     report_endings(q, out.effects);
+    for (const auto& [name, is_complete] : q.changed_tallies) out.tallies.push_back({{q.ref, name}, is_complete});
   }
   out.changes.changes = draft_.take();
   out.changes.bodies_erased = std::move(bodies_erased_);

@@ -57,7 +57,8 @@ struct queue_state {
   std::uint64_t line_begins = 0;               ///< takes of this entry have left nobody in line before it
   std::optional<memory_state> memory; ///< only if somebody has asked for it
   pending_endings endings;
-  bool was_purged = false; ///< by this entry
+  std::map<parts_key, bool> changed_tallies; ///< the sealed ones, and whether each is complete
+  bool was_purged = false;                   ///< by this entry
   [[nodiscard]] bool exists() const { return record.messages() > 0; }
 };
 

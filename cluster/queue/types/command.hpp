@@ -9,6 +9,7 @@
 #include "cluster/base/error.hpp"
 #include "cluster/base/large_variant.hpp"
 #include "cluster/queue/types/defaults.hpp"
+#include "cluster/queue/types/jobs/parts.hpp"
 #include "cluster/queue/types/jobs/status.hpp"
 #include "cluster/queue/types/layout.hpp"
 #include "cluster/queue/types/message.hpp"
@@ -78,6 +79,7 @@ struct insert_item {
   // Of an imported message (version_0_5).
   std::optional<duration> default_ttl{}; ///< `ttl` is what remains of a queue's default of this length
   std::string deduplication_id{};        ///< stored instead of attributes.producer, and not compared with any
+  std::uint32_t part = 0;                ///< its number, if the insert has a `sender`
   bool operator==(const insert_item&) const = default;
 };
 
@@ -108,6 +110,9 @@ struct insert {
   bool waits_for_receipt = false;
   /// The `request_hash` that the request would have without its trace context, if it has one (version_0_10).
   std::optional<hash128> untraced_hash{};
+  /// The items are parts (version_0_10). They have the group of its key and no name, and the insert is not atomic and
+  /// has no idempotency key. A part that is live or done is a duplicate. Further errors are those of seal_parts.
+  std::optional<parts_sender> sender{};
   bool operator==(const insert&) const = default;
 };
 
@@ -184,6 +189,7 @@ struct target {
   condition guard;
   std::string progress{};            ///< of a `change` with a receipt; empty keeps the last one (version_0_6)
   std::optional<duration> running{}; ///< with a receipt: how long the worker has run the job (version_0_9)
+  std::optional<parts_plan> parts{}; ///< of a `change` with a receipt, which then does nothing else (version_0_10)
   bool operator==(const target&) const = default;
 };
 
@@ -214,6 +220,7 @@ enum class job_outcome : std::uint8_t {
   retry = 1,   ///< delays it by `after` or the back-off; after its last attempt it becomes a dead letter
   reject = 2,  ///< makes it a dead letter now
   release = 3, ///< delays it by `after`, and does not count the attempt
+  wait = 4,    ///< delays it until its parts have ended, and does not count the attempt (version_0_10)
 };
 
 struct settle_target {
@@ -229,6 +236,7 @@ struct settle_target {
   std::string stack{};               ///< belongs to `error`. At most job_stack_bytes_max
   std::string reason{};              ///< of release. At most release_reason_bytes_max
   std::optional<duration> running{}; ///< as in target
+  parts_key parts{};                 ///< of `wait`
   bool operator==(const settle_target&) const = default;
 
   [[nodiscard]] bool has_diagnostics() const { return !stack.empty() || !reason.empty(); }
@@ -236,7 +244,7 @@ struct settle_target {
 };
 
 /// ~settle: ends claims with an outcome (version_jobs). Reply: targets_reply. An item fails as for `remove`, or with
-/// no_dead_letter.
+/// no_dead_letter or parts_mismatch.
 struct settle {
   std::vector<settle_target> targets; ///< each stands alone
   defaults fallback{};                ///< encoded only with results, and with `dead_letter_shard`
@@ -410,10 +418,10 @@ struct hold_arrivals {
 template <class Type, class... Alternatives>
 concept one_of = (std::same_as<Type, Alternatives> || ...);
 
-using action =
-    large_variant<std::variant<insert, take, change, remove, purge, unclaim, clock, registry_put, set_version,
-                               configure, redrive, cancel_task, redrive_step, arrive, left, begin_life, hold_arrivals,
-                               renew, subscribe, settle, change_schedule, retry_jobs, erase_job>>;
+using action = large_variant<
+    std::variant<insert, take, change, remove, purge, unclaim, clock, registry_put, set_version, configure, redrive,
+                 cancel_task, redrive_step, arrive, left, begin_life, hold_arrivals, renew, subscribe, settle,
+                 change_schedule, retry_jobs, erase_job, seal_parts, report_parts, revise_tallies>>;
 
 struct command {
   queue_ref queue; ///< both empty for commands of the whole shard

@@ -25,9 +25,11 @@ bool is_valid(const layout& x) {
          x.retention_fallback <= std::chrono::seconds(limits::ttl_s_max);
 }
 
-std::size_t partition_of(std::string_view key, std::size_t keyed) {
+std::size_t partition_of(std::string_view key, std::size_t keyed) { return partition_of_hash(hash_of(key).low, keyed); }
+
+std::size_t partition_of_hash(std::uint64_t hash, std::size_t keyed) {
   BURROW_ASSERT(keyed > 0);
-  return static_cast<std::size_t>(hash_of(key).low % keyed);
+  return static_cast<std::size_t>(hash % keyed);
 }
 
 } // namespace burrow::queue

@@ -43,6 +43,8 @@ struct layout {
 
 /// The partition of a group, name, producer or idempotency key. Stored messages depend on it, so it never changes.
 [[nodiscard]] std::size_t partition_of(std::string_view key, std::size_t keyed);
+/// The same, given hash_of(key).low.
+[[nodiscard]] std::size_t partition_of_hash(std::uint64_t hash, std::size_t keyed);
 
 /// The reply or answer to a request whose revision is not the shard's. Nothing was done, and no reply is kept.
 struct layout_mismatch {

@@ -6,6 +6,7 @@
 #include "cluster/base/limits.hpp"
 #include "cluster/base/time.hpp"
 #include "cluster/queue/types/jobs/claim_holder.hpp"
+#include "cluster/queue/types/jobs/part_links.hpp"
 #include "cluster/queue/types/topic.hpp"
 
 #include <algorithm>
@@ -134,6 +135,9 @@ struct attempt_notes {
   bool lacks_receipt = false; ///< its claim has returned none
   /// Of a delayed replacement: its copies for subscriptions start here, and not at its own place. 0 = it has none.
   burrow::place copies_from{};
+  // From version_job_progress and version_0_6.
+  std::uint8_t expired_claims = 0; ///< earlier claims that ran out, since a worker last reported a failure
+  std::string progress{};          ///< the last that a worker reported (jobs/status.hpp)
   bool operator==(const attempt_notes&) const = default;
 };
 
@@ -162,14 +166,15 @@ struct message {
   bool rejected = false; ///< a worker rejected it, and it waits for room to move to the dead-letter queue
   instant due_date{};    ///< the date that its delay stands for, if it was given as one (commands/redate.hpp)
   // From version_job_progress. A move or a replacement resets them.
-  std::uint8_t expired_claims = 0; ///< earlier claims that ran out, since a worker last reported a failure
   late_retry lateness = late_retry::unknown;
   bool outlives_ttl = false; ///< its last claim postpones `expires` while it lasts (retention.hpp)
   bool postponed = false;    ///< it has had attempts, but its delay is no back-off
   instant overrun_from{};    ///< the end of its ttl if `expires` is postponed; otherwise no_instant
   redrive_stamp redriven{};  ///< kept through moves and replacements, like the id
-  std::string progress{};    ///< the last that a worker reported (jobs/status.hpp); a move or a replacement clears it
   attempt_notes notes{};
+  // From version_0_10. A move keeps both.
+  std::optional<parent_link> parent{}; ///< if it has sent parts; a replacement clears it
+  std::optional<part_link> part{};
   bool operator==(const message&) const = default;
 
   /// Makes earlier receipts stale.
@@ -178,6 +183,8 @@ struct message {
     notes.holder.reset();
     notes.lacks_receipt = false;
   }
+  [[nodiscard]] bool waits_for_parts() const { return parent && parent->state == parent_state::waiting; }
+  [[nodiscard]] bool is_live_part() const { return part && part->tally.value != 0; }
   [[nodiscard]] bool is_gone(instant now) const { return expires != no_instant && expires <= now; }
   [[nodiscard]] bool is_visible(instant now) const { return !is_gone(now) && hidden_until <= now; }
   [[nodiscard]] instant ttl_start() const { return ttl_restarted == no_instant ? created : ttl_restarted; }

@@ -112,6 +112,10 @@ BURROW_OPERATION(list_tenants,  reads,  on_account, refused_next,  runs_again,  
 BURROW_OPERATION(list_subscriptions, reads, on_queue, refused_next, runs_again,  no_growth, not_logged);
 BURROW_OPERATION(change_schedule, writes, on_queue, refused_next,  deduplicated, no_growth, one_message);
 BURROW_OPERATION(list_schedules, reads, on_queue,   refused_next,  runs_again,   no_growth, not_logged);
+BURROW_OPERATION(seal_parts,    writes, on_queue,   refused_next,  deduplicated, no_growth, one_message);
+BURROW_OPERATION(report_parts,  writes, on_shard,   refused_last,  runs_again,   no_growth, per_item);
+BURROW_OPERATION(revise_tallies, writes, on_shard,  refused_last,  runs_again,   no_growth, per_item);
+BURROW_OPERATION(list_parts,    reads,  on_queue,   refused_next,  runs_again,   no_growth, not_logged);
 // clang-format on
 
 /// The columns of a row that do not depend on the operation's type.

@@ -26,7 +26,8 @@ struct outcome {
   std::vector<discard_change> discards; ///< also before version_discards
   std::vector<tenant_usage> usage;      ///< of tenants whose counters changed
   std::vector<shard_id> leaving_to;     ///< shards that something began to leave for, ascending
-  std::uint16_t version = 0;            ///< of the machine, in force after the entry
+  std::vector<tally_change> tallies;
+  std::uint16_t version = 0; ///< of the machine, in force after the entry
   delta changes;
   /// Set when a rehash completes (frozen/rehash.hpp): the hash of the state after `changes`. It replaces the running
   /// one.

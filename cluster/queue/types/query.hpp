@@ -142,7 +142,7 @@ struct query {
   large_variant<std::variant<list_messages, get_message, queue_stats, look, list_queues, list_tenants, tenant_total,
                              registry_get, get_settings, list_tasks, get_task, list_leaving, look_ahead, names_taken,
                              get_claim, list_subscriptions, list_shard_subscriptions, list_purges, list_schedules,
-                             list_due_schedules, get_jobs, list_endings>>
+                             list_due_schedules, get_jobs, list_endings, list_parts, list_tallies, check_parents>>
       what;
   std::uint64_t revision = 0; ///< as in a command
   bool operator==(const query&) const = default;
@@ -244,6 +244,7 @@ struct stats_answer {
   setback_counts setbacks{};
   group_waits groups{};
   std::uint64_t republished = 0; ///< delayed messages that are message::republished, and not in `retrying`
+  parts_summary parts{};
   bool operator==(const stats_answer&) const = default;
 };
 struct look_answer {
@@ -346,10 +347,10 @@ struct names_answer {
   bool operator==(const names_answer&) const = default;
 };
 
-using answer =
-    large_variant<std::variant<messages_answer, message_answer, stats_answer, look_answer, queues_answer,
-                               tenants_answer, registry_answer, settings_answer, tasks_answer, task_answer,
-                               leaving_answer, look_ahead_answer, names_answer, subscriptions_answer, layout_mismatch,
-                               purges_answer, schedules_answer, due_schedules_answer, jobs_answer, endings_answer>>;
+using answer = large_variant<
+    std::variant<messages_answer, message_answer, stats_answer, look_answer, queues_answer, tenants_answer,
+                 registry_answer, settings_answer, tasks_answer, task_answer, leaving_answer, look_ahead_answer,
+                 names_answer, subscriptions_answer, layout_mismatch, purges_answer, schedules_answer,
+                 due_schedules_answer, jobs_answer, endings_answer, parts_answer, tallies_answer, parents_answer>>;
 
 } // namespace burrow::queue

@@ -52,12 +52,17 @@ void set_ttl_end(message& item, instant end) {
 }
 
 void forget_attempts(message& item) {
-  item.progress.clear();
   item.notes = {};
-  item.expired_claims = 0;
+  if (auto& link = item.parent) link = {.key = link->key, .queue = link->queue, .round = link->round};
   item.lateness = late_retry::unknown;
   item.outlives_ttl = false;
   set_ttl_end(item, item.ttl_end());
+}
+
+void forget_parts(message& item) {
+  if (item.waits_for_parts()) item.hidden_until = no_instant;
+  item.parent.reset();
+  item.part.reset();
 }
 
 duration delay_of(const queue_rules& rules, const insert_item& item, const defaults& fallback) {

@@ -43,6 +43,8 @@ void set_ttl_end(message& item, instant end);
 }
 /// For a message that leaves its queue.
 void forget_attempts(message& item);
+/// For a message that is copied without the tallies: a part becomes an ordinary job, and a parent stops waiting.
+void forget_parts(message& item);
 
 /// A message does not enter a queue expired, because expiring it could start another move, and so on.
 [[nodiscard]] constexpr instant not_yet_due(instant expires, instant now) {

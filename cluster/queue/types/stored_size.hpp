@@ -58,7 +58,7 @@ inline constexpr std::uint64_t group_timer_bytes = 256;
       attribute_bytes(stored.attributes) + stored.name.size() + (origin ? origin->queue.size() + origin->id.size() : 0);
   return static_cast<std::uint32_t>(counted_bytes(stored.body.size, attributes, others) - stored.body.size) +
          error_bytes(stored.last_error) +
-         static_cast<std::uint32_t>(stored.progress.size() + stored.notes.release_reason.size());
+         static_cast<std::uint32_t>(stored.notes.progress.size() + stored.notes.release_reason.size());
 }
 
 [[nodiscard]] constexpr std::uint64_t surcharge_of_definition(std::uint64_t bytes) {

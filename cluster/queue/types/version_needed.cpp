@@ -4,14 +4,32 @@
 #include "cluster/queue/types/version.hpp"
 
 namespace burrow::queue {
+namespace {
+
+bool involves_parts(const insert& command) { return command.sender.has_value(); }
+bool involves_parts(const change& command) {
+  return std::ranges::any_of(command.targets, [](const target& one) { return one.parts.has_value(); });
+}
+bool involves_parts(const settle& command) {
+  return std::ranges::contains(command.targets, job_outcome::wait, &settle_target::outcome);
+}
+bool involves_parts(const arrive& command) {
+  return std::ranges::any_of(command.items, [](const moved_message& one) { return one.what.parent || one.what.part; });
+}
+template <class Command>
+bool involves_parts(const Command& /*command*/) {
+  return one_of<Command, seal_parts, report_parts, revise_tallies>;
+}
+
+} // namespace
 
 // Only what is newer than version_oldest_served needs a case here.
 std::uint16_t version_needed(const action& command) {
   if (const auto* const change = std::get_if<change_schedule>(&command))
     return is_conditional(*change) ? version_0_10 : version_first;
-  if (const auto* const insertion = std::get_if<insert>(&command))
-    return insertion->scheduled && !insertion->idempotency_key.empty() ? version_0_10 : version_first;
-  return version_first;
+  const auto* const insertion = std::get_if<insert>(&command);
+  if (insertion != nullptr && insertion->scheduled && !insertion->idempotency_key.empty()) return version_0_10;
+  return std::visit([](const auto& one) { return involves_parts(one); }, command) ? version_0_10 : version_first;
 }
 
 void remove_optional_parts(action& command) {

@@ -64,7 +64,7 @@ void replica::impl::persisted(persist_ticket ticket) {
 
 void replica::impl::cut_log() {
   if (switching) return;
-  const auto from = log.cut_from(now.steady - active >= idle_after, sender.lowest(), disk_is_low);
+  const auto from = log.cut_from(now.steady - active >= replica_idle_after, sender.lowest(), disk_is_low);
   if (from.value == 0) return;
   const auto& state = *unflushed.written_state();
   core.compacted({state.index, state.term, core.config(), state.machine_version, state.state_hash}, from);

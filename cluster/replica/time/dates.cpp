@@ -24,8 +24,10 @@ class time_shift {
 
   void operator()(queue::message& item) const {
     all(item.created, item.expires, item.hidden_until, item.ttl_restarted, item.first_claimed, item.rerun_at);
-    all(item.dead_letter, item.last_error, item.redriven.at, item.notes.holder);
+    all(item.dead_letter, item.last_error, item.redriven.at, item.notes.holder, item.parent);
   }
+  void operator()(queue::parent_link& link) const { all(link.progressed); }
+  void operator()(queue::stalled_parent& parent) const { all(parent.link); }
   void operator()(queue::claim_holder& holder) const { all(holder.claimed, holder.heard, holder.started); }
   void
   operator()(queue::one_of<queue::dead_letter_origin, queue::job_error, queue::delivery_attempt> auto& event) const {
@@ -65,16 +67,18 @@ class time_shift {
     all(found.item, found.now, found.group.held_until, found.group.limited_until);
   }
   void operator()(queue::job_status& job) const {
-    all(job.created, job.ended, job.due, job.first_claimed, job.last_error);
+    all(job.created, job.ended, job.due, job.first_claimed, job.last_error, job.parts);
   }
   void operator()(queue::jobs_answer& found) const { all(found.items, found.now, found.kept_since); }
   void operator()(queue::ending_position& position) const { all(position.ended); }
   void operator()(queue::listed_ending& ending) const { all(ending.position, ending.job); }
   void operator()(queue::endings_answer& page) const { all(page.items, page.next, page.kept_since); }
+  void operator()(queue::listed_part& part) const { all(part.job); }
+  void operator()(queue::parts_answer& page) const { all(page.items); }
   void operator()(queue::group_hold& hold) const { all(hold.until); }
   void operator()(queue::stats_answer& stats) const {
     all(stats.summary, stats.now, stats.groups.held.first_until, stats.groups.limited.first_until,
-        stats.groups.backlog_since, stats.groups.first_holds, stats.groups.last_hold);
+        stats.groups.backlog_since, stats.groups.first_holds, stats.groups.last_hold, stats.parts.stalled);
   }
   void operator()(queue::look_answer& peek) const { all(peek.next_visible); }
   /// The start of the parent identifies a part, so it must not change with a step.
@@ -84,11 +88,11 @@ class time_shift {
     if (start != nullptr && start->plan && start->plan->part) start->plan->part->date_offset = by_;
   }
   /// These have no shard times, except for leaving messages, which their target converts.
-  void
-  operator()(queue::one_of<queue::purge_reply, queue::done_reply, queue::settings_reply, queue::arrive_reply,
-                           queue::refused_reply, queue::layout_mismatch, queue::tenants_answer, queue::registry_answer,
-                           queue::settings_answer, queue::names_answer, queue::schedules_answer,
-                           queue::due_schedules_answer, queue::leaving_answer> auto&) const {}
+  void operator()(
+      queue::one_of<queue::purge_reply, queue::done_reply, queue::settings_reply, queue::arrive_reply,
+                    queue::refused_reply, queue::layout_mismatch, queue::tenants_answer, queue::registry_answer,
+                    queue::settings_answer, queue::names_answer, queue::schedules_answer, queue::due_schedules_answer,
+                    queue::leaving_answer, queue::tallies_answer, queue::parents_answer> auto&) const {}
 
   template <class... Parts>
   void all(Parts&... parts) const {

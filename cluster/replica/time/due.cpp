@@ -38,6 +38,8 @@ duration due_work::next_look() const { return looked_ + look_every; }
 
 duration due_work::next_schedule_report() const { return schedules_reported_ + report_schedules_every; }
 
+duration due_work::next_clock() const { return clock_proposed_ + clock_every; }
+
 void replica::impl::check_due() {
   if (!serves || damaged || due.is_loading()) return;
   const auto fresh = due.look();
@@ -46,6 +48,7 @@ void replica::impl::check_due() {
   if (*fresh) {
     if (version.in_force == 0) version.in_force = found.version;
     for (const auto to : found.leaving_to) moves.note_open(to);
+    parts.set_has_tallies(found.tallies > 0);
   }
   if (due_stale || draining) return;
   // A used shard does not wait for a command: its reads and deadlines follow the version too, and so do repairs.
@@ -61,13 +64,14 @@ void replica::impl::check_due() {
   if (!found.sweeping && !is_due) return;
   // More than one entry's worth goes on at once; single deadlines gather.
   const bool more = found.sweeping || found.earliest <= applied.time;
-  if (!more && now.steady - clock_proposed < clock_every) return;
-  if (proposals.propose_own({{}, {}, queue::clock{}})) clock_proposed = now.steady;
+  if (!more && now.steady < due.next_clock()) return;
+  if (proposals.propose_own({{}, {}, queue::clock{}})) due.note_clock();
 }
 
 bool replica::impl::drive_moves() {
   moves.reply_overdue();
   if (!serves || damaged || draining) return false;
+  for (auto& call : parts.take_calls(now.steady)) effects.push_back(std::move(call));
   const bool reads_more = moves.start_reads();
   while (proposals.has_room() && proposals.is_open()) {
     auto done = moves.take_settled();
@@ -103,7 +107,7 @@ std::optional<duration> replica::impl::next_wake() {
   const bool looks = serves && !due.is_loading() && !draining;
   if (looks && due_stale) by(due.next_look());
   if (looks && !due_stale && !proposals.has_clock() && found.earliest != no_instant) {
-    by(std::max(clock.steady_at(found.earliest, voters_time()), clock_proposed + clock_every));
+    by(std::max(clock.steady_at(found.earliest, voters_time()), due.next_clock()));
   }
   if (looks && !due_stale && found.schedule_due != no_instant)
     by(std::max(clock.steady_at(found.schedule_due - steps.offsets().date, voters_time()), due.next_schedule_report()));
@@ -118,6 +122,7 @@ std::optional<duration> replica::impl::next_wake() {
   if (serves && reads.has_new()) by(now.steady);
   by(reads.wake());
   by(moves.wake(serves && !draining));
+  if (serves && !draining) by(parts.wake());
   if (serves) by(steps.wake());
   by(body_reads.wake());
   by(ticks.wake());
@@ -128,13 +133,13 @@ std::optional<duration> replica::impl::next_wake() {
   // Once idle, an entry log, bodies and records that nobody asks for any more are let go.
   const bool remembers = bodies.bytes() > 0 || unflushed.recent_bytes() > recent_bytes_idle;
   const bool keeps = remembers || core.status().last.value > log.first().value + 16;
-  if (keeps && to_apply.entries.empty() && now.steady - active < idle_after) by(active + idle_after);
+  if (keeps && to_apply.entries.empty() && now.steady - active < replica_idle_after) by(active + replica_idle_after);
   return at;
 }
 
 void replica::impl::emit_timer() {
   if (damaged) return;
-  if (now.steady - active >= idle_after) {
+  if (now.steady - active >= replica_idle_after) {
     bodies.clear();
     unflushed.forget_recent();
   }

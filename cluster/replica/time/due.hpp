@@ -20,12 +20,15 @@ class due_work {
   /// The earliest time at which schedules_due may be emitted again.
   [[nodiscard]] duration next_schedule_report() const;
   void note_schedule_report() { schedules_reported_ = in_.now.steady; }
+  /// When another clock entry may be proposed for deadlines that are due one by one.
+  [[nodiscard]] duration next_clock() const;
+  void note_clock() { clock_proposed_ = in_.now.steady; }
 
  private:
   replica_context& in_;
   queue::pending_work found_;
   load_holder loads_;
-  duration looked_{-1'000'000}, schedules_reported_{-1'000'000};
+  duration looked_{-1'000'000}, schedules_reported_{-1'000'000}, clock_proposed_{-1'000'000};
 };
 
 } // namespace burrow

@@ -81,9 +81,9 @@ std::set<shard_id> former_shards(const queue::insert& whole, const queue::layout
 queue::insert without_items(const queue::insert& whole) {
   // The binding does not compile once the command has another field, so none can be left out.
   const auto& [items, atomic, key, hash, fallback, bounds, copies, skips_copies, waits, scheduled, audience, replays,
-               waits_for_receipt, untraced_hash] = whole;
-  return {{},    atomic,    key,      hash,    fallback,          bounds,       copies, skips_copies,
-          waits, scheduled, audience, replays, waits_for_receipt, untraced_hash};
+               waits_for_receipt, untraced_hash, sender] = whole;
+  return {{},    atomic,    key,      hash,    fallback,          bounds,        copies, skips_copies,
+          waits, scheduled, audience, replays, waits_for_receipt, untraced_hash, sender};
 }
 
 operation insert_part(const operation& whole, const item_list& items, shard_id shard, const queue::layout& layout) {

@@ -24,7 +24,8 @@ const char* oldest_release_for(std::uint16_t version) {
 constexpr auto waiting_features = std::to_array<std::string_view>(
     {"messages without a default ttl", "dead letters without a rule", "waiting for a claim by default",
      "the order of new *.fifo queues", "priorities without a setting", "cancelling the copies for webhooks",
-     "the ttl of a topic's copies", "errors for claims that ran out", "idempotency keys across traces"});
+     "the ttl of a topic's copies", "errors for claims that ran out", "idempotency keys across traces",
+     "jobs with parts"});
 static_assert(queue::version_supported == 13);
 
 template <class T>

@@ -12,7 +12,7 @@ void put_job_facts(nlohmann::ordered_json& into, const queue::message& job, inst
   if (!job.notes.release_reason.empty()) into["release_reason"] = job.notes.release_reason;
   const auto failure = last_error_of(job);
   if (failure && !failure->stack.empty()) into["stack"] = failure->stack;
-  if (!job.progress.empty()) into["progress_json"] = job.progress;
+  if (!job.notes.progress.empty()) into["progress_json"] = job.notes.progress;
   if (failure) into["last_error"] = {{"text", failure->text}, {"at", at_text(failure->at)}};
   if (auto task_id = task_id_of(job); !task_id.empty()) into["task_id"] = std::move(task_id);
   if (const auto* const holder = current_holder(job, now)) {

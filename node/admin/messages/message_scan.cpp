@@ -26,7 +26,7 @@ void message_access::redact(queue::message& message) const {
   if (shows_content) return;
   message.attributes.meta.clear();
   message.last_error.reset();
-  message.progress.clear();
+  message.notes.progress.clear();
   message.notes.release_reason.clear();
   message.notes.holder.reset();
 }

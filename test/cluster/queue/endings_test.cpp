@@ -8,11 +8,11 @@ TEST_CASE_FIXTURE(endings_fixture, "endings: a job has its progress, then its re
   CHECK(std::get<queue::take_reply>(last.replies[0]).keep_finished_s == 60);
   report_progress(report, "40");
   CHECK(job("export").value().due == now + 30s);
-  CHECK(list(true).items.at(0).progress == "40");
+  CHECK(list(true).items.at(0).notes.progress == "40");
   CHECK(account_bytes() == 10 + 2);
   pass(31s);
   const auto second = claim(1, 30s).items.at(0);
-  CHECK(second.progress == "40");
+  CHECK(second.notes.progress == "40");
   report_progress(report, "from a stale worker");
   report.guard.receipt = second.claim;
   settle({{report}});

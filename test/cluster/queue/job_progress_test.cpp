@@ -169,7 +169,7 @@ TEST_CASE_FIXTURE(progress_fixture, "job progress: an older handle deletes its m
   const auto replaced = std::get<queue::take_reply>(last.replies.at(1)).items.at(0);
   const auto older = std::get<queue::take_reply>(last.replies.at(3)).items.at(0);
   pass(2s);
-  CHECK(start_job().expired_claims == 1);
+  CHECK(start_job().notes.expired_claims == 1);
   CHECK(delete_by_handle(replaced) == errc::receipt_stale);
   CHECK(report(older, job_outcome::done).problem == errc::receipt_stale);
   CHECK(delete_by_handle(older) == errc::ok);

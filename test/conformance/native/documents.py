@@ -111,7 +111,8 @@ def both_ways(t):
         allow = t.call('OPTIONS', path).headers['allow']
         eq({m.strip().lower() for m in allow.split(',')}, methods, f'Allow of {template}')
     for (template, method), names in read.items():
-        unshared = {'~resolve': ['name', 'role'], '~jobs': ['id'], '~finished': ['state'], '~retry-group': ['group']}
+        unshared = {'~resolve': ['name', 'role'], '~jobs': ['id'], '~finished': ['state'], '~retry-group': ['group'],
+                    '{key}': ['state']}
         known = NAMES + unshared.get(template.rpartition('/')[2], [])
         known += ['run_now'] if method == 'post' and template.endswith('{queue}/{message}') else []
         eq(names - set(known), set(), f'{method} {template}')

@@ -25,7 +25,7 @@ KNOWN = set('''invalid-name invalid-parameter invalid-cursor invalid-json invali
     idempotency-key-reused batch-rejected rate-limited too-many-waiters dedupe-full quota-exceeded queue-full internal
     no-leader draining overloaded no-space unavailable commit-unknown cross-origin misdirected-request
     subscription-not-found subscription-exists no-dead-letter message-claimed schedule-not-found job-not-found
-    job-not-finished'''.split())
+    job-not-finished parts-not-found parts-mismatch'''.split())
 # Those that no check here can bring about, and the test that does.
 ELSEWHERE = {
     'request-timeout': 'test/node/bad_input_test.py',

@@ -44,7 +44,7 @@ struct drawing {
     out.body = {{number()}, small(), static_cast<std::uint32_t>(chance.below(1 << 20)), {chance.next(), chance.next()}};
     out.attributes = attributes();
     out.attributes.trailer_bytes = out.body.size / 2;
-    out.expired_claims = digit();
+    out.notes.expired_claims = digit();
     out.created = time();
     out.expires = time();
     out.hidden_until = time();
@@ -60,12 +60,14 @@ struct drawing {
     out.ttl_restarted = time();
     out.first_claimed = time();
     out.redriven = {time(), digit()};
-    out.progress = text();
+    out.notes.progress = text();
     out.notes.release_reason = text();
     out.postponed = yes();
     if (yes()) out.notes.holder = claim_holder{"web1:7:ab", time(), time(), time()};
     out.notes.runs_now = yes();
     out.notes.republished = yes();
+    if (yes()) out.parent = a_parent();
+    if (yes()) out.part = part_link{a_key(), digit(), {number()}};
     if (yes()) out.dead_letter = dead_letter_origin{text(), shard(), text(), text(), small(), time(), digit()};
     return out;
   }
@@ -150,8 +152,18 @@ struct drawing {
     if (yes()) groups.backlog_since = time();
     if (yes()) groups.first_holds = {{time(), text()}, {time(), text()}};
     if (yes()) groups.last_hold = group_hold{time(), text()};
-    return {summary(), minute, yes(), time(), number(), duration{small()}, setbacks, groups, number()};
+    parts_summary parts{number(), {}, number(), number()};
+    if (yes()) parts.stalled = {text(), a_parent()};
+    return {summary(), minute, yes(), time(), number(), duration{small()}, setbacks, groups, number(), parts};
   }
+  parts_key a_key() { return {number(), number()}; }
+  part_counts some_counts() { return {yes() ? std::optional<std::uint32_t>(digit()) : std::nullopt, digit(), digit()}; }
+  parent_link a_parent() {
+    return {a_key(), "q" + text(), small(), parent_state::waiting, some_counts(), shard(), {}, {}, time()};
+  }
+  parent_address an_address() { return {"q" + text(), shard(), {number(), number()}, number()}; }
+  tally_ref a_tally() { return {{"t" + text(), "q" + text()}, a_key()}; }
+  tally_report a_report() { return {a_tally(), an_address(), small(), some_counts(), {number()}}; }
   job_status a_job() {
     job_status out{static_cast<job_state>(chance.below(8)), {number(), number()}, small()};
     for (instant* field : {&out.created, &out.ended, &out.due, &out.first_claimed}) *field = time();
@@ -159,6 +171,7 @@ struct drawing {
     for (auto* field : {&out.progress, &out.result, &out.dead_queue, &out.dead_reason, &out.kind, &out.task_id})
       *field = text();
     if (yes()) out.running = duration{small()};
+    if (yes()) out.parts = a_parent();
     out.result_omitted = static_cast<result_omission>(chance.below(5));
     if (yes()) out.last_error = job_error{"failed " + text(), time()};
     return out;
@@ -183,6 +196,8 @@ struct drawing {
     kept.redriven = m.redriven;
     kept.ttl_from = m.ttl_from, kept.ttl_restarted = m.ttl_restarted, kept.first_claimed = m.first_claimed;
     kept.last_error = m.last_error;
+    kept.parent = m.parent;
+    kept.part = m.part;
     kept.due_date = time();
     m = kept;
     out.delayed_until = time();
@@ -215,7 +230,7 @@ query some_query(random& chance) {
   drawing d{chance};
   query out{{"t" + d.text(), "q" + d.text()}, queue_stats{}, d.yes() ? d.number() : 0};
   const auto limit = static_cast<std::uint32_t>(chance.below(257));
-  switch (chance.below(22)) {
+  switch (chance.below(25)) {
   case 0: {
     list_messages list;
     list.limit = limit;
@@ -252,6 +267,9 @@ query some_query(random& chance) {
   case 18: out.what = list_due_schedules{d.time(), d.number()}; break;
   case 19: out.what = get_jobs{{d.text(), d.text()}, d.yes()}; break;
   case 20: out.what = d.yes() ? list_endings{} : list_endings{job_state::dead, d.an_ending(), limit % 101}; break;
+  case 21: out.what = d.yes() ? list_parts{} : list_parts{d.a_key(), d.small(), part_state::failed}; break;
+  case 22: out.what = d.yes() ? list_tallies{{d.a_tally()}} : list_tallies{{}, d.a_tally()}; break;
+  case 23: out.what = check_parents{{d.a_report(), d.a_report()}}; break;
   default: out.what = names_taken{{d.text(), d.text()}};
   }
   return out;
@@ -303,7 +321,7 @@ reply some_reply(random& chance) {
 
 answer some_answer(random& chance) {
   drawing d{chance};
-  switch (chance.below(20)) {
+  switch (chance.below(23)) {
   case 0: {
     messages_answer out{d.messages(), {d.number()}, d.yes(), d.yes(), std::nullopt, d.time(), d.yes(), d.yes(),
                         d.digit(), d.problem(), d.yes()};
@@ -343,6 +361,9 @@ answer some_answer(random& chance) {
   case 16: return due_schedules_answer{{{{d.text(), d.text()}, d.text(), d.time(), d.number()}}, d.yes()};
   case 17: return jobs_answer{{d.a_job(), std::nullopt, job_status{}}, d.time(), d.time(), d.small()};
   case 18: return endings_answer{{{d.an_ending(), d.a_job()}}, d.an_ending(), d.time(), d.small()};
+  case 19: return parts_answer{d.yes(), d.some_counts(), d.small(), {{d.small(), d.a_job()}}, d.small()};
+  case 20: return tallies_answer{{d.a_report()}, d.yes()};
+  case 21: return parents_answer{{{parent_status::gone}, {parent_status::moved, d.an_address()}}};
   default: return names_answer{{d.yes(), d.yes(), d.yes()}, {{2}, {7}}};
   }
 }

@@ -9,7 +9,7 @@ queue::job_status model_status(const queue::message& job, queue::job_state state
           .attempts = job.claims,
           .created = job.created,
           .ended = ended,
-          .progress = job.progress,
+          .progress = job.notes.progress,
           .last_error = job.last_error};
 }
 

@@ -5,6 +5,7 @@
 #include "cluster/queue/records/group_records.hpp"
 #include "cluster/queue/records/idempotency_records.hpp"
 #include "cluster/queue/records/move_records.hpp"
+#include "cluster/queue/records/parent_trails.hpp"
 #include "cluster/queue/records/schedule_records.hpp"
 
 #include <sstream>
@@ -89,7 +90,7 @@ struct checker {
     tenants[ref.tenant].bytes += r.bytes + r.surcharge.total() + (r.partition.layout.is_tombstone() ? 256 : 0);
     tenants[ref.tenant].messages += r.messages();
     tenants[ref.tenant].schedules += r.schedules.count;
-    tenants[ref.tenant].bytes += r.schedules.bytes + 256 * r.group_timers.count();
+    tenants[ref.tenant].bytes += r.schedules.bytes + 256 * r.group_timers.count() + r.tallies.bytes;
   }
 
   void queue_of(const std::string& key, const std::string& value) {
@@ -134,6 +135,7 @@ struct checker {
     for (const auto& [group, members] : places) expect(members.empty(), name + "places missing in a group");
     expect(r.visible == sum.visible && r.delayed == sum.delayed && r.claimed == sum.claimed, name + "counters");
     expect(r.retrying == sum.retrying && r.republished == sum.republished, name + "messages that wait for a retry");
+    expect(r.parents.waiting == sum.parents.waiting, name + "messages that wait for parts");
     expect(r.bytes == sum.bytes + r.moves.moving_bytes, name + "bytes");
     expect(r.surcharge.messages == sum.surcharge.messages, name + "surcharge");
     expect(r.moves.lined == sum.moves.lined, name + "messages in line");
@@ -185,8 +187,10 @@ struct checker {
       expect(!m.claimed && x->hide_group == 0, name + "visible message has a hide");
     } else {
       ++(m.claimed ? sum.claimed : sum.delayed);
-      sum.retrying += m.last_error && !m.claimed ? 1 : 0;
-      sum.republished += m.notes.republished && !m.last_error && !m.claimed ? 1 : 0;
+      const bool may_retry = !m.claimed && !m.waits_for_parts();
+      sum.parents.waiting += !m.claimed && m.waits_for_parts() ? 1 : 0;
+      sum.retrying += m.last_error && may_retry ? 1 : 0;
+      sum.republished += m.notes.republished && !m.last_error && may_retry ? 1 : 0;
       if (!x->lined) places[key::group(r.number, m.hidden_until, x->hide_group)].insert(at.value);
       expect(!x->lined || x->hide_group == 0, name + "in line with a deadline");
     }
@@ -235,6 +239,7 @@ struct checker {
       }
       case key::kind::ending:
       case key::kind::ending_time: expect(false, name + "an ending among the messages"); break;
+      case key::kind::part: expect(false, name + "a part among the messages"); break;
       case key::kind::message_group:
       case key::kind::timer:
       case key::kind::follower: expect(groups.keys.erase(k) == 1, name + "a key of no group"); break;
@@ -253,6 +258,7 @@ struct checker {
 
   void shard() {
     each(std::string(1, key::due_family), key::family_end(key::due_family), [&](const auto& k, const auto& v) {
+      if (is_trail_deadline(v)) due[k] = v; // a later trail may have replaced its own
       const auto wanted = due.find(k);
       expect(wanted != due.end() && wanted->second == v, "due key of no queue");
       if (wanted != due.end()) due.erase(wanted);
@@ -475,6 +481,9 @@ std::string check_state(const map_view& state, const std::set<body_name>& bodies
   c.wrong << check_regrouping(state) << check_ids(state) << subscriptions.wrong << check_schedules(state);
   const auto gateways = check_gateways(state);
   c.wrong << gateways.wrong;
+  c.wrong << check_parts(state);
+  c.family(key::tally_family,
+           [&](const auto&, const auto& v) { c.numbers.insert(decode_tally(v).value().number.value); });
   c.gateways_due = gateways.due;
   c.shard();
   for (const auto& [k, v] : state.pairs)

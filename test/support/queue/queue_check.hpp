@@ -34,6 +34,8 @@ struct groups_check {
 [[nodiscard]] std::string check_regrouping(const map_view& state);
 /// Each id that is stored once is looked at when its time is over.
 [[nodiscard]] std::string check_ids(const map_view& state);
+/// Each tally agrees with the records of its parts, and each live part with its message.
+[[nodiscard]] std::string check_parts(const map_view& state);
 
 struct subscriptions_check {
   std::string wrong;                            ///< one line each

@@ -101,7 +101,7 @@ void fill(message& m, const insert_item& item, const defaults& d, const queue_ru
   m.dead_letter.reset();
   m.lateness = late_retry::unknown;
   m.last_error.reset();
-  m.progress.clear();
+  m.notes.progress.clear();
   m.first_claimed = m.ttl_restarted = m.rerun_at = no_instant;
   if (item.due) {
     m.hidden_until = m.ttl_restarted = *item.due > meta.now ? *item.due : no_instant;
@@ -323,8 +323,8 @@ reply queue_model::targets(turn& t, const std::vector<target>& list, const queue
     if (ttl && ttl->count() > 0 && x.guard.receipt && at->m.rerun_at != no_instant && !at->m.is_gone(t.now() + *ttl))
       ttl.reset();
     if (what && !x.progress.empty() && x.guard.receipt && rules.keeps_endings() && at->m.rerun_at == no_instant) {
-      at->surcharge += x.progress.size() - at->m.progress.size();
-      at->m.progress = x.progress;
+      at->surcharge += x.progress.size() - at->m.notes.progress.size();
+      at->m.notes.progress = x.progress;
     }
     if (!what && !reruns) endings[t.ref].end(at->m, x.guard.receipt ? job_state::done : job_state::deleted, t.now());
     const bool goes = what ? change(t, *at, ttl, what->hide) : !reruns;

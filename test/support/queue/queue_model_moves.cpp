@@ -91,7 +91,7 @@ void queue_model::deliver(const queue_ref& to, entry e, const move_terms& terms,
 
 void queue_model::move(const queue_ref& from, const queue_ref& to, shard_id shard, entry e, const move_terms& terms,
                        instant now, std::uint64_t task) {
-  e.m.progress.clear();
+  e.m.notes.progress.clear();
   if (shard == own_shard) return deliver(to, std::move(e), terms, now);
   leaving_one gone{from, e.m.body.size, task, terms.original};
   gone.surcharge = surcharge(e.m, moving(from));

@@ -126,7 +126,7 @@ void queue_model::sqs_rules::put_back(const leaving_one& refused, instant now) c
     follow(m, model_retention(rules, {}));
   m.expires = later_expiry(before, m.expires);
   if (refused.task == 0 && m.is_gone(now)) return model.endings[refused.from].correct(m, job_state::expired);
-  m.progress.clear();
+  m.notes.progress.clear();
   m.expires = later_expiry(m.expires, now + duration{1});
   const auto real = model.learn(refused.from, m.body);
   if (!real) {

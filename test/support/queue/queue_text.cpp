@@ -148,6 +148,9 @@ struct answer_writer {
     out << "endings";
     for (const auto& [position, job] : page.items) out << "\n  " << position.id << ' ' << name_of(job.state);
   }
+  void operator()(const parts_answer& page) const { out << "parts " << page.items.size(); }
+  void operator()(const tallies_answer& page) const { out << "tallies " << page.items.size(); }
+  void operator()(const parents_answer& page) const { out << "parents " << page.items.size(); }
   void operator()(const stats_answer& a) const {
     const auto& s = a.summary;
     out << "stats" << (a.queue_exists ? "" : " gone") << " visible " << s.visible << " delayed " << s.delayed
@@ -235,7 +238,7 @@ std::string to_text(const message& m, instant now) {
   if (m.attributes.priority > 0) out << " priority " << int{m.attributes.priority};
   if (m.first_claimed != no_instant) out << " first claimed " << left(m.first_claimed, now);
   if (m.last_error) out << " error " << m.last_error->text << " at " << left(m.last_error->at, now);
-  if (!m.progress.empty()) out << " progress " << m.progress;
+  if (!m.notes.progress.empty()) out << " progress " << m.notes.progress;
   if (m.rerun_at != no_instant) out << " reruns " << left(m.rerun_at, now);
   if (const auto& d = m.dead_letter)
     out << " from " << d->queue << '@' << d->shard.value << '/' << d->id << ' ' << d->reason << ' ' << d->claims

@@ -56,6 +56,10 @@ list_operation(const request& r, std::uint64_t items_max, std::uint64_t bytes_ma
 [[nodiscard]] step list_finished_jobs(request& r);
 [[nodiscard]] step erase_finished_job(request& r);
 
+// parts.cpp
+[[nodiscard]] step post_parts(request& r);
+[[nodiscard]] step list_parts(request& r);
+
 // stats.cpp
 [[nodiscard]] step show_stats(request& r);
 

@@ -215,28 +215,6 @@ std::optional<problem> read_entry_delay(const request& r, const batch_message& e
   return std::nullopt;
 }
 
-/// Adds an item to the insert, even for an entry that is refused. Returns the reason for that.
-std::optional<problem> add_batch_item(const request& r, batch_message& entry, operation& command) {
-  auto& item = std::get<queue::insert>(command.what).items.emplace_back();
-  auto invalid = entry.refused ? refusal(*entry.refused, std::move(entry.why)) : read_entry_delay(r, entry, item);
-  if (!invalid) invalid = read_import_fields(r, entry, item);
-  if (invalid) {
-    item.refused = code_of(invalid->type);
-    return invalid;
-  }
-  item.name = std::move(entry.id);
-  item.body = static_cast<std::uint32_t>(command.bodies.size());
-  item.body_size = static_cast<std::uint32_t>(entry.body.size());
-  item.body_hash = hash_of(entry.body);
-  if (const auto ttl = ttl_of(r, entry)) item.ttl = std::chrono::seconds{*ttl};
-  item.attributes = std::move(entry.attributes);
-  item.sequence = entry.sequence;
-  if (!item.attributes.persistent) item.attributes.persistent = r.query.persistent;
-  if (!entry.has_priority) item.attributes.priority = r.query.priority;
-  command.bodies.emplace_back(std::move(entry.body));
-  return std::nullopt;
-}
-
 /// For a header that describes one message: whether this entry has the same value in its own field. No value for any
 /// other header.
 std::optional<bool> repeats_header(const batch_message& entry, std::string_view name, std::string_view value) {
@@ -250,25 +228,6 @@ std::optional<bool> repeats_header(const batch_message& entry, std::string_view 
   return std::ranges::any_of(entry.attributes.meta, [&](const auto& meta) {
     return equal_ignoring_case(key, meta.first) && meta.second == value;
   });
-}
-
-/// A batch reads the attributes of its messages only from its entries, and has no conditions.
-std::optional<problem> check_batch_headers(const http_request& http, const message_batch& batch) {
-  for (const auto& [name, value] : http.fields) {
-    if (equal_ignoring_case(name, "if-none-match") || equal_ignoring_case(name, "burrow-receipt"))
-      return refused_part(request_part::header, name,
-                          "does not apply to a batch; PUT each message with its condition.");
-    for (const auto& entry : batch.entries) {
-      if (entry.refused) continue;
-      const auto is_repeated = repeats_header(entry, name, value);
-      if (!is_repeated) break;
-      if (!*is_repeated)
-        return refused_part(
-            request_part::header, name,
-            "does not apply to a batch; use the fields group, meta, producer and sequence of each entry.");
-    }
-  }
-  return std::nullopt;
 }
 
 /// Whether a body is a batch beyond doubt, as when `curl -d` sends one as a form.
@@ -303,6 +262,57 @@ problem atomic_batch_refusal(const std::vector<entry_result>& results) {
 
 /// `results` has the failures that were found before the operation.
 step respond_to_batch(const request& r, std::vector<entry_result> results, const queue::insert_reply& reply) {
+  add_insert_results(r, reply, results);
+  if (reply.problem == errc::batch_rejected) return atomic_batch_refusal(results);
+  if (reply.problem == errc::too_many_copies) return too_many_copies_problem();
+  if (reply.problem != errc::ok) return refusal(problem_of(reply.problem), insert_refusal_detail(reply.problem));
+  auto response = with_durability(json_response(200, begin_batch_json(results).end_object().take()));
+  add_insert_headers(response, reply);
+  return response;
+}
+
+} // namespace
+
+std::optional<problem> add_batch_item(const request& r, batch_message& entry, operation& command) {
+  auto& item = std::get<queue::insert>(command.what).items.emplace_back();
+  auto invalid = entry.refused ? refusal(*entry.refused, std::move(entry.why)) : read_entry_delay(r, entry, item);
+  if (!invalid) invalid = read_import_fields(r, entry, item);
+  if (invalid) {
+    item.refused = code_of(invalid->type);
+    return invalid;
+  }
+  item.name = std::move(entry.id);
+  item.body = static_cast<std::uint32_t>(command.bodies.size());
+  item.body_size = static_cast<std::uint32_t>(entry.body.size());
+  item.body_hash = hash_of(entry.body);
+  if (const auto ttl = ttl_of(r, entry)) item.ttl = std::chrono::seconds{*ttl};
+  item.attributes = std::move(entry.attributes);
+  item.sequence = entry.sequence;
+  if (!item.attributes.persistent) item.attributes.persistent = r.query.persistent;
+  if (!entry.has_priority) item.attributes.priority = r.query.priority;
+  command.bodies.emplace_back(std::move(entry.body));
+  return std::nullopt;
+}
+
+std::optional<problem> check_batch_headers(const http_request& http, const message_batch& batch) {
+  for (const auto& [name, value] : http.fields) {
+    if (equal_ignoring_case(name, "if-none-match") || equal_ignoring_case(name, "burrow-receipt"))
+      return refused_part(request_part::header, name,
+                          "does not apply to a batch; PUT each message with its condition.");
+    for (const auto& entry : batch.entries) {
+      if (entry.refused) continue;
+      const auto is_repeated = repeats_header(entry, name, value);
+      if (!is_repeated) break;
+      if (!*is_repeated)
+        return refused_part(
+            request_part::header, name,
+            "does not apply to a batch; use the fields group, meta, producer and sequence of each entry.");
+    }
+  }
+  return std::nullopt;
+}
+
+void add_insert_results(const request& r, const queue::insert_reply& reply, std::vector<entry_result>& results) {
   constexpr int statuses[] = {201, 204, 208}; // by queue::insert_status
   for (std::size_t i = 0; i < std::min(results.size(), reply.items.size()); ++i) {
     const auto& item = reply.items[i];
@@ -318,15 +328,7 @@ step respond_to_batch(const request& r, std::vector<entry_result> results, const
       entry.id = item.name.empty() && item.status != queue::insert_status::duplicate ? item.id.text26() : item.name;
     }
   }
-  if (reply.problem == errc::batch_rejected) return atomic_batch_refusal(results);
-  if (reply.problem == errc::too_many_copies) return too_many_copies_problem();
-  if (reply.problem != errc::ok) return refusal(problem_of(reply.problem), insert_refusal_detail(reply.problem));
-  auto response = with_durability(json_response(200, begin_batch_json(results).end_object().take()));
-  add_insert_headers(response, reply);
-  return response;
 }
-
-} // namespace
 
 step post_message(request& r) {
   if (needs_topic_check(r, r.query.hide, r.query.ttl)) return check_for_topic(r, post_message);

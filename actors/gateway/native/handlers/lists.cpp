@@ -152,6 +152,9 @@ step respond_to_take(const request& r, const queue::take& asked, const queue::ta
     response.fields.emplace_back("Burrow-Groups", modes.at(static_cast<std::size_t>(taken.groups)));
     if (taken.max_claims) response.fields.emplace_back("Burrow-Max-Claims", std::to_string(*taken.max_claims));
     add_keep_finished(response, taken.keep_finished_s);
+    // Workers send results only after this header.
+    if (taken.keep_finished_s == 0 && std::ranges::any_of(taken.items, &queue::message::is_live_part))
+      response.fields.emplace_back("Burrow-Keep-Finished", "0");
   }
   return with_durability(std::move(response));
 }

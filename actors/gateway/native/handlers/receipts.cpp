@@ -84,6 +84,7 @@ checked_receipts check_ack_outcomes(request& r, receipt_batch& batch) {
     target.id = std::move(entry.id);
     target.running = running_time_of(r, entry);
     if (entry.unknown.empty() && reports_outcome(entry)) entry.unknown = entry.report.read_into(target);
+    if (target.outcome == queue::job_outcome::wait) entry.unknown = "Send the outcome wait to ~settle.";
     return read_entry_guard(r, entry, target.guard);
   };
   return check_entries(r, queue::settle{.targets = {}, .fallback = r.with.options.defaults}, batch.entries,

@@ -81,6 +81,15 @@ void write_ending_totals(json_writer& json, const queue::ending_totals& endings)
   json.end_object();
 }
 
+void write_part_stats(json_writer& json, const queue::parts_summary& parts) {
+  if (parts == queue::parts_summary{}) return;
+  json.begin_object("parts");
+  json.member("waiting", parts.waiting);
+  json.member("tallies", parts.tallies);
+  json.member("bytes", parts.tally_bytes);
+  json.end_object();
+}
+
 void write_topic_stats(json_writer& json, const queue::topic_counts& counts) {
   json.begin_object("topic");
   json.member("published", counts.published);
@@ -117,6 +126,7 @@ std::string stats_json(const queue::stats_answer& stats, const operation_result&
   write_waiting_groups(json, "limited_groups", stats.groups.limited);
   write_stat_discards(json, stats.summary, stats.now);
   write_ending_totals(json, stats.summary.endings);
+  write_part_stats(json, stats.parts);
   if (stats.summary.topic) write_topic_stats(json, *stats.summary.topic);
   json.member("leader_zone", outcome.zone.empty() ? own_zone : outcome.zone);
   json.member("partitions", std::max<std::size_t>(outcome.partitions.size(), 1));

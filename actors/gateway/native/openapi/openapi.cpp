@@ -223,6 +223,11 @@ void write_parameters(json_writer& out, const native_route& route, const native_
   }
   for (const auto& row : parameter_rows) {
     if ((method.parameters & row.bit) == 0) continue;
+    if (row.bit == with_state && (method.parameters & of_parts) != 0) {
+      parameter(out, "query", row.name, R"({"type": "string", "enum": ["live", "done", "failed"]})",
+                "Match only parts in this state");
+      continue;
+    }
     const bool is_delay = row.bit == with_hide && (method.parameters & hide_is_delay) != 0;
     parameter(out, "query", row.name, is_delay ? delay_schema : row.schema, row.meaning,
               (row.bit & required_parameters) != 0);

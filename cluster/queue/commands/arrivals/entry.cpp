@@ -1,6 +1,7 @@
 #include "cluster/queue/commands/arrivals/entry.hpp"
 
 #include "cluster/base/assert.hpp"
+#include "cluster/queue/commands/commands.hpp"
 #include "cluster/queue/commands/quota.hpp"
 #include "cluster/queue/commands/retries/idempotency.hpp"
 #include "cluster/queue/commands/size_limits.hpp"
@@ -33,6 +34,11 @@ class queue_entry {
   errc run() {
     if (const errc problem = in_.request != nullptr ? admit_request(*in_.request) : errc::ok; problem != errc::ok)
       return problem;
+    if (repeats_waiting_parent()) {
+      not_stored(txn_, in_.request->item);
+      out_.replaced = true;
+      return errc::ok;
+    }
     const bool has_limits = queue_.record.has_settings() && audience() == nullptr;
     if (const errc problem = has_limits ? make_room() : errc::ok; problem != errc::ok) return problem;
     std::uint8_t& priority = in_.item.attributes.priority;
@@ -85,6 +91,13 @@ class queue_entry {
     // A worker without a receipt would delete the new body unprocessed.
     return command.waits_for_receipt && txn_.version() >= version_0_10 && !old->item().notes.lacks_receipt &&
            old->item().attributes.group == in_.request->item.attributes.group;
+  }
+  /// Whether it only sends a job again that waits for its parts. A replacement would cancel them all.
+  [[nodiscard]] bool repeats_waiting_parent() const {
+    const held* const old = previous();
+    if (old == nullptr || !old->item().waits_for_parts()) return false;
+    const insert_item& item = in_.request->item;
+    return item.body_hash == old->item().body.hash && !item.due && item.hide.value_or(duration{0}) == duration{0};
   }
   [[nodiscard]] bool lowers_priority() const {
     if (!obeys(arrival_rule::priorities) || audience() != nullptr) return false;

@@ -8,6 +8,7 @@
 #include "cluster/queue/commands/topics/missing_targets.hpp"
 #include "cluster/queue/records/discards.hpp"
 #include "cluster/queue/records/endings.hpp"
+#include "cluster/queue/records/parent_trails.hpp"
 #include "cluster/queue/types/retention.hpp"
 
 #include <algorithm>
@@ -130,6 +131,7 @@ done_reply run(work& txn, const left& command) {
     const bool is_refused = (leaving->moved.needs_queue || leaving->is_copy() || leaving->task != 0) &&
                             std::ranges::find(command.refused, number) != command.refused.end();
     end_move(txn, source, *leaving, is_refused);
+    if (!is_refused) leave_trail(txn, leaving->moved, command.to);
     if (leaving->task == 0) continue;
     settled_moves& of_task = of_tasks[{leaving->from, leaving->task}];
     ++of_task.count;

@@ -7,6 +7,8 @@
 #include "cluster/queue/commands/takes/attempts.hpp"
 #include "cluster/queue/indexes/message_iterator.hpp"
 #include "cluster/queue/records/endings.hpp"
+#include "cluster/queue/records/parent_trails.hpp"
+#include "cluster/queue/records/tallies.hpp"
 #include "cluster/queue/types/back_off.hpp"
 #include "cluster/queue/types/compat/implied_rules.hpp"
 #include "cluster/queue/types/retention.hpp"
@@ -93,6 +95,16 @@ void note_dead(work& txn, queue_state& source, const held& loaded, const std::st
   if (ending == nullptr) return;
   ending->dead_queue = target;
   ending->dead_reason = reason_of(loaded.item(), why);
+}
+
+/// Tells the tally where a live part goes, before its message is removed.
+void note_dead_part(work& txn, queue_state& source, message& item, const std::string& target, dead_letter_cause why) {
+  if (!item.part || !item.is_live_part()) return;
+  job_status ending = ending_of_part(txn, item, job_state::dead);
+  ending.dead_queue = target;
+  ending.dead_reason = reason_of(item, why);
+  end_part(txn, source, *item.part, std::move(ending));
+  item.part->tally = {};
 }
 
 /// 0 means never.
@@ -232,6 +244,7 @@ std::optional<move_key> move_on(work& txn, queue_state& source, const held& load
   queue_state& target = txn.open(moved.to);
   if (!txn.ok()) return std::nullopt;
   remove_message(txn, source, loaded, removal_reason::moved);
+  leave_trail(txn, moved, txn.shard());
   const arrival_kind kind = arrival_kind_of(moved);
   store_moved(txn, target, std::move(moved), loaded.item().body, kind);
   return std::nullopt;
@@ -254,6 +267,7 @@ std::optional<move_key> send_off(work& w, queue_state& q, held& h, dead_letter_c
   if (!w.ok()) return std::nullopt;
   ++q.did.dead;
   note_dead(w, q, h, rule.queue, why);
+  note_dead_part(w, q, h.item(), rule.queue, why);
   return move_on(w, q, h, std::move(moved), route, {});
 }
 

@@ -142,7 +142,7 @@ errc erase_layout(work& w, queue_state& q) {
 
 bool is_blank(work& w, queue_state& q) {
   // A message that is moving comes back if its target refuses it.
-  if (q.exists() || q.record.moves.moving > 0) return false;
+  if (q.exists() || q.record.moves.moving > 0 || q.record.tallies.count > 0) return false;
   const memory_record& memory = w.memory(q);
   return !memory.has_current_keys() && forgotten_producers(w, q).remembered_count() == 0 && !has_ids_in_force(memory);
 }

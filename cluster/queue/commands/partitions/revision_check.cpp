@@ -36,8 +36,9 @@ struct depends_on_layout {
   bool operator()(const list_subscriptions&) const { return false; }
   // Schedules live in the home.
   bool operator()(const one_of<change_schedule, list_schedules, list_due_schedules> auto&) const { return false; }
-  bool operator()(const one_of<insert, purge, redrive, retry_jobs, erase_job> auto&) const { return true; }
-  bool operator()(const one_of<list_messages, get_message, get_jobs, list_endings, queue_stats, look> auto&) const {
+  bool operator()(const one_of<insert, purge, redrive, retry_jobs, erase_job, seal_parts> auto&) const { return true; }
+  bool operator()(
+      const one_of<list_messages, get_message, get_jobs, list_endings, list_parts, queue_stats, look> auto&) const {
     return true;
   }
   // These name no queue.
@@ -46,6 +47,7 @@ struct depends_on_layout {
   }
   bool operator()(const one_of<list_queues, list_tenants, tenant_total, registry_get> auto&) const { return false; }
   bool operator()(const one_of<list_leaving, list_shard_subscriptions, list_purges> auto&) const { return false; }
+  bool operator()(const one_of<list_tallies, check_parents, report_parts, revise_tallies> auto&) const { return false; }
 };
 
 /// No revision is current for a deleted queue.

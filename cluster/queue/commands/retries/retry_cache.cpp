@@ -103,7 +103,8 @@ struct reteller {
   reply operator()(done_reply x) const {
     const bool fits = std::holds_alternative<unclaim>(again.what) ||
                       std::holds_alternative<change_schedule>(again.what) ||
-                      std::holds_alternative<retry_jobs>(again.what) || std::holds_alternative<erase_job>(again.what);
+                      std::holds_alternative<retry_jobs>(again.what) || std::holds_alternative<erase_job>(again.what) ||
+                      std::holds_alternative<seal_parts>(again.what);
     return fits ? reply{x} : reply{refused_reply{}};
   }
   reply operator()(const one_of<arrive_reply, refused_reply, layout_mismatch> auto&) const { return refused_reply{}; }

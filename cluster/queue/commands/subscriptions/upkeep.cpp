@@ -53,7 +53,7 @@ bool waits_for_retry(const queue_record& delivery, const held& loaded) {
 bool waits_after_release(const held& loaded) {
   const message& item = loaded.item();
   return item.hidden_until != no_instant && !item.claimed && item.claims_total > 0 && item.due_date == no_instant &&
-         !loaded.now.lined;
+         !loaded.now.lined && !item.waits_for_parts();
 }
 
 bool has_retried_group(const retry_scope& scope, const std::string& group) {

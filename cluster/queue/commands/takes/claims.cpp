@@ -1,5 +1,6 @@
 #include "cluster/queue/commands/takes/claims.hpp"
 
+#include "cluster/queue/commands/parts/parents.hpp"
 #include "cluster/queue/commands/takes/attempts.hpp"
 
 #include <algorithm>
@@ -98,11 +99,12 @@ void discount_abandoned_claim(work& w, const queue_state& q, held& h) {
 void grant(work& w, queue_state& q, held& h, claim_id claim, duration hide, const std::string& worker) {
   discount_abandoned_claim(w, q, h);
   message& m = h.item();
+  if (m.parent) blame_missing_report(w, q, h);
   if (m.claimed && m.hidden_until <= w.now()) note_expired_claim(w, q, h); // no sweep has ended it
   if (is_replaced(m)) reset_claims(m);                                     // this is the first claim of the new body
   if (w.version() >= version_job_progress) {
     // Only a claim that has run out, or is taken over, leaves its number behind.
-    if (m.claim.value != 0 && m.expired_claims < UINT8_MAX) ++m.expired_claims;
+    if (m.claim.value != 0 && m.notes.expired_claims < UINT8_MAX) ++m.notes.expired_claims;
     if (q.record.rules.has_back_off() && m.lateness == late_retry::unknown) m.lateness = late_retry::none;
   }
   if (!m.notes.release_reason.empty()) set_release_reason(q, h, {});

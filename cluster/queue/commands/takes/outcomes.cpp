@@ -1,9 +1,12 @@
 #include "cluster/queue/commands/takes/outcomes.hpp"
 
 #include "cluster/queue/commands/moves/moving.hpp"
+#include "cluster/queue/commands/parts/parents.hpp"
+#include "cluster/queue/commands/quota.hpp"
 #include "cluster/queue/commands/takes/attempts.hpp"
 #include "cluster/queue/commands/takes/claims.hpp"
 #include "cluster/queue/indexes/group_limits.hpp"
+#include "cluster/queue/records/tallies.hpp"
 #include "cluster/queue/types/back_off.hpp"
 
 namespace burrow::queue {
@@ -13,6 +16,20 @@ void report_delay(const message& item, instant now, target_result& result) {
   const bool is_delayed = item.hidden_until != no_instant;
   result.state = is_delayed ? settled_state::delayed : settled_state::visible;
   if (is_delayed) result.delay = item.hidden_until - now;
+}
+
+/// Stores the result of a live part in its tally, before its message is removed. False if the result is left out.
+bool finish_part(work& txn, queue_state& queue, message& item, const settle_target& report, const defaults& account) {
+  if (!item.part || !item.is_live_part()) return true;
+  job_status ending = ending_of_part(txn, item, job_state::done);
+  ending.result_omitted = report.result_omitted;
+  if (!report.result.empty() && join_bytes(txn, queue, account, report.result.size()) != errc::ok)
+    ending.result_omitted = result_omission::quota;
+  const bool has_result = ending.result_omitted == result_omission::none;
+  if (has_result) ending.result = report.result;
+  end_part(txn, queue, *item.part, std::move(ending));
+  item.part->tally = {};
+  return has_result;
 }
 
 /// Ends a claim with the outcome retry, reject or release.
@@ -29,7 +46,7 @@ class claim_ending {
     note_released(txn_, queue_, item_);
     if (item_.claims > 0) --item_.claims;
     restart_default_ttl(delay);
-    if (delay > duration{0}) item_.expired_claims = 0;        // it has run, and its worker has survived
+    if (delay > duration{0}) item_.notes.expired_claims = 0;  // it has run, and its worker has survived
     const bool is_untried = queue_.record.fanout.is_delivery; // by the webhook sender
     if (!is_untried && !is_past_ttl() && lacks_time_for(delay)) return give_up();
     wait(delay, is_untried);
@@ -42,7 +59,7 @@ class claim_ending {
     ++(rejects ? queue_.did.rejected : queue_.did.retried);
     if (item_.claimed) note_failed(txn_, queue_, item_); // otherwise it was counted when its claim expired
     if (!report.error.empty()) set_last_error(queue_, loaded_, {report.error, txn_.now(), report.stack});
-    item_.expired_claims = 0;
+    item_.notes.expired_claims = 0;
     if (is_last) {
       if (is_past_ttl()) item_.lateness = late_retry::given_up;
       return dead_letter(rejects ? dead_letter_cause::rejected : dead_letter_cause::max_claims);
@@ -126,7 +143,7 @@ errc apply_outcome(work& txn, queue_state& queue, held& loaded, const settle& co
   if (report.outcome == job_outcome::release && report.after)
     hold_group(txn, queue, item.attributes.group, *report.after);
   if (is_replaced(item) && report.guard.receipt) { // the outcome is that of the previous body
-    if (report.outcome == job_outcome::done)
+    if (report.outcome == job_outcome::done || report.outcome == job_outcome::wait)
       note_finished(queue);
     else if (report.outcome != job_outcome::release)
       note_failed(txn, queue, item);
@@ -137,6 +154,8 @@ errc apply_outcome(work& txn, queue_state& queue, held& loaded, const settle& co
   switch (report.outcome) {
   case job_outcome::done:
     if (item.claimed || report.guard.receipt) note_finished(queue);
+    if (report.guard.receipt && !finish_part(txn, queue, item, report, command.fallback))
+      result.caveats |= caveat::result_omitted;
     remove_message(txn, queue, loaded, report.guard.receipt ? removal_reason::done : removal_reason::deleted);
     result.state = settled_state::deleted;
     break;
@@ -154,12 +173,18 @@ errc apply_outcome(work& txn, queue_state& queue, held& loaded, const settle& co
     if (!prepare_rejection(txn, queue, item, command)) return errc::no_dead_letter;
     claim_ending(txn, queue, loaded, result).fail(report, true);
     break;
+  case job_outcome::wait:
+    if (const errc problem = wait_for_parts(txn, queue, loaded, report.parts); problem != errc::ok) return problem;
+    report_delay(item, txn.now(), result);
+    if (item.is_gone(txn.now())) result.state = settled_state::deleted; // the sweep reports it
+    break;
   }
   return errc::ok;
 }
 
 void end_hide(work& txn, queue_state& queue, held& loaded) {
   if (loaded.item().claimed) note_expired_claim(txn, queue, loaded);
+  blame_missing_report(txn, queue, loaded);
   if (is_replaced(loaded.item())) return rerun(txn, queue, loaded);
   const instant claim_end = loaded.item().hidden_until, due = visible_from(queue.record, loaded.item());
   discount_abandoned_claim(txn, queue, loaded);

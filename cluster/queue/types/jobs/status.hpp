@@ -55,8 +55,9 @@ struct job_status {
   std::string dead_queue{}, dead_reason{}; ///< if it is dead; the reason as in dead_letter_origin
   bool lacks_result = false;               ///< it has a result, which jobs_answer::limit_results() has left out
   // Of an ending from version_0_9 on.
-  std::string kind{}, task_id{};     ///< from its metadata, at most job_label_bytes_max each
-  std::optional<duration> running{}; ///< if it is done, and its worker has reported that time
+  std::string kind{}, task_id{};      ///< from its metadata, at most job_label_bytes_max each
+  std::optional<duration> running{};  ///< if it is done, and its worker has reported that time
+  std::optional<parent_link> parts{}; ///< of a live parent, once it has waited (version_0_10)
   bool operator==(const job_status&) const = default;
 
   [[nodiscard]] bool has_ended() const { return state >= job_state::done; }
