@@ -93,6 +93,11 @@ struct checker {
     tenants[ref.tenant].bytes += r.schedules.bytes + 256 * r.group_timers.count() + r.tallies.bytes;
   }
 
+  void check_delayed(const std::string& name, const queue_record& r, const queue_record& sum) {
+    expect(r.retrying == sum.retrying && r.republished == sum.republished, name + "messages that wait for a retry");
+    expect(r.parents.waiting == sum.parents.waiting, name + "messages that wait for parts");
+  }
+
   void queue_of(const std::string& key, const std::string& value) {
     const auto ref = key::queue_of(key);
     const std::string name = ref.tenant + '/' + ref.queue + ": ";
@@ -134,8 +139,7 @@ struct checker {
     expect(names.empty(), name + "names missing");
     for (const auto& [group, members] : places) expect(members.empty(), name + "places missing in a group");
     expect(r.visible == sum.visible && r.delayed == sum.delayed && r.claimed == sum.claimed, name + "counters");
-    expect(r.retrying == sum.retrying && r.republished == sum.republished, name + "messages that wait for a retry");
-    expect(r.parents.waiting == sum.parents.waiting, name + "messages that wait for parts");
+    check_delayed(name, r, sum);
     expect(r.bytes == sum.bytes + r.moves.moving_bytes, name + "bytes");
     expect(r.surcharge.messages == sum.surcharge.messages, name + "surcharge");
     expect(r.moves.lined == sum.moves.lined, name + "messages in line");

@@ -1,4 +1,4 @@
-// The rules of jobs with parts, one at a time. parts_simulation_test.cpp mixes them.
+// The rules of jobs with parts, one at a time. simulation_test.cpp mixes them.
 #include "cluster/queue/records/part_records.hpp"
 #include "test/support/queue/parts_commands.hpp"
 
