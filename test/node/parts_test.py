@@ -86,7 +86,7 @@ def parts_survive(node):
     backup, export = os.path.join(node.scratch, 'backup'), os.path.join(node.scratch, 'export')
     cli(node, 'backup', 'create', backup, '--incremental').check_returncode()
     for queue in ('uploads', 'pages'):
-        cli(node, 'queue', 'export', f'shop/{queue}', '--to', export + queue).check_returncode()
+        cli(node, 'queue', 'export', f'shop/{queue}', '--out', export + queue).check_returncode()
         cli(node, 'queue', 'import', f'shop/copied-{queue}', export + queue).check_returncode()
     copies = [one for queue in ('uploads', 'pages') for one in call(node.client(), 'GET', f'copied-{queue}?match_hidden=true&detail=full')]
     checks.equal('an import has ordinary jobs', [('part' in one, 'parts' in one) for one in copies], [(False, False)] * 3)

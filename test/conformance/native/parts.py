@@ -12,8 +12,8 @@ def start(t, name='u'):
     return take(t, 'q', 1)[0]
 
 
-def send(t, parent, numbers=(), to='pages', source='q', **fields):
-    body = {'parent': {'queue': source, 'id': parent['id'], 'receipt': parent['receipt']}, **fields}
+def send(t, job, numbers=(), to='pages', source='q', **fields):
+    body = {'parent': {'queue': source, 'id': job['id'], 'receipt': job['receipt']}, **fields}
     if numbers:
         body['messages'] = [{'part': number, 'body': {'page': number}} for number in numbers]
     return t.post(f'{t.a}/{to}/~parts', body)
@@ -142,7 +142,7 @@ def totals(t):
 def replaced_parent(t):
     parent = start(t)
     key = want(send(t, parent, range(2), total=2), 200).json()['key']
-    t.put(t.q + '/u', b'another body')
+    want(t.call('PUT', t.q + '/u', b'another body'), 204)
     want(send(t, parent, range(2)), 412, 'receipt-stale')
     eq(statuses(settle(t, 'q', [parent], 'wait', parts=key)), [204])
     again, = take(t, 'q')
