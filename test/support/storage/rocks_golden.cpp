@@ -7,6 +7,7 @@
 #include "cluster/queue/records/group_records.hpp"
 #include "cluster/queue/records/idempotency_records.hpp"
 #include "cluster/queue/records/move_records.hpp"
+#include "cluster/queue/records/part_records.hpp"
 #include "cluster/queue/records/records.hpp"
 #include "cluster/queue/records/retry_records.hpp"
 #include "cluster/storage/keys.hpp"
@@ -105,6 +106,8 @@ std::string rewritten(shard_id shard, std::string_view relative, std::string_vie
     case queue::key::step_family:
     case queue::key::forget_family:
       return queue::key::queue(queue::key::queue_of(queue::key::queue_family + std::string(value))).substr(1);
+    case queue::key::tally_family: return encode(queue::decode_tally(value).value());
+    case queue::key::trail_family: return encode(queue::decode_trail(value).value());
     case 0x30: break;
     default: return "a key of no family";
   }
@@ -118,6 +121,7 @@ std::string rewritten(shard_id shard, std::string_view relative, std::string_vie
     case queue::key::kind::message_group: return queue::encode(queue::decode_group(value).value());
     case queue::key::kind::ending: return queue::encode(queue::decode_ending(value).value());
     case queue::key::kind::ending_time: return queue::encode_ending_hash(byte_reader(value).hash());
+    case queue::key::kind::part: return encode(queue::decode_part(value).value());
     case queue::key::kind::timer:
     case queue::key::kind::follower: return {};
     case queue::key::kind::id: return queue::decode_places(value).size() == 1 ? places() : "not one place";

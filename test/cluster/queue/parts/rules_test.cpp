@@ -84,6 +84,7 @@ TEST_CASE_FIXTURE(upload_fixture, "parts: the parent resumes with the last part,
   CHECK(parent.parent.value().state == queue::parent_state::resumed);
   for (const auto& [number, part] : parts().items) CHECK(part.result == std::to_string(number));
   settle(uploads, parent, job_outcome::retry);
+  pass(20s); // its back-off
   const queue::message again = claim(uploads).at(0);
   CHECK(again.parent.value().state == queue::parent_state::resumed);
   settle(uploads, again, job_outcome::done);
@@ -116,6 +117,7 @@ TEST_CASE_FIXTURE(upload_fixture, "parts: a request of an earlier claim is refus
 
 TEST_CASE_FIXTURE(upload_fixture, "parts: waiting is no retry, and costs an entry every five minutes") {
   settle(uploads, claim(uploads).at(0), job_outcome::retry);
+  pass(20s); // its back-off
   split(1);
   run<queue::done_reply>(uploads, queue::retry_jobs{});
   run<queue::done_reply>(uploads, queue::retry_jobs{"u"});

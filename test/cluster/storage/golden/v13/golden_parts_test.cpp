@@ -14,7 +14,7 @@ namespace {
 
 const std::string golden_parts =
     source_directory() + "/test/golden/format-" + std::to_string(keys::format_version) + "-queue-v13-parts";
-const placed_queue golden_uploads{"uploads", {1}}, golden_pages{"pages", {1}}, golden_letters{"dead", {1}};
+const placed_queue golden_uploads{"uploads", {1}}, golden_scans{"pages", {1}}, golden_letters{"dead", {1}};
 
 replica_options parts_shard() {
   replica_options out{shard_id{1}, node_id{77}, false, nullptr};
@@ -28,10 +28,10 @@ std::vector<queue::message> claim_golden(direct_shard& shard, const placed_queue
 
 queue::message split_golden(direct_shard& shard, const std::string& name, std::uint32_t total) {
   shard.run({golden_uploads.ref(), {}, job_insert(name, "body")}, {"body"});
-  const auto change = round_change(claim_golden(shard, golden_uploads, 1).at(0), golden_pages, total);
+  const auto change = round_change(claim_golden(shard, golden_uploads, 1).at(0), golden_scans, total);
   const auto parent = std::get<queue::targets_reply>(shard.run({golden_uploads.ref(), {}, change})).items.at(0).item;
-  shard.run({golden_pages.ref(), {}, parts_insert(golden_uploads, parent.value(), 0, total)}, {"part"});
-  shard.run({golden_pages.ref(), {}, queue::seal_parts{sender_of(golden_uploads, parent.value()), total}});
+  shard.run({golden_scans.ref(), {}, parts_insert(golden_uploads, parent.value(), 0, total)}, {"part"});
+  shard.run({golden_scans.ref(), {}, queue::seal_parts{sender_of(golden_uploads, parent.value()), total}});
   return parent.value();
 }
 
@@ -47,17 +47,17 @@ void play_parts(store& data) {
   REQUIRE(data.write(first).ok());
   direct_shard shard(data, parts_shard());
   shard.run({{}, {}, queue::set_version{13}});
-  for (const placed_queue& source : {golden_uploads, golden_pages})
+  for (const placed_queue& source : {golden_uploads, golden_scans})
     shard.run({source.ref(), {}, dead_letter_change(golden_letters, 3)});
   shard.run({golden_uploads.ref(), {}, job_outcome_of(split_golden(shard, "waiting", 3), queue::job_outcome::wait)});
-  const auto parts = claim_golden(shard, golden_pages, 2);
-  shard.run({golden_pages.ref(), {}, job_outcome_of(parts.at(0), queue::job_outcome::done, "17")});
-  shard.run({golden_pages.ref(), {}, job_outcome_of(parts.at(1), queue::job_outcome::reject)});
+  const auto parts = claim_golden(shard, golden_scans, 2);
+  shard.run({golden_scans.ref(), {}, job_outcome_of(parts.at(0), queue::job_outcome::done, "17")});
+  shard.run({golden_scans.ref(), {}, job_outcome_of(parts.at(1), queue::job_outcome::reject)});
   shard.run({{}, {}, queue::report_parts{golden_reports(shard)}});
   const queue::message rejected = split_golden(shard, "rejected", 0);
   shard.run({golden_uploads.ref(), {}, job_outcome_of(rejected, queue::job_outcome::reject)});
   const queue::parent_address moved_to{golden_letters.name, {1}, rejected.id, rejected.revision + 2};
-  shard.run({{}, {}, queue::revise_tallies{{{{golden_pages.ref(), rejected.parent.value().key}, 1, moved_to}}}});
+  shard.run({{}, {}, queue::revise_tallies{{{{golden_scans.ref(), rejected.parent.value().key}, 1, moved_to}}}});
   shard.finish();
 }
 
@@ -76,12 +76,12 @@ TEST_CASE("a golden parent resumes with the results of its parts") {
   checked.check_state = true;
   direct_shard shard(**data, checked);
   REQUIRE(shard.why_not.empty());
-  const auto last = claim_golden(shard, golden_pages, 1).at(0);
-  shard.run({golden_pages.ref(), {}, job_outcome_of(last, queue::job_outcome::done, "19")});
+  const auto last = claim_golden(shard, golden_scans, 1).at(0);
+  shard.run({golden_scans.ref(), {}, job_outcome_of(last, queue::job_outcome::done, "19")});
   shard.run({{}, {}, queue::report_parts{golden_reports(shard)}});
   const queue::parent_link link = claim_golden(shard, golden_uploads, 1).at(0).parent.value();
   CHECK(link.counts == queue::part_counts{3, 2, 1});
-  const auto page = std::get<queue::parts_answer>(shard.ask({golden_pages.ref(), queue::list_parts{link.key}}).first);
+  const auto page = std::get<queue::parts_answer>(shard.ask({golden_scans.ref(), queue::list_parts{link.key}}).first);
   CHECK(page.items.at(0).job.result == "17");
   CHECK(page.items.at(1).job.dead_queue == "dead");
   const auto parents = shard.ask({{}, queue::check_parents{golden_reports(shard)}}).first;
