@@ -61,7 +61,7 @@ bool fits(const std::optional<queue::job_error>& last) {
 
 bool fits(const queue::topic_audience& audience) {
   const auto& ids = audience.subscriptions;
-  return ids.size() <= queue::subscriptions_per_topic_max &&
+  return ids.size() + audience.omitted <= queue::subscriptions_per_topic_max &&
          std::ranges::adjacent_find(ids, std::greater_equal<>{}) == ids.end();
 }
 

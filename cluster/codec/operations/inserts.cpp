@@ -32,9 +32,10 @@ queue::recipient_set read_recipients(reader& r, const proto::insert_item& in) {
 }
 
 void write(proto::topic_audience& out, const queue::topic_audience& in) {
-  const auto& [revision, subscriptions, read_during_request] = in;
+  const auto& [revision, subscriptions, read_during_request, omitted] = in;
   out.set_revision(revision);
   out.set_read_during_request(read_during_request);
+  out.set_omitted(omitted);
   for (const message_id& id : subscriptions) {
     out.add_subscriptions(id.high);
     out.add_subscriptions(id.low);
@@ -44,6 +45,7 @@ void write(proto::topic_audience& out, const queue::topic_audience& in) {
 queue::topic_audience read(reader& r, const proto::topic_audience& in) {
   queue::topic_audience out{.revision = in.revision(), .read_during_request = in.read_during_request()};
   if (in.subscriptions_size() % 2 != 0) r.ok = false;
+  out.omitted = in.omitted();
   for (int i = 1; i < in.subscriptions_size(); i += 2)
     out.subscriptions.push_back({in.subscriptions(i - 1), in.subscriptions(i)});
   return out;

@@ -64,6 +64,7 @@ struct topic_audience {
   std::uint64_t revision = 0;              ///< of the topic's settings, which every change of a subscription raises
   std::vector<message_id> subscriptions{}; ///< insert_item::recipients has a bit for each
   bool read_during_request = false;        ///< so later changes are concurrent with the insert (version_0_5)
+  std::uint32_t omitted = 0;               ///< further subscriptions, which get no copy (version_0_10)
   bool operator==(const topic_audience&) const = default;
 };
 

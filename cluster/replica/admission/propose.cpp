@@ -2,6 +2,7 @@
 #include "cluster/queue/types/operation_traits.hpp"
 #include "cluster/queue/types/version.hpp"
 #include "cluster/queue/types/version_needed.hpp"
+#include "cluster/replica/admission/audience.hpp"
 #include "cluster/replica/admission/flight_limit.hpp"
 #include "cluster/replica/impl.hpp"
 
@@ -73,8 +74,11 @@ void replica::impl::propose(proposal what) {
   if (auto* const outcomes = std::get_if<queue::settle>(&what.what.what);
       outcomes != nullptr && outcomes->has_results() && (disk_is_low || reports.most_are_low()))
     omit_results_for_low_disk(*outcomes);
-  if (std::max(version.in_force, version.known) < queue::version_0_10) queue::remove_optional_parts(what.what.what);
+  const bool is_finalized = std::max(version.in_force, version.known) >= queue::version_0_10;
+  if (!is_finalized) queue::remove_optional_parts(what.what.what);
   if (auto fine = check(what); !fine) return refuse(fine.error());
+  if (auto* const publish = std::get_if<queue::insert>(&what.what.what); publish != nullptr && is_finalized)
+    shorten_audience(*publish);
   if (const auto needed = queue::version_needed(command); needed > std::max(version.in_force, version.known))
     // Which one is in force is found out in a moment, and then whoever was refused has tried again.
     return refuse(version.in_force == 0 ? error{errc::not_leader} : queue::upgrade_required(needed));

@@ -45,7 +45,7 @@ class queue_entry {
     if (lowers_priority()) priority = std::min(priority, rules().priority_max());
     apply_delay();
     if (const topic_audience* const listed = audience()) {
-      publish(txn_, queue_, recipients_, listed->subscriptions.size(), in_.item);
+      publish(txn_, queue_, recipients_, listed->subscriptions.size() + listed->omitted, in_.item);
       out_.stored.emplace().item() = std::move(in_.item);
       return errc::ok;
     }

@@ -1,4 +1,5 @@
 #include "cluster/codec/log_codec.hpp"
+#include "cluster/replica/admission/audience.hpp"
 #include "test/cluster/queue/topics/topics_fixture.hpp"
 
 namespace burrow::test {
@@ -19,6 +20,24 @@ TEST_CASE_FIXTURE(topics_fixture, "topics: only the recipients get a copy, and t
   CHECK(check() == "");
   for (const char* name : {"target1", "target2", "target3"}) CHECK(remove_all(name) == 1);
   CHECK(bodies.empty());
+}
+
+TEST_CASE_FIXTURE(topics_fixture, "topics: the log names only the subscriptions that get a copy") {
+  run({{{}, {}, queue::set_version{queue::version_0_10}}});
+  for (std::uint64_t n = 1; n <= 5; ++n) add(queue_subscription(n, "target" + std::to_string(n), topic_shard));
+  queue::insert command = addressed(items(2), 0b10010);
+  command.items.at(1).recipients = 0b11000;
+  queue::insert concurrent = command;
+  concurrent.audience.value().read_during_request = true;
+  shorten_audience(concurrent);
+  CHECK(concurrent.audience.value().subscriptions.size() == 5);
+  shorten_audience(command);
+  CHECK(command.audience.value().subscriptions.size() == 3);
+  REQUIRE(put(command).problem == errc::ok);
+  std::vector<std::size_t> copies;
+  for (int n = 1; n <= 5; ++n) copies.push_back(list_of("target" + std::to_string(n)).size());
+  CHECK(copies == std::vector<std::size_t>{0, 1, 0, 1, 2});
+  CHECK(stats().topic == queue::topic_counts{.published = 2, .filtered = 6});
 }
 
 TEST_CASE_FIXTURE(topics_fixture, "topics: every change of a subscription invalidates chosen recipients") {
