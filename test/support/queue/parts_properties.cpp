@@ -22,9 +22,7 @@ void visit_queued_messages(const map_view& state, Visit visit) {
 } // namespace
 
 void parts_shards::check_entry(host& own, const queue::command& command, const queue::reply& reply) {
-  const auto is_cold = std::exchange(own.state.is_cold, nullptr);
   fail(check_state(own.state, own.bodies));
-  own.state.is_cold = is_cold;
   if (const auto* const seal = std::get_if<queue::seal_parts>(&command.what))
     if (std::get<queue::done_reply>(reply).problem == errc::ok) sealed_.insert({seal->sender.key, seal->sender.round});
   check_tallies(own);

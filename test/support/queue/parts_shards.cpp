@@ -81,7 +81,7 @@ void parts_shards::send(shard_id to, const std::function<void()>& request) {
     if (host_of(to).stopped_until <= now_) request();
   };
   const auto late = [this] { return duration{chance.between(100, 8000)}; };
-  if (has_faults && chance.chance(100)) after(late(), deliver);
+  if (has_faults && chance.chance(repeated_per_mille)) after(late(), deliver);
   if (has_faults && chance.chance(20)) return;
   after(has_faults && chance.chance(50) ? late() : duration{chance.between(1, 10)}, deliver);
 }

@@ -43,6 +43,7 @@ class parts_shards {
 
   random chance;
   bool has_faults = false;
+  std::uint64_t repeated_per_mille = 100; ///< of requests, with faults
   bool checks_every_entry = true;
   std::string wrong; ///< the first finding
   std::uint64_t entries = 0;

@@ -7,6 +7,7 @@
 #include "cluster/queue/records/group_records.hpp"
 #include "cluster/queue/records/idempotency_records.hpp"
 #include "cluster/queue/records/move_records.hpp"
+#include "cluster/queue/records/parent_trails.hpp"
 #include "cluster/queue/records/part_records.hpp"
 #include "cluster/queue/records/records.hpp"
 #include "cluster/queue/records/retry_records.hpp"
@@ -80,6 +81,8 @@ std::string rewritten(shard_id shard, std::string_view relative, std::string_vie
   switch (relative[0]) {
     case 0x10: return encode(queue::decode_shard(value).value());
     case queue::key::due_family:
+      if (queue::is_trail_deadline(value)) return std::string(value);
+      [[fallthrough]];
     case queue::key::regroup_family:
       return queue::key::queue(queue::key::queue_of(queue::key::queue_family + std::string(value))).substr(1);
     case queue::key::rehash_family: return encode(queue::decode_rehash(value).value());

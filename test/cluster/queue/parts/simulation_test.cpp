@@ -27,13 +27,16 @@ class pipeline_world : public parts_shards {
     for (const instant end = now() + length; now() < end; pass(duration{chance.between(100, 1500)})) interfere();
   }
 
-  /// The parents die meanwhile, and their trails expire. They are redriven while the first reports are under way.
+  /// The parents die meanwhile, and their trails expire. They are redriven while erasures are still under way.
   void outlast_trails() {
     stop_for(levels_[1].shard, 100min);
     pause_ = 20s;
-    pass(100min - 100ms);
+    pass(100min - 21s);
     pause_ = 100ms;
+    const std::uint64_t usual = std::exchange(repeated_per_mille, 800);
+    pass(21s + 200ms);
     for (int i = 0; i < 5; ++i, pass(1s)) redrive(0);
+    repeated_per_mille = usual;
   }
 
   /// Property 5.
@@ -185,8 +188,9 @@ TEST_CASE("parts: the simulation keeps all five properties") {
     REQUIRE(world.wrong == "");
     for (const auto& [name, count] : world.met) met[name] += count;
   }
-  for (const char* const name : {"a report resumes a parent", "a parent merges", "a part is not repeated",
-                                 "a tally is erased", "a tally follows its parent"}) {
+  for (const char* const name :
+       {"a report resumes a parent", "a parent merges", "a part is not repeated", "a tally is erased",
+        "a tally follows its parent", "a tally has lost its parent's trail"}) {
     CAPTURE(name);
     CHECK(met[name] > 0);
   }
