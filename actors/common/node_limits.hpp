@@ -10,7 +10,8 @@ inline constexpr std::size_t waiters_per_tenant_max = 2000;     ///< tenants sha
 inline constexpr std::size_t job_waiters_per_tenant_max = 5000; ///< tenants share forward_lookups_max
 inline constexpr std::size_t queues_per_tenant_max = 10'000;
 inline constexpr std::uint64_t stored_bytes_per_tenant_max = 10 * gib;
-inline constexpr std::uint64_t dedupe_keys_max = 1'000'000;
+/// The default rate of requests, for the default dedupe window, must fit into the keys of a queue.
+inline constexpr std::uint64_t requests_per_tenant_max = 10'000, dedupe_keys_max = 10'000'000;
 inline constexpr std::uint64_t dedupe_producers_max = 10'000;
 
 // Shards and their actors.

@@ -9,7 +9,7 @@ import sys
 from support import old_data
 from support.backup_drills import metric
 from support.burrow_cluster import Cluster
-from support.burrow_node import Node
+from support.burrow_node import Client, Node, operator_token
 from support.cases import run_cases
 from support.cli_run import cli
 from support.waiting import eventually, wait
@@ -319,5 +319,19 @@ def upgrade(checks):
         checks.equal('an old key still matches', len(shop.messages('traced')), 1)
 
 
+def sustained_rate(checks):
+    with Node(arguments=[*FLAGS, '--auth=keys']) as node:
+        node.start()
+        cli(node, 'tenant', 'create', 'shop').check_returncode()
+        token = json.loads(cli(node, 'key', 'create', 'shop', '--role', 'owner', '--output', 'json').stdout)['token']
+        owner = Client(node.http, token=token)
+        limits = owner.call('GET', '/v1.0/shop/~limits').json()
+        checks.equal("a tenant's rate", limits['requests']['limit'], 10_000)
+        keys = limits['requests']['limit'] * owner.call('GET', '/v1.0/shop/jobs/~settings').json()['dedupe_window']
+        settings = {one['key']: one['value'] for one in Client(node.admin, token=operator_token(node.data)).call('GET', '/admin/v1/config').json()}
+        checks.check('a queue has room for the keys of that rate', keys <= int(settings['limits.idempotency_keys']), keys)
+        checks.check('and they leave most of the quota', keys * 256 < limits['stored_bytes']['limit'] / 4, limits)
+
+
 if __name__ == '__main__':
-    sys.exit(run_cases([one_node, explicit_ttl, upgrade], [three_nodes]))
+    sys.exit(run_cases([one_node, explicit_ttl, upgrade, sustained_rate], [three_nodes]))

@@ -80,7 +80,7 @@ struct settings {
   std::uint64_t partitions = limits::partitions_max;
   std::uint64_t subscriptions = 1000;
   std::uint64_t schedules = 1000;
-  std::uint64_t requests = 1000;
+  std::uint64_t requests = limits::requests_per_tenant_max;
   std::uint64_t bytes = 64 * limits::mib;
   std::uint64_t idempotency_keys = limits::dedupe_keys_max;
   std::uint64_t producers = limits::dedupe_producers_max;
