@@ -9,7 +9,7 @@ namespace {
 
 /// The position after the closing quote of the string whose contents start at `at`, or `end`.
 const char* after_json_string(const char* at, const char* end) {
-  while ((at = skip_json_plain(at, end)) != end) {
+  while ((at = skip_json_text(at, end)) != end) {
     const char c = *at++;
     if (c == '"') break;
     if (c == '\\' && at != end) ++at;

@@ -1,14 +1,14 @@
-// simdjson only checks UTF-8 here. Its On-Demand parser does not validate what it skips, and DOM parsers lose a body's
-// bytes or reject valid numbers.
+// simdjson only checks UTF-8 and removes white space here. Its On-Demand parser does not validate what it skips, and
+// DOM parsers lose a body's bytes or reject valid numbers.
 #include "actors/text/json_scan.hpp"
 
 #include "actors/common/http_limits.hpp"
-#include "actors/text/json_plain.hpp"
+#include "actors/text/byte_rewriter.hpp"
 
 #include <simdjson.h>
 
+#include <array>
 #include <cstdint>
-#include <cstring>
 
 namespace burrow {
 namespace {
@@ -16,8 +16,16 @@ namespace {
 bool is_space(char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; }
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
-void append_utf8(std::string& out, std::uint32_t c) {
-  const auto put = [&](std::uint32_t b) { out.push_back(static_cast<char>(b)); };
+/// The byte that a backslash and this letter stand for; 0 if there is none.
+constexpr auto unescaped_bytes = [] {
+  std::array<char, 256> bytes{};
+  for (const auto [letter, byte] : json_short_escapes) bytes.at(static_cast<unsigned char>(letter)) = byte;
+  bytes.at('/') = '/';
+  return bytes;
+}();
+
+void write_utf8(char*& to, std::uint32_t c) {
+  const auto put = [&](std::uint32_t b) { *to++ = static_cast<char>(b); };
   if (c < 0x80) return put(c);
   if (c < 0x800) {
     put(0xC0 | c >> 6);
@@ -40,6 +48,21 @@ std::uint32_t hex_at(const char* p) {
   }
   return x;
 }
+
+constexpr auto unescape_json = [](const char*& from, char*& to) {
+  if (from[1] != 'u') [[likely]] {
+    *to++ = unescaped_bytes[static_cast<unsigned char>(from[1])];
+    from += 2;
+    return;
+  }
+  std::uint32_t code = hex_at(from + 2);
+  from += 6;
+  if (code >= 0xD800 && code <= 0xDBFF) {
+    code = 0x10000 + ((code - 0xD800) << 10) + (hex_at(from + 2) - 0xDC00);
+    from += 6;
+  }
+  write_utf8(to, code);
+};
 
 } // namespace
 
@@ -90,7 +113,7 @@ bool json_scan::string() {
   if (peek() != '"') return false;
   ++at_;
   for (;;) {
-    at_ = skip_json_plain(at_, end_);
+    if (peek() != '\\') at_ = skip_json_text(at_, end_); // text in other alphabets may have nothing but escapes
     if (at_ == end_) return false;
     const auto c = static_cast<unsigned char>(*at_);
     if (c < 0x20) return false;
@@ -102,7 +125,7 @@ bool json_scan::string() {
 
 bool json_scan::escape() {
   const char c = peek();
-  if (c == '\0' || std::strchr("\"\\/bfnrtu", c) == nullptr) return false;
+  if (c != 'u' && unescaped_bytes[static_cast<unsigned char>(c)] == 0) return false;
   ++at_;
   if (c != 'u') return true;
   unsigned first = 0, second = 0;
@@ -164,42 +187,17 @@ std::string json_unquoted(std::string_view literal) {
   std::string out;
   literal = literal.substr(1, literal.size() - 2);
   out.reserve(literal.size());
-  while (!literal.empty()) {
-    const auto run = std::min(literal.find('\\'), literal.size());
-    out.append(literal.substr(0, run));
-    literal.remove_prefix(run);
-    if (literal.empty()) break;
-    const char c = literal[1];
-    std::size_t used = 2;
-    if (c == 'u') {
-      std::uint32_t code = hex_at(literal.data() + 2);
-      used = 6;
-      if (code >= 0xD800 && code <= 0xDBFF) {
-        code = 0x10000 + ((code - 0xD800) << 10) + (hex_at(literal.data() + 8) - 0xDC00);
-        used = 12;
-      }
-      append_utf8(out, code);
-    } else {
-      constexpr std::string_view names = "bfnrt", means = "\b\f\n\r\t";
-      const auto at = names.find(c);
-      out.push_back(at == std::string_view::npos ? c : means[at]);
-    }
-    literal.remove_prefix(used);
-  }
+  append_rewritten(
+      out, literal, [](auto bytes) { return bytes == '\\'; }, unescape_json);
   return out;
 }
 
 std::string json_compact(std::string_view value) {
   std::string out;
-  out.reserve(value.size());
-  bool inside = false;
-  for (std::size_t i = 0; i < value.size(); ++i) {
-    const char c = value[i];
-    if (!inside && is_space(c)) continue;
-    out.push_back(c);
-    if (c == '"') inside = !inside;
-    if (inside && c == '\\') out.push_back(value[++i]);
-  }
+  out.resize_and_overwrite(value.size(), [&](char* to, std::size_t) {
+    std::size_t size = 0;
+    return simdjson::minify(value.data(), value.size(), to, size) == simdjson::SUCCESS ? size : 0;
+  });
   return out;
 }
 

@@ -1,7 +1,7 @@
 #include "actors/text/json_write.hpp"
 
 #include "actors/text/base64.hpp"
-#include "actors/text/json_plain.hpp"
+#include "actors/text/byte_rewriter.hpp"
 #include "actors/text/json_scan.hpp"
 #include "cluster/base/time_format.hpp"
 
@@ -13,27 +13,33 @@
 namespace burrow {
 namespace {
 
-void escaped(std::string& out, char c) {
-  constexpr std::string_view special = "\"\\\b\f\n\r\t", shown = "\"\\bfnrt", hex = "0123456789abcdef";
-  out.push_back('\\');
-  if (c == '"') return out.push_back(c); // by far the most common
-  const auto at = special.find(c);
-  if (at != std::string_view::npos) return out.push_back(shown[at]);
-  out += "u00";
-  out.push_back(hex[static_cast<unsigned char>(c) >> 4]);
-  out.push_back(hex[c & 15]);
-}
+/// The letter that stands for this byte after a backslash.
+constexpr auto escape_letters = [] {
+  std::array<char, 256> letters{};
+  letters.fill('u');
+  for (const auto [letter, byte] : json_short_escapes) letters.at(static_cast<unsigned char>(byte)) = letter;
+  return letters;
+}();
+
+constexpr auto escape_json = [](const char*& from, char*& to) {
+  constexpr std::string_view hex = "0123456789abcdef";
+  const auto byte = static_cast<unsigned char>(*from++);
+  const char letter = escape_letters[byte];
+  *to++ = '\\';
+  *to++ = letter;
+  if (letter != 'u') [[likely]]
+    return;
+  *to++ = '0';
+  *to++ = '0';
+  *to++ = hex[byte >> 4];
+  *to++ = hex[byte & 15];
+};
 
 } // namespace
 
 void json_string(std::string& out, std::string_view text) {
   out.push_back('"');
-  const char* const end = text.data() + text.size();
-  for (const char* at = text.data(); at != end;) {
-    const char* const from = std::exchange(at, skip_json_plain(at, end));
-    out.append(from, static_cast<std::size_t>(at - from));
-    if (at != end) escaped(out, *at++);
-  }
+  append_rewritten(out, text, needs_json_escape, escape_json);
   out.push_back('"');
 }
 

@@ -1,13 +1,19 @@
 #include "actors/text/percent.hpp"
 
+#include "actors/text/byte_rewriter.hpp"
+
 namespace burrow {
 namespace {
 
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  const char lower = static_cast<char>(c | 32);
-  return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
-}
+/// Negative for a byte that is no hexadecimal digit.
+constexpr auto hex_digit_values = [] {
+  std::array<std::int16_t, 256> values{};
+  values.fill(-1);
+  for (const std::string_view digits : {"0123456789abcdef", "0123456789ABCDEF"})
+    for (std::size_t value = 0; value < digits.size(); ++value)
+      values.at(static_cast<unsigned char>(digits[value])) = static_cast<std::int16_t>(value);
+  return values;
+}();
 
 bool is_unreserved(char c) {
   const char lower = static_cast<char>(c | 32);
@@ -21,17 +27,21 @@ std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_s
   if (text.find('%') == text.npos && (!plus_is_space || text.find('+') == text.npos)) return std::string{text};
   std::string out;
   out.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '%') {
-      const int high = i + 2 < text.size() ? hex_digit(text[i + 1]) : -1;
-      const int low = high >= 0 ? hex_digit(text[i + 2]) : -1;
-      if (low < 0) return std::nullopt;
-      out.push_back(static_cast<char>(high << 4 | low));
-      i += 2;
-    } else {
-      out.push_back(plus_is_space && text[i] == '+' ? ' ' : text[i]);
+  bool is_valid = true;
+  const auto space = static_cast<unsigned char>(plus_is_space ? '+' : '%');
+  const auto is_encoded = [space](auto bytes) { return (bytes == '%') | (bytes == space); };
+  append_rewritten(out, text, is_encoded, [&](const char*& from, char*& to) {
+    if (*from++ == '+') {
+      *to++ = ' ';
+      return;
     }
-  }
+    const int high = hex_digit_values[static_cast<unsigned char>(from[0])];
+    const int low = hex_digit_values[static_cast<unsigned char>(from[1])];
+    if (high < 0 || low < 0) is_valid = false;
+    *to++ = static_cast<char>((high * 16) + low);
+    from += 2;
+  });
+  if (!is_valid) return std::nullopt;
   return out;
 }
 

@@ -1,5 +1,7 @@
 #include "actors/gateway/aws/common/reply.hpp"
 
+#include "actors/text/byte_rewriter.hpp"
+
 #include <algorithm>
 
 namespace burrow::sqs {
@@ -11,20 +13,19 @@ constexpr std::string_view retry_after_ms = "1000", retry_after_s = "1";
 
 /// A bare CR would be read as LF, which breaks the digest of a body.
 void xml_text(std::string& out, std::string_view text) {
-  while (!text.empty()) {
-    const auto run = std::min(text.find_first_of("&<>\"\r"), text.size());
-    out.append(text.substr(0, run));
-    text.remove_prefix(run);
-    if (text.empty()) return;
-    switch (text.front()) {
-    case '&': out += "&amp;"; break;
-    case '<': out += "&lt;"; break;
-    case '>': out += "&gt;"; break;
-    case '"': out += "&quot;"; break;
-    default: out += "&#13;"; break;
+  const auto needs_entity = [](auto bytes) {
+    return (bytes == '"') | (bytes == '&') | (bytes == '<') | (bytes == '>') | (bytes == '\r');
+  };
+  append_rewritten(out, text, needs_entity, [](const char*& from, char*& to) {
+    const auto write = [&](std::string_view entity) { to += entity.copy(to, entity.size()); };
+    switch (*from++) {
+    case '&': write("&amp;"); break;
+    case '<': write("&lt;"); break;
+    case '>': write("&gt;"); break;
+    case '"': write("&quot;"); break;
+    default: write("&#13;"); break;
     }
-    text.remove_prefix(1);
-  }
+  });
 }
 
 http_response response(int status, bool xml, std::string body, std::string request_id) {
