@@ -136,11 +136,14 @@ result<void> text_decoder::read_mark() {
 }
 
 void text_decoder::append(std::string_view utf8, std::string& out) {
-  for (const char byte : utf8) {
-    const bool ends_crlf = byte == '\n' && follows_carriage_return_;
-    follows_carriage_return_ = byte == '\r';
-    if (ends_crlf) continue;
-    out += follows_carriage_return_ ? '\n' : byte;
+  while (!utf8.empty()) {
+    if (follows_carriage_return_ && utf8.starts_with('\n')) utf8.remove_prefix(1);
+    const auto carriage_return = utf8.find('\r');
+    follows_carriage_return_ = carriage_return != std::string_view::npos;
+    out += utf8.substr(0, carriage_return);
+    if (!follows_carriage_return_) return;
+    out += '\n';
+    utf8.remove_prefix(carriage_return + 1);
   }
 }
 

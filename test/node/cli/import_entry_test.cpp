@@ -10,8 +10,12 @@ using namespace burrow;
 namespace {
 
 /// Each entry as `LINE name=value ...; `, followed by the warning or the error.
-std::string import_outcome(std::string_view text) {
-  message_splitter splitter([&]() -> result<std::string_view> { return std::exchange(text, {}); });
+std::string import_outcome(std::string_view text, std::size_t piece_bytes = std::string_view::npos) {
+  message_splitter splitter([&]() -> result<std::string_view> {
+    const auto piece = text.substr(0, piece_bytes);
+    text.remove_prefix(piece.size());
+    return piece;
+  });
   ignored_fields ignored;
   for (std::string outcome;;) {
     const auto record = splitter.next();
@@ -85,4 +89,13 @@ TEST_CASE("an import refuses a mistake with its position") {
     const auto outcome = import_outcome(one.first);
     CHECK_MESSAGE(outcome.find(one.second) != std::string::npos, outcome);
   }
+}
+
+TEST_CASE("an import finds the end of long strings, and counts their characters, wherever a piece ends") {
+  const std::string body = R"("{\"name\": \"Zoë\", \"path\": \"C:\\\\\"}\n{\"name\": \"a longer one\"}\\")";
+  const std::string text = "{\"body\": " + body + "}\n{\"body\":\n" + body + "} x";
+  for (std::size_t piece_bytes = 1; piece_bytes <= text.size(); ++piece_bytes)
+    REQUIRE(import_outcome(text, piece_bytes) == "1 body=" + body + "; 2 body=" + body + "; line 3, column " +
+                                                     std::to_string(body.size() + 2) +
+                                                     R"(: expected a JSON object such as {"body": "text"})");
 }

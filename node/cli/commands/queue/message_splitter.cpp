@@ -1,5 +1,6 @@
 #include "node/cli/commands/queue/message_splitter.hpp"
 
+#include "actors/text/json_plain.hpp"
 #include "actors/text/json_scan.hpp"
 #include "actors/text/json_syntax.hpp"
 
@@ -12,6 +13,18 @@ namespace {
 
 bool is_json_space(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 
+/// The same as position.advance(text), but faster for ASCII.
+void advance_over(text_position& position, std::string_view text) {
+  for (auto line_end = text.find('\n'); line_end != std::string_view::npos; line_end = text.find('\n')) {
+    position.advance('\n');
+    text.remove_prefix(line_end + 1);
+  }
+  const char* const end = text.data() + text.size();
+  const char* const ascii_end = find_byte(text.data(), end, [](auto bytes) { return bytes >= 0x80; });
+  position.column += ascii_end - text.data();
+  position.advance({ascii_end, end});
+}
+
 /// Follows the nesting of one object to find its end. json_scan checks the syntax afterwards.
 class object_extent {
  public:
@@ -19,6 +32,22 @@ class object_extent {
 
   explicit object_extent(bool may_be_envelope)
       : may_be_envelope_(may_be_envelope) {}
+
+  /// Removes what it has read from `text`: all of it, unless the object ends or opens a list.
+  step read(std::string_view& text) {
+    const char* at = text.data();
+    const char* const end = at + text.size();
+    auto last = step::continues;
+    while (last == step::continues && at != end) {
+      if (is_in_string_ && !is_in_key_ && !is_escaped_) at = skip_json_text(at, end);
+      if (at != end) last = add(*at++);
+    }
+    text = {at, end};
+    return last;
+  }
+
+ private:
+  static constexpr std::size_t key_bytes_max = 16;
 
   /// A mistake ends the object at once, so that a missing quote or brace does not swallow the rest of the file.
   step add(char c) {
@@ -33,21 +62,21 @@ class object_extent {
     if (c == '}' || c == ']') return --depth_ == 0 ? step::ends : step::continues;
     if (c != '{' && c != '[') return step::continues;
     if (previous != ':' && previous != ',' && previous != '[') return step::ends;
-    const bool names_list = key_ == "Messages" || key_ == "messages" || key_ == "Entries";
-    return ++depth_ == 2 && c == '[' && names_list && may_be_envelope_ ? step::opens_list : step::continues;
+    return ++depth_ == 2 && c == '[' && may_be_envelope_ && key_names_list() ? step::opens_list : step::continues;
   }
-
- private:
-  static constexpr std::size_t key_bytes_max = 16;
 
   step add_to_string(char c) {
     if (c == '\n') return step::ends;
     is_in_string_ = c != '"' || is_escaped_;
     is_escaped_ = c == '\\' && !is_escaped_;
     if (is_in_key_ && is_in_string_ && key_.size() < key_bytes_max) key_ += c;
-    const bool is_body = key_ == "body" || key_ == "body_base64" || key_ == "Body" || key_ == "MessageBody";
-    if (is_in_key_ && !is_in_string_ && is_body) may_be_envelope_ = false;
+    if (is_in_key_ && !is_in_string_ && key_names_body()) may_be_envelope_ = false;
     return step::continues;
+  }
+
+  [[nodiscard]] bool key_names_list() const { return key_ == "Messages" || key_ == "messages" || key_ == "Entries"; }
+  [[nodiscard]] bool key_names_body() const {
+    return key_ == "body" || key_ == "body_base64" || key_ == "Body" || key_ == "MessageBody";
   }
 
   bool may_be_envelope_;
@@ -101,14 +130,19 @@ result<std::optional<message_record>> message_splitter::read_object(bool resumes
   object_extent extent{!is_in_envelope && !resumes_envelope};
   // The part of an envelope after its list is read as an object of its own.
   record_ = resumes_envelope ? R"({"":[])" : "";
-  for (const char c : record_) extent.add(c);
+  for (std::string_view rest = record_; !rest.empty();) extent.read(rest);
   const text_position start{position_.line, position_.column - std::ssize(record_)};
   auto step = object_extent::step::continues;
   while (step == object_extent::step::continues && peek()) {
     if (record_.size() == record_bytes_max)
       return start.error_here(fmt::format("the message is longer than {} MiB", record_bytes_max >> 20));
-    record_ += take();
-    step = extent.add(record_.back());
+    const auto allowed = piece_.substr(0, record_bytes_max - record_.size());
+    auto rest = allowed;
+    step = extent.read(rest);
+    const auto part = allowed.substr(0, allowed.size() - rest.size());
+    record_ += part;
+    advance_over(position_, part);
+    piece_.remove_prefix(part.size());
   }
   const bool opens_list = step == object_extent::step::opens_list;
   if (opens_list) {
