@@ -21,11 +21,15 @@ class sns_signer {
   [[nodiscard]] static std::optional<sns_signer> open(std::string_view key_pem, std::string_view certificate_pem);
 
   [[nodiscard]] const std::string& certificate_id() const { return certificate_id_; }
-  /// RSA PKCS #1 v1.5 with SHA-256 or SHA-1, in Base64. Empty if OpenSSL refuses. It takes about a millisecond.
+  /// RSA PKCS #1 v1.5 with SHA-256 or SHA-1, in Base64. Empty if OpenSSL refuses. It takes about a millisecond,
+  /// unless this signer or a copy of it has recently signed the same text.
   [[nodiscard]] std::string sign(std::string_view text, bool uses_sha256) const;
 
  private:
+  struct recent_signatures;
+
   std::shared_ptr<evp_pkey_st> key_;
+  std::shared_ptr<recent_signatures> recent_;
   std::string certificate_id_;
 };
 

@@ -256,3 +256,15 @@ def a_url_gets_the_largest_envelope(sns):
         sns.publish(hook.topic, '\x01' * 1_000_000)
         envelope = json.loads(hook.next().body)
         that(envelope['Message'] == '\x01' * 1_000_000 and is_authentic(sns, envelope), 'the message or its signature differs')
+
+
+@rule
+def each_url_of_a_topic_gets_the_signature_of_its_message(sns):
+    with endpoint_of(sns) as first:
+        hooks = [first.confirm(), Endpoint(sns, first.receiver, first.topic, '/second').confirm()]
+        for version, message in ('1', 'one'), ('1', 'two'), ('2', 'two'):
+            sns.call('SetTopicAttributes', TopicArn=first.topic, AttributeName='SignatureVersion', AttributeValue=version)
+            sns.publish(first.topic, message)
+            for hook in hooks:
+                envelope = json.loads(hook.next().body)
+                that(envelope['Message'] == message and is_authentic(sns, envelope), envelope)
