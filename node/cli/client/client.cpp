@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <mutex>
 #include <set>
 #include <thread>
 
@@ -31,7 +32,9 @@ std::string warning_subject(std::string_view target) {
 /// Each is printed once, because a command may send thousands of similar requests.
 void print_warnings(const http_reply& reply, std::string_view target) {
   constexpr std::size_t printed_max = 100;
-  thread_local std::set<std::string> printed;
+  static std::mutex mutex;
+  static std::set<std::string> printed;
+  const std::scoped_lock lock{mutex};
   for (const auto& [name, value] : reply.fields) {
     if (name != "burrow-warning" || printed.size() == printed_max) continue;
     const auto text = one_line(warning_subject(target) + value.substr(value.find(' ') + 1), 1000);
@@ -115,6 +118,21 @@ cli_client::cli_client(const cli_context& context)
     , has_other_endpoints_(split_endpoints(context_->endpoint).size() > 1)
     , had_credential_(client_->has_credential())
     , timeout_s_(context.timeout_s) {}
+
+std::optional<cli_client> cli_client::with_new_connection() const try {
+  if (!context_) return std::nullopt;
+  cli_client other(client_of(*context_, endpoint_, timeout_s_), timeout_s_);
+  other.context_ = context_;
+  other.endpoint_ = endpoint_;
+  other.retry(policy_, deadline_);
+  other.has_other_endpoints_ = has_other_endpoints_;
+  other.had_credential_ = had_credential_;
+  other.reached_ = reached_;
+  other.has_succeeded_ = has_succeeded_;
+  return other;
+} catch (const cli_failure&) {
+  return std::nullopt;
+}
 
 http_reply cli_client::send(std::string_view method, const std::string& target, request_options options) {
   const auto json = options.json.is_null() ? "" : json_request_body(options.json);

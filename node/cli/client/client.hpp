@@ -30,6 +30,10 @@ class cli_client {
       : client_(std::make_unique<http_client>(std::move(client)))
       , timeout_s_(timeout_s) {}
 
+  /// A client for another thread, with the same endpoint and policy. No value if the caller has supplied the
+  /// connection, or if the key or a certificate can no longer be read.
+  [[nodiscard]] std::optional<cli_client> with_new_connection() const;
+
   /// Returns the response if it is a success or has an expected status.
   http_reply send(std::string_view method, const std::string& target, request_options options = {});
   [[nodiscard]] cli_json get(const std::string& target, json_shape shape);

@@ -15,6 +15,8 @@
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
+#include <map>
+#include <mutex>
 
 namespace burrow {
 namespace {
@@ -43,7 +45,9 @@ std::string plain_endpoint(const std::string& endpoint) {
 
 /// A command may create several clients, but a pipe can be read only once.
 result<std::string> read_key_file(const std::string& path) {
-  thread_local std::map<std::string, std::string> pipes;
+  static std::mutex mutex;
+  static std::map<std::string, std::string> pipes;
+  const std::scoped_lock lock{mutex};
   if (const auto known = pipes.find(path); known != pipes.end()) return known->second;
   auto text = read_text_file(path);
   if (std::error_code ignored; text && !std::filesystem::is_regular_file(path, ignored)) pipes[path] = *text;

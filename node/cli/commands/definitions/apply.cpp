@@ -12,6 +12,7 @@
 #include "node/base/text.hpp"
 #include "node/base/url_passwords.hpp"
 #include "node/cli/client/cluster_reader.hpp"
+#include "node/cli/client/concurrent_requests.hpp"
 #include "node/cli/client/erased_endings.hpp"
 #include "node/cli/client/keys.hpp"
 #include "node/cli/client/managed_queues.hpp"
@@ -32,10 +33,12 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cmath>
 #include <ctime>
 #include <filesystem>
 #include <map>
+#include <ranges>
 #include <set>
 
 namespace burrow {
@@ -159,14 +162,16 @@ class definitions_reader {
   }
 
   void read_settings(definitions& out) {
-    auto& queues = out.queues.emplace();
-    for (const auto& name : configured_) {
-      const auto all = client_.get(named_queue::split(name).path() + "/~settings?detail=full", "paused");
-      auto& own = queues[name] = cli_json::object();
+    std::vector<cli_json> own(configured_.size(), cli_json::object());
+    const auto read_queue = [&](cli_client& client, std::size_t index) {
+      const auto all = client.get(named_queue::split(configured_[index]).path() + "/~settings?detail=full", "paused");
       for (const auto& setting : all.items())
-        if (setting.value().at("from") == "queue") own[setting.key()] = setting.value().at("value");
-      bar_.show(queues.size(), configured_.size());
-    }
+        if (setting.value().at("from") == "queue") own[index][setting.key()] = setting.value().at("value");
+    };
+    std::size_t done = 0;
+    send_concurrently(client_, configured_.size(), read_queue, [&] { bar_.show(++done, configured_.size()); });
+    auto& queues = out.queues.emplace();
+    for (std::size_t index = 0; index < own.size(); ++index) queues[configured_[index]] = std::move(own[index]);
   }
 
   cli_client& client_;
@@ -286,22 +291,34 @@ apply_step delayed_step(apply_step step, std::int64_t delay_s) {
   return step;
 }
 
+bool are_independent(const apply_step& a, const apply_step& b) {
+  return a.layer && a.layer == b.layer && a.method == b.method;
+}
+
 /// Stops at the first failure, because later steps may depend on it.
 int run_apply_plan(const cli_context& context, cli_client& client, const apply_plan& plan, std::int64_t planned_unix) {
-  int code = plan.warnings.empty() ? exit_done : exit_warnings;
+  std::atomic<bool> has_warnings = !plan.warnings.empty();
   progress_bar bar("applying", !context.quiet, "changes");
   std::size_t done = 0;
-  for (const auto& step : plan.steps) {
+  for (const auto& steps : plan.steps | std::views::chunk_by(are_independent)) {
+    const auto run_step = [&](cli_client& connection, std::size_t index) {
+      const auto& step = steps[static_cast<std::ptrdiff_t>(index)];
+      try {
+        if (run_apply_step(context, connection, delayed_step(step, std::time(nullptr) - planned_unix)) != exit_done)
+          has_warnings = true;
+      } catch (const cli_failure& failure) {
+        throw failure.followed_by(fmt::format("cannot {} {} {}", step.action, step.kind, one_line(step.name, 80)));
+      }
+    };
     try {
-      code = std::max(code, run_apply_step(context, client, delayed_step(step, std::time(nullptr) - planned_unix)));
+      send_concurrently(client, steps.size(), run_step, [&] { bar.show(++done, plan.steps.size()); });
     } catch (const cli_failure& failure) {
-      throw failure.followed_by(
-          fmt::format("cannot {} {} {}; {} of {} changes were applied. Fix the cause and repeat the command",
-                      step.action, step.kind, one_line(step.name, 80), done, plan.steps.size()));
+      throw cli_failure(failure.code, "{}; {} of {} changes were applied. Fix the cause and repeat the command",
+                        failure.what(), done, plan.steps.size())
+          .caused_by(failure.http_status);
     }
-    bar.show(++done, plan.steps.size());
   }
-  return code;
+  return has_warnings ? exit_warnings : exit_done;
 }
 
 /// If the plan deletes or disables the key that this command uses, no request can follow that step.

@@ -344,15 +344,14 @@ void plan_queues(const definitions& current, const definitions& wanted, const ap
                             defines_topic(entry.second)
                                 ? "its settings; it is no longer a topic"
                                 : "its settings; messages are kept, but SQS clients no longer see the queue",
-                            "DELETE", settings_path(entry.first), nullptr});
+                            "DELETE", settings_path(entry.first), nullptr, "", "", std::size_t{0}});
     else
       ++plan.not_in_file;
   }
   // The end of a chain of dead-letter rules comes first, so that old and new rules form no loop on the way.
   std::multimap<std::size_t, std::string> by_hops;
   for (const auto& entry : *wanted.queues) by_hops.emplace(dead_letter_hops(*wanted.queues, entry.first), entry.first);
-  for (const auto& entry : by_hops) {
-    const auto& name = entry.second;
+  for (const auto& [hops, name] : by_hops) {
     const auto& settings = wanted.queues->at(name);
     const auto found = current.queues->find(name);
     const bool exists = found != current.queues->end();
@@ -372,6 +371,7 @@ void plan_queues(const definitions& current, const definitions& wanted, const ap
     if (exists && found->second.contains("dialect_data")) body.emplace("dialect_data", apply_json::object());
     plan.steps.push_back(
         {exists ? "change" : "create", "queue", name, std::move(detail), "PUT", settings_path(name), std::move(body)});
+    plan.steps.back().layer = hops;
   }
 }
 

@@ -68,6 +68,8 @@ struct apply_step {
   definitions::json body;   ///< null if there is none
   std::string source{};     ///< ACCOUNT/QUEUE of a subscription or schedule that is created or changed
   std::string preference{}; ///< the value of the header Prefer, if any
+  /// Adjacent steps with the same method and the same layer do not depend on each other. Only queues have one.
+  std::optional<std::size_t> layer{};
 };
 
 /// A key of the file that has an issuer, and is meant to work.
