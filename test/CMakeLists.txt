@@ -99,6 +99,7 @@ foreach(source ${bench_sources})
   target_link_libraries(bench_${name} PRIVATE ${everything} burrow_sim_world nlohmann_json::nlohmann_json)
   list(APPEND bench_targets bench_${name})
 endforeach()
+target_link_libraries(bench_publish_load PRIVATE burrow_node) # for the bodies of `burrow bench`
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   # Nodes preload it, so it is not instrumented. Its symbol versions do not survive link-time optimization.
   add_library(slow_threads MODULE EXCLUDE_FROM_ALL bench/emulator/slow_threads.cpp)

@@ -1,6 +1,7 @@
 """One measurement of celery_jobs.py. It starts a worker, sends tasks, and prints the seconds and the CPU seconds per task.
 usage: CELERY_URL=URL celery_load.py SERVER_PID WORKLOAD COUNT"""
 import importlib
+import json
 import os
 import signal
 import subprocess
@@ -10,9 +11,10 @@ import time
 
 from celery import Celery, chord
 
+from bodies import json_body
 from rivals import cpu_of_tree
 
-PAYLOAD = 'x' * 200
+PAYLOAD = json.loads(json_body(200))
 TIMEOUT = 120
 
 if os.environ['CELERY_URL'].startswith('burrow'):  # Redis must run without the client's changes to Celery

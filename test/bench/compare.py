@@ -19,6 +19,7 @@ import time
 
 from support import burrow_node
 from support.burrow_node import Client, Node
+from bodies import json_body
 from floors import bench
 from workloads import cpu_seconds, sound
 
@@ -66,7 +67,7 @@ def kept(port, context):
 
 def over(connections, node, seconds):
     """CPU microseconds of the node for each message, and messages a second: one in flight on each connection."""
-    body = b'x' * COMMON['size']
+    body = json_body(COMMON['size']).encode()
     requests = [b'PUT /v1.0/compare/q/m%d HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: %d\r\n\r\n%s' % (i, len(body), body)
                 for i in range(len(connections))]
     before, begun, messages = cpu_seconds(node.process), time.monotonic(), 0

@@ -117,9 +117,9 @@ def main() -> int:
     parser.add_argument('--messages', type=int, default=10_000_000)
     parser.add_argument('--step', type=int, default=1_000_000, help='messages per row; a multiple of 100')
     parser.add_argument('--size', type=int, default=1024)
-    parser.add_argument('--json', dest='bodies', action='store_const', const=json_bodies, default=random_bodies,
-                        help='bodies are JSON lists instead of random')
-    parser.add_argument('--events', dest='bodies', action='store_const', const=event_bodies, help='bodies are JSON events')
+    parser.add_argument('--json', dest='bodies', action='store_const', const=json_bodies, default=event_bodies,
+                        help='bodies are JSON lists instead of JSON events')
+    parser.add_argument('--random', dest='bodies', action='store_const', const=random_bodies, help='bodies do not compress')
     parser.add_argument('--space', action='store_true', help='only measure the disk space for bodies of 300 bytes to 4 KiB')
     parser.add_argument('--fifo', action='store_true', help='use an SQS FIFO queue')
     parser.add_argument('--fill-only', action='store_true')

@@ -12,6 +12,7 @@ import time
 
 from support.burrow_node import BINARY, ROOT
 from support.ports import free_ports
+from bodies import json_body
 
 FLOORS_BINARY = os.environ.get('BURROW_BENCH_FLOORS', os.path.join(ROOT, 'build/release/test/bench_floors'))
 NGINX = shutil.which('nginx') or '/usr/sbin/nginx'
@@ -71,7 +72,7 @@ def redis(directory, messages):
                    '--appendfsync', 'always', '--save', '', '--daemonize', 'no']
         with server(command, port, scratch + '/log'):
             done = subprocess.run(['redis-benchmark', '-p', str(port), '-c', '64', '-n', str(messages), '--csv', 'XADD', 's',
-                                   '*', 'body', 'x' * 1024], capture_output=True, text=True, check=True, timeout=180)
+                                   '*', 'body', json_body(1024)], capture_output=True, text=True, check=True, timeout=180)
     rows = [r for r in csv.reader(io.StringIO(done.stdout)) if len(r) > 1 and r[0].startswith('XADD')]
     return float(rows[0][1])
 

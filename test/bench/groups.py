@@ -10,8 +10,10 @@ import threading
 import time
 
 from support.burrow_node import Client, Node
+from bodies import json_body
 
 QUEUE = '/v1.0/bench/groups'
+BODY = json_body(100)
 BATCH = 100
 CONNECTIONS = 8
 WORKERS = 8
@@ -54,7 +56,7 @@ def fill(group, count, queue=QUEUE):
     def send(client, n):
         numbers = range(n * BATCH, (n + 1) * BATCH)
         messages = [{'id': f'{group}{k:08}', 'group': f'{group}{k % 1000}' if group.endswith('-') else group, 'ttl': 0,
-                     'body': 'x' * 100} for k in numbers]
+                     'body': BODY} for k in numbers]
         return client.call('POST', queue + '/~messages', {'messages': messages})
     all_at_once(count // BATCH, send)
 

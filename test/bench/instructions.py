@@ -14,14 +14,16 @@ import json
 import os
 import re
 import subprocess
+import urllib.parse
 from collections.abc import Sequence
 
 from conformance.sns.sns_client import FORM, Sns
 from support import burrow_node
 from support.ports import free_ports
 from support.zone_cluster import timed
+from bodies import json_body
 
-QUEUE, BODY = '/v1.0/bench/jobs', b'x' * 1024
+QUEUE, BODY = '/v1.0/bench/jobs', json_body(1024).encode()
 STEPS = ('insert', 'take', 'acknowledge', 'SendMessage', 'ReceiveMessage', 'DeleteMessage')
 TOPIC_SIZES = (1, 8, 64)
 
@@ -106,7 +108,7 @@ def measure_topics(program: str, requests: int, rounds: int) -> list[float]:
             topic = sns.topic(f'-{size}')
             for number in range(size):
                 sns.subscriber(topic, f'-{size}-{number}')
-            publishes.append(('POST', '/', f'Action=Publish&TopicArn={topic}&Message='.encode() + BODY, FORM))
+            publishes.append(('POST', '/', f'Action=Publish&TopicArn={topic}&Message={urllib.parse.quote_plus(BODY)}'.encode(), FORM))
         node.control('--instr=on')
         node.count(publishes * 3, node.sqs)
         return [lowest_total([node.count([publish] * requests, node.sqs)[1] for _ in range(rounds)]) / requests

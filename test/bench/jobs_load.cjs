@@ -7,7 +7,12 @@ const { setTimeout: sleep } = require('node:timers/promises');
 
 const [library, packagePath, port, workload, ...numbers] = process.argv.slice(2);
 const [concurrency, count] = numbers.map(Number);
-const BODY = { to: 'ann@example.org', text: 'x'.repeat(166) }; // 200 bytes
+// 200 bytes, like json_body() of bodies.py
+const BODY = {
+  order: 'cd072cd8be6f9f62',
+  items: [{ sku: 'SKU-794772', title: 'blue folding table lamp kettle', quantity: 5, price: 78.08 }],
+  note: 'c304bdfc6a21e5e81217568835d497fb212b86b49e656acf0641c9e07a52d38b',
+};
 const BULK = 1000;
 const SERVING_WORKERS = 2;
 
@@ -58,7 +63,7 @@ async function callUntilDone(call) {
   await Promise.all(Array.from({ length: concurrency }, async () => {
     while (done < count) {
       const [calledAt, isWarm] = [performance.now(), done >= count / 4];
-      if ((await call()).to !== BODY.to) throw new Error('wrong result');
+      if ((await call()).order !== BODY.order) throw new Error('wrong result');
       if (isWarm) latencies.push((performance.now() - calledAt) / 1e3);
       record(1);
     }

@@ -2,6 +2,7 @@
 usage: jobs_load.py threads|asyncio|celery PORT send|work|result CONCURRENCY COUNT"""
 import asyncio
 import itertools
+import json
 import os
 import sys
 import time
@@ -9,10 +10,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 from burrow import AsyncQueue, Job, Queue
 
+from bodies import json_body
+
 LIBRARY, PORT, WORKLOAD = sys.argv[1:4]
 CONCURRENCY, COUNT = map(int, sys.argv[4:])
 URL = f'http://127.0.0.1:{PORT}/v1.0/bench/jobs'
-BODY = {'to': 'ann@example.org', 'text': 'x' * 166}  # 200 bytes
+BODY = json.loads(json_body(200))
 
 counter = itertools.count(1)
 

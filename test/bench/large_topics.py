@@ -16,6 +16,7 @@ from support.assertions import eq
 from support.burrow_node import Node
 from support.ports import free_ports
 from support.zone_cluster import timed
+from bodies import json_body
 
 
 def cpu_seconds(node: Node) -> float:
@@ -26,7 +27,7 @@ def cpu_seconds(node: Node) -> float:
 def publish_until(end: float, port: int, topic: str, batch: int) -> int:
     """Returns the number of messages."""
     sns, published = Sns([port]), 0
-    entries = [{'Id': str(number), 'Message': 'x' * 1024} for number in range(batch)]
+    entries = [{'Id': str(number), 'Message': json_body(1024, number)} for number in range(batch)]
     while time.monotonic() < end:
         eq(sns.call('PublishBatch', TopicArn=topic, PublishBatchRequestEntries=entries)['Failed'], [])
         published += batch

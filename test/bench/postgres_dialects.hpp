@@ -56,7 +56,7 @@ class postgres_sender final : public postgres_dialect {
   postgres_sender(std::string table, std::size_t size)
       : table_(std::move(table))
       , bind_(message('B', '\0' + std::string{"insert"} + '\0' + int16(1) + int16(1) + int16(1) + int32(size) +
-                               std::string(size, 'x') + int16(0))) {}
+                               order_body(size) + int16(0))) {}
   void greet(greeting& with) override {
     log_in(with, prepare("insert", "INSERT INTO " + table_ + " (body) VALUES ($1)"));
   }
@@ -82,7 +82,7 @@ class postgres_copier final : public postgres_dialect {
   postgres_copier(const std::string& table, std::size_t size, std::size_t batch)
       : begin_(message('Q', "COPY " + table + " (body) FROM STDIN (FORMAT binary)" + '\0') +
                message('d', std::string{"PGCOPY\n\xFF\r\n"} + '\0' + int32(0) + int32(0)))
-      , row_(message('d', int16(1) + int32(size) + std::string(size, 'x')))
+      , row_(message('d', int16(1) + int32(size) + order_body(size)))
       , batch_(batch) {}
   void greet(greeting& with) override { log_in(with, ""); }
   void ask(std::string& out, std::uint64_t number) override {

@@ -2,6 +2,9 @@
 // protocols. As small as the run allows, so that the clients cost about the same and little.
 #pragma once
 
+#include "actors/text/json_write.hpp"
+#include "node/cli/commands/bench/bench_body.hpp"
+
 #include <strings.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -17,6 +20,20 @@
 #include <vector>
 
 namespace publish {
+
+/// A JSON order. Its only `@` is the one that a stamp adds, and it ends with `}` if it has 80 bytes or more.
+inline std::string order_body(std::size_t size, std::uint64_t number = 0) {
+  std::string body;
+  burrow::bench::append_body(body, number, size);
+  return body;
+}
+
+/// The text as it appears between the quotes of a JSON string.
+inline std::string escaped(std::string_view text) {
+  std::string literal;
+  burrow::json_string(literal, text);
+  return literal.substr(1, literal.size() - 2);
+}
 
 /// Reads from a socket that blocks, until `enough` says how much of it is an answer (0: read on).
 class greeting {
@@ -71,7 +88,7 @@ class http_dialect : public dialect {
  public:
   http_dialect(std::string path, std::size_t size, std::size_t who, std::size_t queues = 1)
       : path_(std::move(path))
-      , body_(size, 'x')
+      , body_(order_body(size))
       , who_(std::to_string(::getpid()) + "-" + std::to_string(who))
       , queues_(queues)
       , chance_(who + 1) {}
@@ -132,6 +149,7 @@ class http_batch_dialect final : public http_dialect {
  public:
   http_batch_dialect(std::string queue, std::size_t size, std::size_t batch, std::size_t groups)
       : http_dialect(std::move(queue), size, 0)
+      , escaped_body_(escaped(body()))
       , batch_(batch)
       , groups_(groups) {}
   void ask(std::string& out, std::uint64_t number) override {
@@ -141,11 +159,11 @@ class http_batch_dialect final : public http_dialect {
     if (groups_ > 0) entry += R"("group":")" + std::to_string(first_group + number % groups_) + "\",";
     entry += R"("body":")";
     if ((number - 1) % batch_ == 0) {
-      const auto length = envelope.size() + batch_ * (entry.size() + body().size() + 3) + 1;
+      const auto length = envelope.size() + batch_ * (entry.size() + escaped_body_.size() + 3) + 1;
       out += "POST " + path() + "/~messages HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n";
       out.append("Content-Length: " + std::to_string(length) + "\r\n\r\n").append(envelope);
     }
-    out.append(entry).append(body());
+    out.append(entry).append(escaped_body_);
     is_last_ = number % batch_ == 0;
   }
   void finish(std::string& out) override { out += is_last_ ? "\"}]}" : "\"},"; }
@@ -156,6 +174,7 @@ class http_batch_dialect final : public http_dialect {
  private:
   void came(std::string_view response) override { all_stored_ = response.starts_with("{\"failed\": 0"); }
 
+  std::string escaped_body_;
   std::size_t batch_, groups_;
   bool is_last_ = false, all_stored_ = false;
 };
@@ -163,7 +182,9 @@ class http_batch_dialect final : public http_dialect {
 /// Persistent messages to a quorum queue through the default exchange, publisher confirms on.
 class amqp_dialect : public dialect {
  public:
-  amqp_dialect(std::string queue, std::size_t size) : queue_(std::move(queue)), body_(size, 'x') {}
+  amqp_dialect(std::string queue, std::size_t size)
+      : queue_(std::move(queue))
+      , body_(order_body(size)) {}
 
   void greet(greeting& with) override {
     with.say(std::string_view("AMQP\0\0\x09\x01", 8));
@@ -244,15 +265,17 @@ class amqp_dialect : public dialect {
 /// PUB with a reply subject of its own for each message: the stream's acknowledgement comes there.
 class nats_dialect final : public dialect {
 public:
-  nats_dialect(std::string subject, std::size_t size, std::size_t who)
-    : subject_(std::move(subject)), body_(size, 'x'), inbox_("_INBOX.load" + std::to_string(who) + ".") {}
+ nats_dialect(std::string subject, std::size_t size, std::size_t who)
+     : subject_(std::move(subject))
+     , body_(order_body(size))
+     , inbox_("_INBOX.load" + std::to_string(who) + ".") {}
 
-  void greet(greeting& with) override { subscribe(with, inbox_ + "*"); }
-  void ask(std::string& out, std::uint64_t number) override {
-    out += "PUB " + subject_ + " " + inbox_ + std::to_string(number) + " " + std::to_string(body_.size()) + "\r\n";
-    out += body_;
-    out += "\r\n";
-  }
+ void greet(greeting& with) override { subscribe(with, inbox_ + "*"); }
+ void ask(std::string& out, std::uint64_t number) override {
+   out += "PUB " + subject_ + " " + inbox_ + std::to_string(number) + " " + std::to_string(body_.size()) + "\r\n";
+   out += body_;
+   out += "\r\n";
+ }
   std::size_t hear(std::string_view in, std::string& out, const std::function<void(answer)>& each) override {
     return read_messages(in, out, [&](std::string_view head, std::string_view body) {
       std::uint64_t number = 0;
@@ -303,7 +326,7 @@ class redis_dialect : public dialect {
  public:
   redis_dialect(std::string stream, std::size_t size)
       : stream_(std::move(stream))
-      , message_(command({"XADD", stream_, "*", "body", std::string(size, 'x')})) {}
+      , message_(command({"XADD", stream_, "*", "body", order_body(size)})) {}
   void greet(greeting&) override {}
   void ask(std::string& out, std::uint64_t) override { out += message_; }
   std::size_t hear(std::string_view in, std::string&, const std::function<void(answer)>& each) override {

@@ -16,7 +16,7 @@
 //   workers=N      more connections, which take them (not sqs or sns); times are then from sending to delivery
 //   limit=N        messages per round of a worker; 10 by default
 //   separate=1     an http worker claims and acknowledges in separate requests
-//   random=1       each body is different, and does not compress (not sqs or sns)
+//   random=1       each body has other values, and SIZE is at least 80 (not sqs or sns)
 //   undelivered=N  senders pause while workers are behind by so many
 //   partial=1      workers stop after SECONDS, even if messages remain
 //   handshake=1    prints an empty line once connected, and reads a line before it starts and before it disconnects
@@ -101,29 +101,27 @@ void stamp(std::string& requests, steady::time_point now) {
   char* const end = requests.data() + requests.size();
   char* const at = end - deliveries::stamp_bytes;
   *at = '@';
-  // A random body could continue with a digit.
-  *std::to_chars(at + 1, end, std::chrono::nanoseconds{now.time_since_epoch()}.count()).ptr = '.';
+  std::to_chars(at + 1, end, std::chrono::nanoseconds{now.time_since_epoch()}.count());
 }
 
-/// Fills bodies with slices of a random text, so far apart that no compression window sees one twice.
+/// Bodies that repeat so rarely that no compression window sees one twice.
 class random_bodies {
  public:
-  explicit random_bodies(std::size_t size)
-      : size_(size - 2) { // a protocol may send two bytes after the body
-    constexpr std::string_view letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+-";
-    std::minstd_rand chance{1};
-    text_.resize(size + (std::size_t{8} << 20));
-    for (char& c : text_) c = letters[(chance() >> 8) % letters.size()];
+  static constexpr std::size_t size_min = 80;
+
+  random_bodies(std::size_t size, bool are_escaped) {
+    for (std::size_t number = 0; number <= (std::size_t{8} << 20) / size; ++number)
+      bodies_.push_back(are_escaped ? escaped(order_body(size, number)) : order_body(size, number));
   }
-  /// Into the body that the last request ends with.
+  /// Replaces the body that the last request ends with. A protocol may send two bytes after it.
   void fill(std::string& requests) {
-    at_ = at_ + 2 * size_ > text_.size() ? 0 : at_ + size_;
-    text_.copy(requests.data() + requests.size() - size_ - 2, size_, at_);
+    const std::string& body = bodies_[next_++ % bodies_.size()];
+    body.copy(requests.data() + requests.rfind('}') + 1 - body.size(), body.size());
   }
 
  private:
-  std::size_t size_, at_ = 0;
-  std::string text_;
+  std::vector<std::string> bodies_;
+  std::size_t next_ = 0;
 };
 
 int connect_to(int port) {
@@ -145,7 +143,7 @@ class load {
       : o_(o)
       , all_(o.connections + o.workers)
       , poll_(::epoll_create1(EPOLL_CLOEXEC)) {
-    if (o.random != 0) random_.emplace(o.size);
+    if (o.random != 0) random_.emplace(o.size, o.kind == "http" && o.batch > 1);
     for (std::size_t i = 0; i < all_.size(); ++i) {
       auto& c = all_[i];
       c.socket = connect_to(o.ports[i % o.ports.size()]);
@@ -323,6 +321,7 @@ options read_options(char** argv) {
     *found->second = std::strtoull(value + 1, nullptr, 10);
   }
   if (o.size < deliveries::stamp_bytes) throw std::runtime_error("a message has 24 bytes at least");
+  if (o.random != 0 && o.size < random_bodies::size_min) throw std::runtime_error("SIZE is too small for random=1");
   if (o.ports.empty() || o.connections + o.workers == 0 || o.window == 0 || !(o.seconds > 0))
     throw std::runtime_error("a number is missing");
   if (o.step == 0 || o.batch == 0 || o.window % o.batch != 0 || (o.messages != no_bound && o.messages % o.batch != 0))

@@ -2,6 +2,7 @@
 // ten, acknowledge them together, over and over.
 #pragma once
 
+#include "actors/text/percent.hpp"
 #include "test/bench/publish_dialects.hpp"
 
 #include <vector>
@@ -35,8 +36,11 @@ class sqs_sender final : public http_dialect {
  public:
   using http_dialect::http_dialect;
   void ask(std::string& out, std::uint64_t) override {
-    ask_sqs(out, "SendMessage", R"({"QueueUrl": ")" + path() + R"(", "MessageBody": ")" + body() + "\"}");
+    ask_sqs(out, "SendMessage", R"({"QueueUrl": ")" + path() + R"(", "MessageBody": ")" + escaped_body_ + "\"}");
   }
+
+ private:
+  std::string escaped_body_ = escaped(body());
 };
 
 /// Publishes to the topic with this ARN.
@@ -44,12 +48,15 @@ class sns_publisher final : public http_dialect {
  public:
   using http_dialect::http_dialect;
   void ask(std::string& out, std::uint64_t) override {
-    const auto form = "Action=Publish&Version=2010-03-31&TopicArn=" + path() + "&Message=" + body();
+    const auto form = "Action=Publish&Version=2010-03-31&TopicArn=" + path() + "&Message=" + encoded_body_;
     out += "POST / HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-www-form-urlencoded\r\n"
            "X-Amz-Date: 20261222T000000Z\r\nAuthorization: AWS4-HMAC-SHA256 Credential=any/20261222/us-east-1/sns/"
            "aws4_request, SignedHeaders=content-type;host;x-amz-date, Signature=0\r\nContent-Length: " +
            std::to_string(form.size()) + "\r\n\r\n" + form;
   }
+
+ private:
+  std::string encoded_body_ = burrow::percent_encoded(body());
 };
 
 /// Ten messages a request.
@@ -62,7 +69,7 @@ class batch_sender final : public http_dialect {
     for (int i = 0; i < 10; ++i) {
       members_ += i > 0 ? ", {" : "{";
       members_ += sqs ? R"("Id": ")" + std::to_string(i) + R"(", "MessageBody": ")" : std::string{R"("body": ")"};
-      members_ += body() + "\"}";
+      members_ += escaped(body()) + "\"}";
     }
     members_ += "]}";
   }

@@ -20,6 +20,7 @@ from support.ports import free_ports
 from support.resource_usage import series
 from support.waiting import wait
 from support.webhook_receiver import ALLOW_RECEIVER
+from bodies import json_body
 from floors import NGINX, NGINX_CONFIG, server
 from workloads import cpu_seconds
 
@@ -61,8 +62,9 @@ def measure(port, messages, subscriptions, concurrency):
         ids = [client.call('POST', SOURCE + '/~subscriptions', {'url': f'http://127.0.0.1:{port}/{n}', **fields}).json()['id']
                for n in range(subscriptions)]
         batch = min(100, 500 // (1 + subscriptions))
+        entries = [{'body': json_body(1024, seed)} for seed in range(batch)]
         for _ in range(messages // subscriptions // batch):
-            client.call('POST', SOURCE + '/~messages', {'messages': [{'body': 'x' * 1022}] * batch})
+            client.call('POST', SOURCE + '/~messages', {'messages': entries})
 
         def backlog():
             return sum(sum(one['backlog'].values()) for one in client.call('GET', SOURCE + '/~subscriptions').json())

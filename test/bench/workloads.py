@@ -9,6 +9,7 @@ from support import burrow_node
 from support.burrow_node import Client, Node
 from support.ports import free_ports
 from support.resource_usage import cpu_seconds
+from bodies import json_body
 from floors import bench
 
 MIB = 1048576
@@ -199,8 +200,9 @@ def take_from(port, queue, seconds):
 def shallow_alike(node, scale):
     """The same simple client on a queue of few messages: what `take_rate` is a share of."""
     client, queue = Client(node.http), '/v1.0/alike/q'
+    entries = [{'body': json_body(1024, seed)} for seed in range(100)]
     for _ in range(200):
-        client.call('POST', queue + '/~messages?ttl=0', {'messages': [{'body': 'x' * 1024} for _ in range(100)]})
+        client.call('POST', queue + '/~messages?ttl=0', {'messages': entries})
     return take_from(node.http, queue, scale.seconds)
 
 

@@ -1,12 +1,11 @@
--- The requests of zaqar.py, for wrk. Arguments: native or zaqar; post, batch or work.
+-- The requests of zaqar.py, for wrk. Arguments: native or zaqar; post, batch or work; a JSON body.
 -- The last line of the output is the number of confirmed messages, the number of failures, and the seconds.
 local threads = {}
 function setup(thread) table.insert(threads, thread) end
 
-local body = '"' .. string.rep("x", 1022) .. '"'
 local headers = {["Content-Type"] = "application/json", ["X-Project-ID"] = "bench",
                  ["Client-ID"] = "3381af92-2b9e-11e3-b191-71861300734c"}
-local zaqar, workload, fixed
+local zaqar, workload, body, fixed
 local deletes = {} -- of claims that have arrived; the next free connection sends one
 confirmed, failed = 0, 0
 
@@ -15,7 +14,7 @@ local function messages(count)
 end
 
 function init(args)
-  zaqar, workload = args[1] == "zaqar", args[2]
+  zaqar, workload, body = args[1] == "zaqar", args[2], args[3]
   if workload == "work" and zaqar then
     fixed = wrk.format("POST", "/v2/queues/q/claims?limit=10", headers, '{"ttl": 300, "grace": 60}')
   elseif workload == "work" then

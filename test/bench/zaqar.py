@@ -20,6 +20,7 @@ import time
 
 from support.burrow_node import Client, Node
 from support.ports import free_ports
+from bodies import json_body
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 WORKLOADS = {'post': 'posted, one per request', 'batch': 'posted, ten per request',
@@ -113,7 +114,8 @@ def cpu_seconds(pids):
 def load(api, port, workload, seconds, may_fail):
     """Confirmed messages, and the seconds that they took."""
     output = subprocess.run(['wrk', '-t1', '-c64', f'-d{seconds}s', '--timeout', '60s', '-s', os.path.join(HERE, 'zaqar.lua'),
-                             f'http://127.0.0.1:{port}', '--', api, workload], capture_output=True, text=True, check=True).stdout
+                             f'http://127.0.0.1:{port}', '--', api, workload, json_body(1024)],
+                            capture_output=True, text=True, check=True).stdout
     confirmed, failed, elapsed = map(float, output.splitlines()[-1].split())
     if (failed and not may_fail) or not confirmed:
         raise RuntimeError(f'{api} {workload}: {failed:.0f} requests failed\n{output}')

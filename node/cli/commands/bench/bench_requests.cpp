@@ -1,18 +1,15 @@
 #include "node/cli/commands/bench/bench_requests.hpp"
 
-#include "cluster/base/random.hpp"
-#include "node/base/text.hpp"
 #include "actors/text/json_write.hpp"
 
 #include <fmt/format.h>
 
-#include <cstring>
 #include <iterator>
 
 namespace burrow::bench {
 namespace {
 
-/// The string value of the member `"key":` after `at`, which moves past it; values hold no quotes here.
+/// The string value of the member `"key":` after `at`, which moves past it. It ends at any quote.
 std::string_view string_after(std::string_view json, std::string_view key, std::size_t& at) {
   const auto found = json.find(key, at);
   if (found == std::string_view::npos) return {};
@@ -42,21 +39,6 @@ void append_request(std::string& out, const workload& what, std::string_view met
                  type.empty() ? "" : "Content-Type: ", type, type.empty() ? "" : "\r\n", length);
 }
 
-void append_body(std::string& out, std::uint64_t n, std::size_t size) {
-  fmt::format_to(std::back_inserter(out), "{:016}", n);
-  if (size <= digits) return;
-  // Random characters from '#' to 'B': JSON needs no escape for them, and LZ4 finds nothing to remove.
-  constexpr std::uint64_t each_byte = 0x0101010101010101;
-  random generator(n);
-  const auto begin = out.size(), end = begin + size - digits;
-  out.resize(end + sizeof(std::uint64_t));
-  for (auto at = begin; at < end; at += sizeof(std::uint64_t)) {
-    const std::uint64_t characters = (generator.next() & 31 * each_byte) + std::uint64_t{'#'} * each_byte;
-    std::memcpy(&out[at], &characters, sizeof characters);
-  }
-  out.resize(end);
-}
-
 bool none_failed(std::string_view json) {
   constexpr std::string_view key = "\"failed\":";
   const auto at = json.find(key);
@@ -74,9 +56,10 @@ claimed claimed_in(std::string_view json) {
     if (id.empty()) break;
     // Of the body alone: an ETag may be as many digits.
     const auto body = string_after(json, "\"body\":", at);
+    const auto number = body.empty() ? std::nullopt : number_of_body(json.substr(at - body.size()));
     const auto receipt = string_after(json, "\"receipt\":", at);
     ack.begin_object().member("id", id).member("receipt", receipt).end_object();
-    out.numbers.push_back(parse_number(body.substr(0, digits)).value_or(~std::uint64_t{0}));
+    out.numbers.push_back(number.value_or(~std::uint64_t{0}));
   }
   out.ack = ack.end_array().end_object().take();
   return out;

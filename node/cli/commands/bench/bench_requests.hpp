@@ -1,6 +1,7 @@
 // How `burrow bench` writes requests and reads answers, and what all its sources count.
 #pragma once
 
+#include "node/cli/commands/bench/bench_body.hpp"
 #include "node/cli/commands/bench/bench_sources.hpp"
 
 #include <string>
@@ -10,14 +11,10 @@
 
 namespace burrow::bench {
 
-/// Of a message's number, with which its body begins.
-constexpr std::size_t digits = 16;
-
 [[nodiscard]] steady::time_point deadline(const workload& what);
 [[nodiscard]] std::string queue_of(const workload& what, std::uint64_t n);
 void append_request(std::string& out, const workload& what, std::string_view method, std::string_view target,
                     std::string_view type, std::size_t length, std::string_view group = "");
-void append_body(std::string& out, std::uint64_t n, std::size_t size);
 /// Whether a batch's answer says that no entry failed; the member comes first in it.
 [[nodiscard]] bool none_failed(std::string_view json);
 

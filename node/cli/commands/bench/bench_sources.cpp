@@ -29,10 +29,9 @@ public:
         mine.push_back(book_.draw());
         json.begin_object().member("ttl", 0);
         if (what_.groups != 0) json.member("group", fmt::format("g{}", drawn_ % what_.groups));
-        body_ = '"'; // it needs no escapes, and scanning it would slow the load
+        body_.clear();
         append_body(body_, mine.back(), what_.size);
-        body_ += '"';
-        json.key("body").raw(body_).end_object();
+        json.member("body", body_).end_object();
       }
       body_ = json.end_array().end_object().take();
       append_request(out, what_, "POST", queue_of(what_, turn_++) + "/~messages", "application/json", body_.size());

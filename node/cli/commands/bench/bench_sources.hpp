@@ -1,5 +1,5 @@
 // What `burrow bench` asks: sources of requests over numbered messages, and the ledger that says at the end which
-// numbers were acknowledged, seen, lost or seen twice. A body begins with its number, sixteen digits.
+// numbers were acknowledged, seen, lost or seen twice. Each body has its number (bench_body.hpp).
 #pragma once
 
 #include "node/cli/commands/bench/bench_load.hpp"
