@@ -13,7 +13,7 @@ import os
 import random
 import statistics
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 from typing import Any
@@ -22,7 +22,7 @@ from support.assertions import eq
 from support.burrow_node import Client, Node
 from support.job_waiters import count_job_waiters, job_waiters
 from support.partitioned import EvenCluster
-from support.resource_usage import MIB, process_figure, series
+from support.resource_usage import MIB, cpu_of, process_figure, series
 from support.waiting import eventually, wait
 
 BATCH, LOADERS = 100, 4
@@ -48,15 +48,6 @@ def new_node() -> Iterator[Node]:
         call(node.client(), 'PATCH', 'kept/~settings', KEEP)
         call(node.client(), 'PATCH', 'plain/~settings', {'default_ttl': 86400})
         yield node
-
-
-def cpu_of(node: Any, action: Callable[[], Any]) -> float:
-    """In seconds. Unlike the ticks of /proc/PID/stat, this is precise enough for short rounds."""
-    def used() -> int:
-        return sum(int(path.read_text().split()[0]) for path in Path(f'/proc/{node.process.pid}/task').glob('*/schedstat'))
-    before = used()
-    action()
-    return (used() - before) / 1e9
 
 
 def payload() -> str:

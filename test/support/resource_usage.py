@@ -2,6 +2,7 @@
 import contextlib
 import os
 import re
+from pathlib import Path
 
 from support.burrow_node import Client
 
@@ -22,6 +23,15 @@ def cpu_seconds(process):
     with open(f'/proc/{process.pid}/stat') as f:
         fields = f.read().rsplit(')', 1)[1].split()
     return (int(fields[11]) + int(fields[12])) / TICKS
+
+
+def cpu_of(node, action):
+    """The node's CPU seconds during the action. Unlike the ticks of cpu_seconds(), this is precise enough for short rounds."""
+    def used():
+        return sum(int(path.read_text().split()[0]) for path in Path(f'/proc/{node.process.pid}/task').glob('*/schedstat'))
+    before = used()
+    action()
+    return (used() - before) / 1e9
 
 
 def process_figure(node, file, name):
