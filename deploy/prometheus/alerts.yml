@@ -359,6 +359,14 @@ groups:
           summary: 'The oldest message of {{ $labels.account }}/{{ $labels.queue }} keeps failing, or has waited for days.'
           runbook_url: alerts.md#burrowqueuestuck
 
+      - alert: BurrowPartsStalled
+        expr: max by (cluster, account, queue) (max_over_time(burrow_queue_parts_stalled[2m]))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A job of {{ $labels.account }}/{{ $labels.queue }} waits for parts that have stopped ending.'
+          runbook_url: alerts.md#burrowpartsstalled
+
       - alert: BurrowResultsEvicted
         expr: max by (cluster, account, queue) (max_over_time(burrow_queue_results_evicted[2m]))
         labels: {severity: warning}

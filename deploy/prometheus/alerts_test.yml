@@ -569,6 +569,17 @@ tests:
       - {expr: *firing, eval_time: 16m, exp_samples: [{labels: '{alertname="BurrowQueueStuck"}', value: 1}]}
       - {expr: *firing, eval_time: 35m, exp_samples: []}
 
+  - name: the parts of a job stall, across a change of leader
+    interval: 1m
+    input_series:
+      - {series: 'burrow_queue_parts_stalled{instance="n1", account="shop", queue="jobs"}', values: '1x2 stale'}
+      - {series: 'burrow_queue_parts_stalled{instance="n2", account="shop", queue="jobs"}', values: '_x3 1x7 stale'}
+      - {series: 'up{instance="n1", job="burrow"}', values: '1x300'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m, exp_samples: []}
+      - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="BurrowPartsStalled"}', value: 1}]}
+      - {expr: *firing, eval_time: 15m, exp_samples: []}
+
   - name: two partitions evict results
     interval: 1m
     input_series:

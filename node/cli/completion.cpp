@@ -78,6 +78,7 @@ candidates values_of(const std::string& command, const cli_context& context, con
     return {"growing", "old", "idle", "dead", "paused", "discarded", "expiring", "failing", "problem"};
   if (flag == "state" && command == "queue messages")
     return {"visible", "claimed", "delayed", "waiting", "deferred", "retrying", "backoff"};
+  if (flag == "state" && command == "queue parts") return {"live", "done", "failed"};
   if (flag == "state") return {"visible", "claimed", "delayed"};
   if (flag == "sort") return {std::begin(top_sorts), std::end(top_sorts)};
   const bool of_node =

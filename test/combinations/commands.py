@@ -43,5 +43,5 @@ CHANGES_NO_QUEUE: tuple[str, ...] = (
     'subscription test', 'schedule list', 'schedule show', 'tenant usage', 'tenant create', 'tenant list',
     'tenant revoke-urls', 'backup list', 'backup delete', 'backup status', 'backup cancel', 'backup verify',
     'upgrade status', 'export', 'config', 'key', 'cert', 'auth', 'status', 'top', 'doctor', 'members', 'shards', 'events',
-    'queue errors', 'queue kinds', 'queue finished', 'queue job', 'queue result', 'audit', 'context', 'simulate',
+    'queue errors', 'queue kinds', 'queue finished', 'queue job', 'queue parts', 'queue result', 'audit', 'context', 'simulate',
     'completion', 'version')

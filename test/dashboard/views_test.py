@@ -63,6 +63,35 @@ def whole_texts(checks: Checks, site: Site) -> None:
     b.size(1280)
 
 
+def parts(checks: Checks, site: Site) -> None:
+    b, error = site.browser, '<b>page 1 is damaged</b>'
+    site.send('uploads', id='u17')
+    parent = {'id': 'u17', 'receipt': site.call('POST', 'uploads?hide=60&detail=full')[0]['receipt']}
+    sent = site.call('POST', 'pages/~parts', {'parent': {'queue': 'uploads', **parent}, 'total': 9,
+                                              'messages': [{'part': number, 'body': number} for number in range(9)]})
+    site.call('POST', 'uploads/~settle', {'messages': [{**parent, 'outcome': 'wait', 'parts': sent['key']}]})
+
+    def end_part(**outcome: str) -> None:
+        job, = site.call('POST', 'pages?hide=60&limit=1&detail=full')
+        site.call('POST', 'pages/~settle', {'messages': [{'id': job['id'], 'receipt': job['receipt'], **outcome}]})
+
+    end_part(outcome='done')
+    b.open('#queue/shop/uploads/messages?state=delayed')
+    b.until(lambda: b.again() or '1 of 9 parts ended' in b.text('tbody'), 'the counters')
+    checks.check('a waiting parent is not due, and cannot be hurried',
+                 'waits for parts' in b.text('tbody') and not any(word in b.text('main') for word in ('Due', 'Retry', 'Run ')), b.text('main'))
+    b.open('#queue/shop/uploads/messages?open=u17')
+    checks.check('its panel lists live parts', b.shows('5 of 8 live parts, in pages', '.detail'))
+    end_part(outcome='reject', error=error)
+    b.until(lambda: b.again() or '2 of 9 parts ended, 1 failed' in b.text('.detail'), 'the failure')
+    panel = b.text('.detail')
+    checks.check('and failed ones', f'Part 1: dead, sent to pages-dead. {error}' in panel, panel)
+    checks.check('it offers no end of the delay', not any(text in panel for text in ('Make visible', 'Hidden for', 'until')), panel)
+    b.picture('parts')
+    b.find('.detail [data-state=failed] a').click()
+    checks.check('a failed part leads to its dead letter', b.shows('This message is a dead letter', '.detail'))
+
+
 def tenants(checks: Checks, site: Site) -> None:
     b = site.browser
     site.call('PUT', 'news/~settings', {'topic': True})
@@ -102,4 +131,4 @@ def tenants(checks: Checks, site: Site) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(run_on_site([deliveries, whole_texts, tenants]))
+    sys.exit(run_on_site([deliveries, whole_texts, parts, tenants]))

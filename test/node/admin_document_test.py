@@ -20,7 +20,8 @@ JSON = {'Content-Type': 'application/json'}
 NEEDED = {'/admin/v1/messages': '?account=doc&queue=box', '/admin/v1/why': '?account=doc&queue=box&id=m',
           '/admin/v1/selection': '?account=doc&queue=box', '/admin/v1/errors': '?account=doc&queue=box',
           '/admin/v1/queue': '?account=doc&queue=box', '/admin/v1/kinds': '?account=doc&queue=box',
-          '/admin/v1/takers': '?account=doc&queue=box', '/admin/v1/traffic': '?account=doc', '/admin/v1/cron': '?cron=@daily'}
+          '/admin/v1/takers': '?account=doc&queue=box', '/admin/v1/traffic': '?account=doc', '/admin/v1/cron': '?cron=@daily',
+          '/admin/v1/parts': '?account=doc&queue=box&id=m'}
 checks = Checks()
 
 
@@ -112,7 +113,8 @@ def readings(t):
         if 'get' in t.document.doc['paths'][path]:
             for method in ('GET', 'HEAD'):
                 answer = t.call(method, path + NEEDED.get(path, ''))
-                expected = 409 if path.endswith('orphans') else 200  # that route needs Keystone
+                # The first needs Keystone. part_views_test.py checks the responses of the second.
+                expected = {'/admin/v1/tenants/orphans': 409, '/admin/v1/parts': 404}.get(path, 200)
                 checks.check(f'{method} {path}', answer.status == expected, f'{answer.status} {answer.body[:200]}')
 
 

@@ -93,6 +93,7 @@ CASES = [
     Case('queue settings shop/wide keep_finished=1h'),
     Case('queue run shop/wide hello --id slow --max-wait 0', codes=(11,)),
     Case('queue job shop/wide slow'),
+    Case('queue parts shop/wide slow', codes=(3,)),  # it has none
     Case('queue take shop/wide --ack --wait 30'),
     Case('queue result shop/wide slow'),
     Case('queue finished shop/wide'),

@@ -22,7 +22,7 @@ MARK = 'zqxwv'  # stands in every name and text of the other account, and in the
 OF_ACCOUNT = {'accounts': READ, 'queues': READ, 'history': READ, 'messages': READ, 'why': READ, 'takers': READ,
               'selection': READ, 'errors': READ, 'messages/delete': TAKE, 'kinds': READ, 'messages/retry': MANAGE,
               'dead': READ, 'traffic': READ, 'purge': TAKE, 'session': READ | INSERT, 'signed-urls/revoke': MANAGE,
-              'endpoints': READ | INSERT, 'match': MANAGE, 'queue': READ, 'cron': READ}
+              'endpoints': READ | INSERT, 'match': MANAGE, 'queue': READ, 'cron': READ, 'parts': READ}
 VIEWED = '?account={account}&queue={queue}&id={message}'  # what views are about stands in their query
 SCHEDULES = '/~schedules', '/~schedules/{schedule}'
 draw = random.Random(1)

@@ -37,7 +37,7 @@ admin_route_handler serve_key_review, serve_token_explanation, serve_sign_in_sta
 admin_header_reader read_sign_in_headers;
 // admin_queues.cpp
 admin_route_handler serve_queues, serve_history, serve_messages, serve_why, serve_takers, serve_dead_letters;
-admin_route_handler serve_purges, serve_purge_change, serve_match, serve_cron;
+admin_route_handler serve_purges, serve_purge_change, serve_match, serve_cron, serve_parts;
 admin_route_handler serve_selection, serve_message_deletion, serve_retry_errors, serve_kinds, serve_message_retry;
 // admin_status.cpp
 admin_route_handler serve_status;

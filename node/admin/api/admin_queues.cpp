@@ -137,6 +137,12 @@ http_response serve_why(admin_context& admin, const admin_request& request) {
   return admin_response(request, outcome);
 }
 
+http_response serve_parts(admin_context& admin, const admin_request& request) {
+  const auto outcome = admin.queues->parts(request.query, request.viewer);
+  if (std::holds_alternative<json>(outcome)) note_reading(admin, request);
+  return admin_response(request, outcome);
+}
+
 http_response serve_takers(admin_context& admin, const admin_request& request) {
   const auto ask_nodes = [&](const queue_ref& name) {
     const auto scope = recent_takers::name_hash(name);

@@ -299,6 +299,17 @@ const admin_route admin_route_table[] = {
      .success = {200, "Why", "The reasons; none if the message is next in line"},
      .problems = {malformed, message_not_found, no_leader}},
 
+    {.method = get, .path = "/admin/v1/parts", .handler = serve_parts, .id = "parts",
+     .need = right::operate, .tenant_need = right::read,
+     .summary = "List the parts of a job, with their states and errors",
+     .parameters = {required_account, required_queue,
+                    {"id", any_string, "The id of the parent, which may be a dead letter by now", true},
+                    {"state", R"({"enum": ["live", "done", "failed"]})", "Only parts in this state"},
+                    {"limit", R"({"type": "integer", "minimum": 1, "maximum": 100})", "Default: 100"},
+                    after_position},
+     .success = {200, "Parts", "A page of parts, by their numbers. It may be short or empty before the last"},
+     .problems = {malformed, message_not_found, parts_not_found, no_leader}},
+
     {.method = get, .path = "/admin/v1/takers", .handler = serve_takers, .id = "takers",
      .need = right::operate, .tenant_need = right::read,
      .summary = "List the workers of a queue or an account, and the jobs that they hold",

@@ -27,8 +27,8 @@ std::string check_for(health_state state) {
 /// Scripts stop at a warning, so only failures and losses are one. A backlog, a limit or a pause may be intended, as
 /// with a worker that runs once an hour. No tenant's queue makes the cluster bad.
 severity doctor_severity(health_state state) {
-  const bool is_failure =
-      state == health_state::failing || state == health_state::stuck || state == health_state::results_evicted;
+  const bool is_failure = state == health_state::failing || state == health_state::stuck ||
+                          state == health_state::results_evicted || state == health_state::parts_stalled;
   return is_failure || check_for(state) != "queues" ? severity::warn : severity::ok;
 }
 

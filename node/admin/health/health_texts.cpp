@@ -4,6 +4,7 @@
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/health/discard_views.hpp"
 #include "node/admin/health/delivery_views.hpp"
+#include "node/admin/health/part_texts.hpp"
 #include "node/admin/survey/dead_letter_target.hpp"
 #include "node/admin/survey/survey.hpp"
 #include "node/base/text.hpp"
@@ -219,6 +220,18 @@ health_text explain_evicted_results(const surveyed_queue& queue) {
                       command_for("settings", queue))};
 }
 
+health_text explain_stalled_parts(const surveyed_queue& queue) {
+  const auto [id, link] = queue.stats.parts.stalled.value_or(queue::stalled_parent{});
+  const bool is_hidden = link.queue.empty();
+  return {"parts stalled",
+          fmt::format("The job {} waits for its parts in {}, and none has ended since {}: {}.", one_line(id, 255),
+                      is_hidden ? "a queue that this key cannot read" : link.queue, at_text(link.progressed),
+                      part_counts_text(link.counts)),
+          fmt::format("Check that its live parts have workers, and read their errors{}: {}",
+                      is_hidden ? " with a key that covers both queues" : "",
+                      part_list_command(queue.ref(), id, "live"))};
+}
+
 health_text explain_warning(health_state state, const survey& all, const surveyed_queue& queue) {
   switch (state) {
   case health_state::expiring:
@@ -229,6 +242,7 @@ health_text explain_warning(health_state state, const survey& all, const surveye
     return {"lost messages", discard_note(queue.summary().discards), step_for_discards(queue)};
   case health_state::stuck: return explain_stuck(queue, all.at);
   case health_state::results_evicted: return explain_evicted_results(queue);
+  case health_state::parts_stalled: return explain_stalled_parts(queue);
   case health_state::paused: return explain_pause(queue);
   case health_state::subscription_paused: return explain_paused_subscriptions(all, queue);
   case health_state::handed_back:
@@ -276,6 +290,14 @@ std::string waiting_groups_sentence(const queue::waiting_groups& groups, std::st
                      at_text(groups.first_until));
 }
 
+health_text explain_delays(const surveyed_queue& queue) {
+  const std::uint64_t parents = queue.stats.parts.waiting;
+  if (parents == 0) return {"delayed", "All waiting messages are delayed."};
+  return {"waiting for parts",
+          fmt::format("{} for parts.{}", parents == 1 ? "1 job waits" : human_count(parents) + " jobs wait",
+                      queue.summary().delayed > parents ? " The other messages are delayed." : "")};
+}
+
 health_text explain_ok(health_state state, const surveyed_queue& queue) {
   switch (state) {
   case health_state::unattended: return {"no worker expected", "The queue is marked as having no worker."};
@@ -288,7 +310,7 @@ health_text explain_ok(health_state state, const surveyed_queue& queue) {
   case health_state::working:
     return {"working", queue.is_topic() ? "Messages are being published." : "Messages are being processed."};
   case health_state::waiting: return {"waiting", "Messages are waiting to be taken or moved."};
-  case health_state::delayed: return {"delayed", "All waiting messages are delayed."};
+  case health_state::delayed: return explain_delays(queue);
   default: return {"empty", queue.is_topic() ? "Nothing was published in the last minute." : "The queue is empty."};
   }
 }

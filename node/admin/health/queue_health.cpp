@@ -79,7 +79,7 @@ bool jobs_keep_failing(const surveyed_queue& queue, instant now) {
   // Only the first job of a `fifo` group can fail, so the jobs behind it count too.
   const bool are_many =
       setbacks.failed_twice >= failures_min && setbacks.failed_twice + queue.summary().blocked >= failing_jobs_min;
-  if (are_many && (has_workers(queue) || queue.summary().delayed > 0)) return true;
+  if (are_many && (has_workers(queue) || queue.summary().delayed > queue.stats.parts.waiting)) return true;
   // The alert must not wait for the end of a long back-off.
   return setbacks.failed > 0 && queue.stats.retrying >= page_of_jobs && has_full_minute(queue, now);
 }
@@ -167,6 +167,7 @@ queue_health own_health(const survey& all, const surveyed_queue& queue) {
   health.add_if(limits_reached(queue) != 0, health_state::full);
   health.add_if(queue.settings.insert_paused || queue.settings.take_paused, health_state::paused);
   health.add_if(all.at < queue.evicted_until, health_state::results_evicted);
+  health.add_if(queue.stats.parts.stalled.has_value(), health_state::parts_stalled);
   add_attempt_states(health, queue, all.at);
   add_ordinary_states(health, queue, all.at);
   if (queue.is_topic() || queue.settings.is_unattended) return health;
@@ -230,6 +231,7 @@ std::string_view health_name(health_state state) {
                                                                  "discarded",
                                                                  "stuck",
                                                                  "results_evicted",
+                                                                 "parts_stalled",
                                                                  "paused",
                                                                  "subscription_paused",
                                                                  "retrying",

@@ -42,6 +42,7 @@ enum class health_state : std::uint8_t {
   discarded,
   stuck,
   results_evicted,
+  parts_stalled,
   paused,
   subscription_paused,
   retrying,

@@ -119,6 +119,7 @@ bool read_retry_mode(const nlohmann::ordered_json& body, chosen_messages& reques
 
 bool is_retried(const chosen_messages& request, const chosen_message& one) {
   if (!request.worker.empty()) return is_held_by(one.message, one.now, request.worker);
+  if (is_waiting_parent(one.message, one.now)) return false; // it would send its parts again
   return is_in_state(one.message, one.now, request.runs_now ? "delayed" : "backoff");
 }
 

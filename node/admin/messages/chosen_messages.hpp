@@ -18,7 +18,7 @@ struct chosen_messages {
   bool dry_run = false;
   // Only for a retry, and at most one of them.
   std::string worker{};  ///< frees the jobs that it holds. A stamp does not identify a claim, so this is checked again
-  bool runs_now = false; ///< ends any delay, and tells the worker not to wait either
+  bool runs_now = false; ///< ends any delay but a wait for parts, and tells the worker not to wait either
 };
 
 struct deleted_messages {

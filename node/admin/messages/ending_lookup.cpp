@@ -1,6 +1,5 @@
 #include "node/admin/messages/ending_lookup.hpp"
 
-#include "actors/gateway/access/queue_rights.hpp"
 #include "actors/gateway/api/job_json.hpp"
 #include "actors/text/uuid.hpp"
 #include "cluster/routing/jobs/job_lookup.hpp"
@@ -32,13 +31,7 @@ std::optional<queue::jobs_answer> read_job_statuses(const shard_client& shards, 
 ending_lookup describe_ending(queue::job_status job, const std::string& id, const lookup_request& request) {
   if (!job.has_ended())
     return {.summary = "A job with this id has just arrived, or is just ending; repeat the request."};
-  hide_dead_letter_queue(request.access.patterns, job);
-  if (!request.access.shows_content) {
-    job.progress.clear();
-    job.last_error.reset();
-    job.kind.clear();
-    job.task_id.clear();
-  }
+  request.access.redact(job);
   json_writer document;
   write_job(document, id, job, request.access.shows_content);
   auto ending = parse_job_view(document.take());

@@ -3,6 +3,7 @@
 #include "node/admin/common/cluster_names.hpp"
 #include "node/admin/messages/job_kind.hpp"
 #include "node/admin/messages/message_match.hpp"
+#include "node/admin/messages/part_view.hpp"
 #include "node/base/text.hpp"
 
 namespace burrow {
@@ -19,6 +20,8 @@ void put_job_facts(nlohmann::ordered_json& into, const queue::message& job, inst
     into["worker"] = holder->worker;
     if (const auto running = time_since(holder->started, now)) into["running_s"] = running->count() / 1000;
   }
+  if (job.parent && job.parent->is_shown()) into["parts"] = parent_link_json(*job.parent);
+  if (job.part && job.is_live_part()) into["part"] = job.part->number;
   if (job.notes.runs_now) into["run_now"] = true;
   if (!job.notes.republished) return;
   into["republished"] = true;

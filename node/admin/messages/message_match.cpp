@@ -69,7 +69,12 @@ std::string_view message_state(const queue::message& message, instant now) {
   return message.is_visible(now) ? "visible" : message.claimed ? "claimed" : "delayed";
 }
 
+bool is_waiting_parent(const queue::message& message, instant now) {
+  return message.waits_for_parts() && !message.is_visible(now);
+}
+
 bool waits_to_retry(const queue::message& message, instant now) {
+  if (is_waiting_parent(message, now)) return false;
   if (message.notes.republished && message_state(message, now) == "delayed") return true;
   if (!message.is_visible(now)) return is_in_back_off(message, now);
   // A dead letter may keep the count of its source.

@@ -13,6 +13,8 @@ namespace burrow {
 
 /// visible, delayed or claimed.
 [[nodiscard]] std::string_view message_state(const queue::message& message, instant now);
+/// Such a job is `delayed`, but not due when that delay ends: reports of its parts renew it.
+[[nodiscard]] bool is_waiting_parent(const queue::message& message, instant now);
 /// Whether an attempt in this queue has failed, and no other is running. A hidden job must be republished, or one that
 /// ~retry frees, so it does not count while it is rescheduled or released. A republished job that is due is waiting.
 [[nodiscard]] bool waits_to_retry(const queue::message& message, instant now);

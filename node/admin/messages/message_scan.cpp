@@ -1,6 +1,6 @@
 #include "node/admin/messages/message_scan.hpp"
 
-#include "cluster/base/name_patterns.hpp"
+#include "actors/gateway/access/queue_rights.hpp"
 
 #include <algorithm>
 #include <numeric>
@@ -22,13 +22,22 @@ std::vector<std::size_t> scan_shares(std::span<const std::uint64_t> sizes, std::
 }
 
 void message_access::redact(queue::message& message) const {
-  if (message.dead_letter && !matches_patterns(patterns, message.dead_letter->queue)) message.dead_letter.reset();
+  hide_origin(patterns, message);
   if (shows_content) return;
   message.attributes.meta.clear();
   message.last_error.reset();
   message.notes.progress.clear();
   message.notes.release_reason.clear();
   message.notes.holder.reset();
+}
+
+void message_access::redact(queue::job_status& job) const {
+  hide_dead_letter_queue(patterns, job);
+  if (shows_content) return;
+  job.progress.clear();
+  job.last_error.reset();
+  job.kind.clear();
+  job.task_id.clear();
 }
 
 std::optional<queue_partitions> message_scanner::partitions_of(const queue_ref& name) const {

@@ -20,6 +20,7 @@ struct message_access {
 
   /// Removes what the caller may not see, so that neither a response nor a filter can reveal it.
   void redact(queue::message& message) const;
+  void redact(queue::job_status& job) const;
 };
 
 struct scan_result {

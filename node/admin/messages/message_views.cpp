@@ -71,6 +71,31 @@ json reason_json(std::string_view reason, json until = {}, json count = {}) {
   return {{"reason", reason}, {"until", std::move(until)}, {"count", std::move(count)}};
 }
 
+json reasons_for_hiding(const queue::message& message, instant now) {
+  const auto state = message_state(message, now);
+  const json until = time_or_null(message.hidden_until);
+  json reasons = json::array();
+  if (state == "claimed")
+    reasons.push_back(reason_json("claimed", until, message.claims));
+  else if (is_waiting_parent(message, now))
+    reasons.push_back(reason_json("parts"));
+  else if (is_in_state(message, now, "backoff"))
+    reasons.push_back(reason_json("backoff", until, message.claims));
+  else if (state == "delayed")
+    reasons.push_back(reason_json("delayed", until));
+  if (message.rerun_at > now) reasons.push_back(reason_json("delayed", at_text(message.rerun_at)));
+  return reasons;
+}
+
+/// For a message whose group is blocked by `first`.
+json reason_behind(const queue::message& first) {
+  json reason = first.waits_for_parts()
+                    ? reason_json("group_parts")
+                    : reason_json(first.claimed ? "group_claimed" : "group_delayed", time_or_null(first.hidden_until));
+  reason["message"] = first.shown_id();
+  return reason;
+}
+
 /// The size of its id and stamp in the JSON of a request.
 std::size_t selected_bytes(const queue::message& message) {
   constexpr std::size_t punctuation = 8;
@@ -114,7 +139,7 @@ json inspected_message_json(const queue::message& m, instant now) {
   const auto state = message_state(m, now);
   json out{{"id", m.shown_id()},
            {"state", state},
-           {"until", state == "visible" ? json() : time_or_null(m.hidden_until)},
+           {"until", state == "visible" || is_waiting_parent(m, now) ? json() : time_or_null(m.hidden_until)},
            {"created", at_text(m.created)},
            {"expires", time_or_null(m.expires)},
            {"claims", m.claims},
@@ -224,7 +249,7 @@ result<message_page> message_views::messages(const message_choice& choice) const
 
 result<message_page> message_views::selection(const message_choice& choice) const {
   previewed_ids ids;
-  std::size_t claimed = 0, deferred = 0;
+  std::size_t claimed = 0, deferred = 0, parents = 0;
   std::int64_t newest_ms = 0;
   selected_workers workers;
   kind_tally kinds;
@@ -238,7 +263,10 @@ result<message_page> message_views::selection(const message_choice& choice) cons
       previews.push_back({choice.queue, shard, nullptr});
     }
     claimed += message_state(message, now) == "claimed" ? 1 : 0;
-    deferred += is_in_state(message, now, "deferred") ? 1 : 0;
+    if (is_waiting_parent(message, now))
+      ++parents;
+    else if (is_in_state(message, now, "deferred"))
+      ++deferred;
     if (!choice.criteria.worker.empty()) workers.add(message, now);
     newest_ms = std::max(newest_ms, message.created.ms);
   });
@@ -247,6 +275,7 @@ result<message_page> message_views::selection(const message_choice& choice) cons
   if (!choice.criteria.group.empty()) page->body["group"] = choice.criteria.group;
   page->body["claimed"] = claimed;
   page->body["deferred"] = deferred;
+  if (parents > 0) page->body["waiting_parents"] = parents;
   if (!choice.criteria.worker.empty()) page->body["workers"] = workers.to_json();
   page->body["newest"] = newest_ms;
   page->body["kinds"] = kinds.commonest(selection_kinds_max);
@@ -384,14 +413,9 @@ result<json> message_views::explain_wait(const found_message& found, std::uint64
   const auto& m = found.message;
   const auto& rules = set->value.rules;
   const auto state = message_state(m, found.now);
-  json reasons = json::array();
-  if (state == "claimed") reasons.push_back(reason_json("claimed", time_or_null(m.hidden_until), m.claims));
-  if (is_in_state(m, found.now, "backoff"))
-    reasons.push_back(reason_json("backoff", time_or_null(m.hidden_until), m.claims));
-  else if (state == "delayed")
-    reasons.push_back(reason_json("delayed", time_or_null(m.hidden_until)));
-  if (m.rerun_at > found.now) reasons.push_back(reason_json("delayed", at_text(m.rerun_at)));
-  instant due = state == "visible" ? no_instant : std::max(m.hidden_until, m.rerun_at);
+  const bool is_parent = is_waiting_parent(m, found.now);
+  json reasons = reasons_for_hiding(m, found.now);
+  instant due = state == "visible" || is_parent ? no_instant : std::max(m.hidden_until, m.rerun_at);
   const auto group_due = add_group_waits(reasons, scanner_, found, rules);
   if (!group_due) return group_due.error();
   if (rules.pause_take.value_or(false)) reasons.push_back(reason_json("taking_paused"));
@@ -403,7 +427,7 @@ result<json> message_views::explain_wait(const found_message& found, std::uint64
     reasons.push_back(reason_json("rate", at_text(rate_allows_at), rules.rate.value_or(0)));
     reasons.back()["period"] = rules.rate_period_s.value_or(1);
   }
-  if (status->minute.claimed + status->minute.deleted == 0 && !waits_for_rate && *group_due == no_instant)
+  if (status->minute.claimed + status->minute.deleted == 0 && !waits_for_rate && *group_due == no_instant && !is_parent)
     reasons.push_back(reason_json("nobody_takes"));
   bool exact = true;
   if (state == "visible") {
@@ -411,10 +435,8 @@ result<json> message_views::explain_wait(const found_message& found, std::uint64
     if (!before) return errc::not_leader;
     exact = before->exact && partitions.size() == 1; // other partitions take turns with this one
     if (const auto& first = before->holds) {
-      reasons.insert(reasons.begin(), reason_json(first->claimed ? "group_claimed" : "group_delayed",
-                                                  time_or_null(first->hidden_until)));
-      reasons.front()["message"] = first->shown_id();
-      if (!first->claimed) due = first->hidden_until;
+      reasons.insert(reasons.begin(), reason_behind(*first));
+      if (!first->claimed && !first->waits_for_parts()) due = first->hidden_until;
     }
     if (before->count > 0) reasons.push_back(reason_json("others_first", {}, before->count));
     if (!before->turns.empty()) reasons.push_back(reason_json("group_turns", {}, before->turns.size()));
@@ -425,6 +447,7 @@ result<json> message_views::explain_wait(const found_message& found, std::uint64
                    {"exact", exact},
                    {"taken_per_second", static_cast<double>(status->minute.claimed) / 60}};
   put_job_facts(explanation, m, found.now);
+  if (m.parent) explanation["has_parts"] = true;
   put_discards(explanation, status->whole_queue.discards, status->whole_queue.next_expiry, found.now);
   note_group_rate(explanation, m, rules);
   if (m.rerun_at != no_instant)

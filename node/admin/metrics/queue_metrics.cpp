@@ -58,6 +58,12 @@ void add_queue_series(metric_page& page, const surveyed_queue& record, instant n
     page.add("burrow_queue_finished_bytes", endings.bytes, {account, name, partition});
     page.add("burrow_queue_finished_span_seconds", seconds_from(endings.kept_since, now), {account, name, partition});
   }
+  const auto& parts = record.stats.parts;
+  if (parts.waiting > 0) page.add("burrow_queue_waiting_parents", parts.waiting, {account, name, partition});
+  if (parts.tallies > 0) {
+    page.add("burrow_queue_tallies", parts.tallies, {account, name, partition});
+    page.add("burrow_queue_tally_bytes", parts.tally_bytes, {account, name, partition});
+  }
   if (summary.rate_due > now)
     page.add("burrow_queue_rate_wait_seconds", seconds_from(now, summary.rate_due), {account, name, partition});
   if (const auto& groups = record.stats.groups; groups.backlog_since) {
@@ -79,6 +85,7 @@ void add_health_series(metric_page& page, const surveyed_queue& record, const su
   if (health.has(health_state::stuck)) page.add("burrow_queue_stuck", 1.0, {account, name, partition});
   if (health.has(health_state::results_evicted))
     page.add("burrow_queue_results_evicted", 1.0, {account, name, partition});
+  if (health.has(health_state::parts_stalled)) page.add("burrow_queue_parts_stalled", 1.0, {account, name, partition});
   if (record.settings.is_unattended) page.add("burrow_queue_unattended", 1.0, {account, name, partition});
   if (const auto wait = record.settings.expected_wait)
     page.add("burrow_queue_expected_wait_seconds", std::chrono::duration<double>(*wait).count(),

@@ -15,6 +15,7 @@
 #include "node/admin/messages/kind_durations.hpp"
 #include "node/admin/messages/kind_view.hpp"
 #include "node/admin/messages/message_views.hpp"
+#include "node/admin/messages/part_view.hpp"
 #include "node/admin/messages/task_result_lookup.hpp"
 #include "node/admin/queues/purge_requests.hpp"
 #include "node/admin/queues/queue_survey.hpp"
@@ -133,6 +134,15 @@ purge_requests::queue_test visible_to(const queue_api::viewer& of) {
 
 message_access message_access_of(const queue_api::viewer& of, const queue_api_options& options) {
   return of ? message_access{.patterns = of->queues} : message_access{.shows_content = options.operators_see_bodies};
+}
+
+lookup_request read_lookup_request(query_reader& read, const queue_api::viewer& of, const queue_api_options& options) {
+  lookup_request request{.queue = read.queue(),
+                         .id = sought_id(read.text("id")),
+                         .access = message_access_of(of, options),
+                         .sees_targets = !of || identity::may(of->role, identity::right::manage)};
+  if (request.id.text.empty()) read.wrong("The parameter id is required.");
+  return request;
 }
 
 /// A page uses only a part of a second's rate, because an account in debt has its other requests refused.
@@ -425,12 +435,7 @@ queue_api::answer queue_api::kinds(std::string_view query, const viewer& of) {
 
 queue_api::answer queue_api::why(std::string_view query, const viewer& of) {
   query_reader read(query, of);
-  const auto id = read.text("id");
-  const lookup_request request{.queue = read.queue(),
-                               .id = sought_id(id),
-                               .access = message_access_of(of, o_),
-                               .sees_targets = !of || identity::may(of->role, identity::right::manage)};
-  if (id.empty()) read.wrong("The parameter id is required.");
+  const auto request = read_lookup_request(read, of, o_);
   if (read.mistake()) return *read.mistake();
   const auto lookup = look_up_message(views_->scanner(), request);
   if (!lookup) return problem_from(lookup.error());
@@ -443,10 +448,22 @@ queue_api::answer queue_api::why(std::string_view query, const viewer& of) {
     auto of_task = request;
     if (job->ending.contains("task_id")) of_task.id = sought_id(job->ending.at("task_id").get<std::string>());
     const auto task = look_up_task_result(o_.shards, of_task);
-    return absence_with_ending(found.error(), id, *job, task, lookup->partial_task_queues);
+    return absence_with_ending(found.error(), request.id.text, *job, task, lookup->partial_task_queues);
   }
   if (!job->ending.is_null()) (*found)["ending"] = job->ending;
   return std::move(*found);
+}
+
+queue_api::answer queue_api::parts(std::string_view query, const viewer& of) {
+  query_reader read(query, of);
+  part_choice choice{.parent = read_lookup_request(read, of, o_)};
+  const auto& states = queue::part_state_names;
+  if (const auto state = read.one_of("state", states); !state.empty())
+    choice.state = static_cast<queue::part_state>(std::ranges::find(states, state) - states.begin());
+  choice.from = static_cast<std::uint32_t>(read.number("after", 0, 0, queue::parts_max - 1));
+  choice.limit = read.number("limit", choice.limit, 1, choice.limit);
+  if (const auto& mistake = read.mistake()) return *mistake;
+  return part_view(views_->scanner(), choice);
 }
 
 queue_api::answer queue_api::takers(std::string_view query, const viewer& of, const taker_source& ask_nodes,

@@ -59,6 +59,7 @@ class queue_api {
   [[nodiscard]] answer retry_errors(std::string_view query, const viewer& of);
   [[nodiscard]] answer kinds(std::string_view query, const viewer& of);
   [[nodiscard]] answer why(std::string_view query, const viewer& of);
+  [[nodiscard]] answer parts(std::string_view query, const viewer& of);
   /// Returns each node's takers_told() for a queue, or for an account if the queue's name is empty.
   using taker_source = std::function<std::vector<std::string>(const queue_ref&)>;
   [[nodiscard]] answer takers(std::string_view query, const viewer& of, const taker_source& ask_nodes,

@@ -192,6 +192,8 @@ survey part_of(const survey& all, const account_view& of) {
     mine.back().hides_dead_letters =
         !at->settings.dead_letters.empty() && !of.covers({at->account, at->settings.dead_letters});
     if (mine.back().hides_dead_letters) mine.back().settings.dead_letters.clear();
+    if (auto& stalled = mine.back().stats.parts.stalled; stalled && !of.covers({at->account, stalled->link.queue}))
+      stalled->link.queue.clear();
     if (at->settings.target)
       mine.back().settings.target = target_seen_by(view_of_queue(of, at->name()), *at->settings.target);
   }

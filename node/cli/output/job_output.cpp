@@ -1,10 +1,32 @@
 #include "node/cli/output/job_output.hpp"
 
+#include "node/admin/health/part_texts.hpp"
 #include "node/base/text.hpp"
 
 namespace burrow {
+namespace {
+
+std::optional<queue::part_counts> part_counts_in(const cli_json& job) {
+  const auto parts = job.find("parts");
+  if (parts == job.end() || !parts->is_object()) return std::nullopt;
+  const auto counter = [&](const char* name) { return static_cast<std::uint32_t>(count_in(*parts, name)); };
+  return queue::part_counts{counter("total"), counter("done"), counter("failed")};
+}
+
+} // namespace
+
+bool job_waits_for_parts(const cli_json& job) {
+  const auto counts = part_counts_in(job);
+  return counts && !counts->is_complete();
+}
+
+std::string job_parts_text(const cli_json& job) {
+  const auto counts = part_counts_in(job);
+  return counts ? part_counts_text(*counts) : "";
+}
 
 std::string job_state_text(const cli_json& job) {
+  if (job_waits_for_parts(job)) return fmt::format("waiting for its parts ({})", job_parts_text(job));
   auto text = text_of(job, "state");
   if (job.contains("due"))
     text += (count_in(job, "attempts") > 0 ? " until its next attempt at " : " until ") + text_of(job, "due");
@@ -47,6 +69,7 @@ void print_job(const cli_json& job) {
   print_fact("kind", one_line(job.value("kind", ""), 128));
   print_fact("task id", one_line(job.value("task_id", ""), 128));
   print_fact("ran for", running_time_text(job, "running_ms"));
+  if (!job_waits_for_parts(job)) print_fact("parts", job_parts_text(job));
   print_fact("progress", job.value("progress_json", ""));
   print_fact("last error", job_error_text(job));
   print_fact("result", job.value("result_json", omitted_result_text(job)));

@@ -5,6 +5,9 @@
 
 namespace burrow {
 
+/// These two also take a message of a list. The text is empty if the job has no member `parts`.
+[[nodiscard]] bool job_waits_for_parts(const cli_json& job);
+[[nodiscard]] std::string job_parts_text(const cli_json& job);
 /// Such as `done`, or `dead (rejected), sent to mail-dead`.
 [[nodiscard]] std::string job_state_text(const cli_json& job);
 /// Empty if it has none.

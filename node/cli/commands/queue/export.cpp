@@ -9,6 +9,7 @@
 #include "node/cli/commands/queue/line_file.hpp"
 #include "node/cli/commands/command.hpp"
 #include "node/cli/client/cluster_reader.hpp"
+#include "node/cli/output/job_output.hpp"
 
 #include <fmt/format.h>
 
@@ -68,6 +69,10 @@ std::string message_line(cli_json message, const std::string& queue_name) {
   out["ttl"] = std::min(message.at("ttl").get<std::int64_t>(), limits::ttl_s_max);
   if (message.contains("default_ttl")) out["default_ttl"] = message.at("default_ttl");
   if (has_deduplication_id(message, queue_name)) out["original_deduplication_id"] = message.at("producer");
+  if (job_waits_for_parts(message)) { // its copy has no parts to wait for
+    message.erase("due");
+    message["hide"] = 0;
+  }
   // A delay is kept. A claim is not, because its worker cannot finish the copy.
   out["hide"] = message.at("claims") == 0 || message.contains("due") ? message.at("hide") : cli_json(0);
   if (message.contains("replacement_hide")) out["hide"] = message.at("replacement_hide");

@@ -2,11 +2,13 @@
 
 #include "actors/gateway/api/names.hpp"
 #include "actors/text/base64.hpp"
+#include "actors/text/json_document.hpp"
 #include "actors/text/json_members.hpp"
 #include "actors/text/json_write.hpp"
 #include "actors/text/timestamp.hpp"
 #include "node/base/node_process.hpp"
 #include "node/base/text.hpp"
+#include "node/cli/output/job_output.hpp"
 #include "node/server/dialects.hpp"
 
 #include <fmt/format.h>
@@ -63,6 +65,8 @@ constexpr std::array unimported_fields = {"expires"sv,
                                           "expired_claims"sv,
                                           "run_now"sv,
                                           "progress"sv,
+                                          "part"sv,
+                                          "parts"sv,
                                           "Id"sv,
                                           "ReceiptHandle"sv,
                                           "MD5OfBody"sv,
@@ -263,6 +267,7 @@ class entry_converter {
       field->second = std::to_string(*number);
     }
     keep_due_time();
+    drop_wait_for_parts();
     keep_delay_within_ttl();
   }
 
@@ -274,6 +279,13 @@ class entry_converter {
     const std::int64_t left = std::chrono::ceil<std::chrono::seconds>(*due - read_clocks().wall).count();
     const std::int64_t delay = json_natural(entry_.text("hide")).value_or(0);
     entry_.fields["hide"] = std::to_string(std::clamp<std::int64_t>(left, 0, delay));
+  }
+
+  /// A list shows a waiting parent as delayed, but its copy has no parts to wait for.
+  void drop_wait_for_parts() {
+    const auto field = source_.find("parts");
+    if (field != source_.end() && job_waits_for_parts(cli_json{{"parts", parse_json(field->second)}}))
+      entry_.fields["hide"] = "0";
   }
 
   /// Earlier releases stored and exported messages that expire before they are due, but a node refuses them.

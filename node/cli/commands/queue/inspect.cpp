@@ -8,6 +8,7 @@
 #include "node/base/control_characters.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/commands/queue/kinds.hpp"
+#include "node/cli/commands/queue/parts.hpp"
 #include "node/cli/commands/queue/search.hpp"
 #include "node/cli/output/job_output.hpp"
 
@@ -55,8 +56,9 @@ void print_message_table(const cli_context& context, const cli_json& list) {
   append_text("KIND", "kind", 60);
   append_text("TASK", "task", 60);
   append_optional_column(context, heads, rows, list, "DUE", [](const cli_json& one) {
-    return text_of(one, "state") == "delayed" ? clock_text(one, "until") : "";
+    return text_of(one, "state") == "delayed" && one.at("until").is_string() ? clock_text(one, "until") : "";
   });
+  append_optional_column(context, heads, rows, list, "PARTS", job_parts_text);
   append_text("ARGUMENTS", "arguments", 60);
   append_text("RELEASED BECAUSE", "release_reason", 80);
   append_text("WORKER", "worker", 64);
@@ -100,6 +102,9 @@ std::string reason_text(const cli_json& r, const cli_json& page) {
     return fmt::format("a worker has claimed it until {}; it was taken {}", until,
                        human_count(count_in(r, "count"), "time"));
   if (reason == "delayed") return fmt::format("it is delayed until {}", until);
+  if (reason == "parts") return "it waits for its parts, and runs again when all have ended";
+  if (reason == "group_parts")
+    return fmt::format("it waits for {} of its group, which waits for its parts", text_of(r, "message"));
   if (reason == "backoff")
     return fmt::format("it is in back-off until {}, after {}", until, human_count(count_in(r, "count"), "attempt"));
   if (reason == "rate")
@@ -200,6 +205,9 @@ void print_job_facts(const cli_json& page) {
     fmt::print("Celery has sent it again, after attempt {} failed\n", count_in(page, "failed_attempt"));
   if (page.contains("release_reason"))
     fmt::print("a worker released it: {}\n", one_line(text_of(page, "release_reason"), 256));
+  if (page.contains("part")) fmt::print("it is part {} of another job\n", count_in(page, "part"));
+  if (page.contains("parts"))
+    fmt::print("{}; they are jobs of {}\n", job_parts_text(page), text_of(page.at("parts"), "queue"));
   if (page.contains("progress_json")) fmt::print("progress: {}\n", text_of(page, "progress_json"));
   if (page.contains("last_error")) {
     const auto& failure = page.at("last_error");
@@ -230,6 +238,8 @@ int why(const cli_context& context) {
   }
   if (!is_parked && page.at("reasons").empty()) fmt::print("nothing blocks it: the next worker will receive it\n");
   print_job_facts(page);
+  if (page.contains("has_parts"))
+    print_part_advice({context.target.account, text_of(page, "queue")}, text_of(page, "id"), page);
   print_notes(page);
   return exit_done;
 }
@@ -297,7 +307,7 @@ std::vector<cli_command> inspect_commands() {
        "       [--kind KIND] [--group NAME] [--meta NAME=VALUE]... [--where PATH=VALUE]...\n"
        "       [--worker NAME] [--from QUEUE] [--newest] [--limit N] [--after POSITION]",
        "List or search messages, with their state, age, size, kind and arguments. This claims nothing. With "
-       "--no-headers, the columns KIND, TASK, DUE, ARGUMENTS, RELEASED BECAUSE and WORKER are omitted.",
+       "--no-headers, the columns KIND, TASK, DUE, PARTS, ARGUMENTS, RELEASED BECAUSE and WORKER are omitted.",
        "  burrow queue messages demo/jobs --state claimed\n  burrow queue messages demo/jobs --newest --limit 5\n"
        "  burrow queue messages demo/jobs-dead --text ann@example.org\n",
        messages_flags, arg::list(arg::queue), messages},

@@ -6,6 +6,7 @@
 #include "node/cli/client/idempotency_key.hpp"
 #include "node/cli/commands/queue/endings.hpp"
 #include "node/cli/commands/queue/messages.hpp"
+#include "node/cli/commands/queue/parts.hpp"
 #include "node/cli/commands/queue/search.hpp"
 #include "node/cli/output/job_output.hpp"
 
@@ -210,6 +211,8 @@ int show_one_job(const cli_context& context) {
     print_job(job.view);
   else
     fmt::print("{}\n", job.document);
+  if (context.output == output_format::table && job.view.contains("parts"))
+    print_part_advice(context.target, context.words[1], job.view);
   return exit_done;
 }
 
@@ -243,6 +246,7 @@ std::vector<cli_command> job_commands() {
       {"queue job", "burrow queue job ACCOUNT/QUEUE ID",
        "Show a job's state, progress and result. A job that has ended is found only with keep_finished.",
        "  burrow queue job demo/exports report-17\n", no_flags, arg::list(arg::queue, arg::text("ID")), show_one_job},
+      part_list_verb(),
   };
 }
 

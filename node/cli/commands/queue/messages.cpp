@@ -17,6 +17,7 @@
 #include "node/cli/commands/queue/messages.hpp"
 #include "actors/text/json_document.hpp"
 #include "node/cli/names/names.hpp"
+#include "node/cli/output/job_output.hpp"
 
 #include <fmt/format.h>
 
@@ -135,9 +136,10 @@ void print_messages(const cli_context& context, const cli_json& list) {
   std::vector<std::vector<std::string>> rows;
   for (const auto& m : list) {
     const auto ttl = m.value("ttl", std::uint64_t{0}), hide = m.value("hide", std::uint64_t{0});
+    const auto delay = hide > 0 ? human_time(static_cast<double>(hide)) : "-";
     const auto masked = job_document(body_of(m)).masked_arguments();
     rows.push_back({one_line(m.value("id", ""), 32), ttl ? human_time(static_cast<double>(ttl)) : "never",
-                    hide ? human_time(static_cast<double>(hide)) : "-", std::to_string(m.value("claims", 0)),
+                    job_waits_for_parts(m) ? "parts" : delay, std::to_string(m.value("claims", 0)),
                     one_line(m.value("content_type", ""), 26), masked ? one_line(*masked, 30) : shown_body(m, 30)});
     if (!any_dead) continue;
     const auto from = is_dead(m) ? m.at("dead_letter") : cli_json::object();

@@ -78,6 +78,11 @@ cli_json send_retry(const cli_context& context, cli_client& client, const cli_js
 
 selected_messages select_retried_jobs(const cli_context& context, cli_client& client, const retry_mode& mode) {
   auto selected = select_messages(context, client, 0, mode.state);
+  std::uint64_t parents = 0;
+  for (const auto& page : selected.pages) parents += count_in(page, "waiting_parents");
+  selected.count -= parents; // the node skips them
+  if (parents > 0 && !context.quiet)
+    fmt::print(stderr, "note: a retry skips the {} waiting for parts\n", human_count(parents, "job"));
   if (selected.count == 0 && !context.quiet) fmt::print(stderr, "note: {}\n", mode.if_none);
   if (!context.quiet) describe_retried_jobs(selected);
   return selected;
@@ -114,7 +119,8 @@ int retry_selected(const cli_context& context) {
       retried += count_in(counts, "retried") - count_in(counts, "last_attempts");
       dead += count_in(counts, "last_attempts");
       refused += count_in(counts, "refused");
-      skipped += count_in(counts, "skipped");
+      const auto not_retried = count_in(counts, "skipped");
+      skipped += not_retried - std::min(not_retried, count_in(page, "waiting_parents"));
     }
   } catch (const cli_failure& failure) {
     throw failure.followed_by(
@@ -158,7 +164,7 @@ int retry_waiting_jobs(const cli_context& context) {
   cli_client client(context);
   const auto stats = read_stats(client, context.target);
   client.send("POST", path + "/~retry");
-  const auto delayed = count_in(stats, "delayed");
+  const auto delayed = count_in(stats, "delayed") - count_in(stats.value("parts", cli_json::object()), "waiting");
   const auto held = count_in(stats.value("held_groups", cli_json::object()), "count");
   cli_json report{{"queue", context.words[0]}, {"delayed", delayed}};
   if (held > 0) report["held_groups"] = held;

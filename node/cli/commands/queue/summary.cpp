@@ -64,6 +64,12 @@ summary_lines backlog_summary(const cli_json& stats, const cli_json& rules) {
   const auto count = [&](const char* key) { return human_count(count_in(stats, key)); };
   summary_lines lines{fmt::format("{} visible, {} claimed, {} delayed; {}", count("visible"), count("claimed"),
                                   count("delayed"), human_size(count_in(stats, "bytes")))};
+  const auto parts = stats.value("parts", cli_json::object());
+  if (count_in(parts, "waiting") > 0)
+    lines.push_back(human_count(count_in(parts, "waiting"), "delayed job") + " waiting for parts");
+  if (count_in(parts, "tallies") > 0)
+    lines.push_back(fmt::format("keeps the states and results of the parts of {}; {}",
+                                human_count(count_in(parts, "tallies"), "job"), human_size(count_in(parts, "bytes"))));
   if (count_in(stats, "visible") > 0)
     lines.push_back("the oldest visible message has waited " + duration_in(stats, "oldest_visible_age"));
   if (count_in(stats, "oldest_ttl") > 0)

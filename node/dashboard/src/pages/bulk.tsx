@@ -308,11 +308,12 @@ function onlyDelayed(selection: Selection): Selection {
 export function runNowDialog(subject: string, selections: Selection[]): Promise<boolean> {
   const action = new BulkAction();
   const note =
-    "Delayed jobs run now, whenever they were due. A Celery worker of 0.8.0 or earlier postpones them again.";
+    "Delayed jobs run now, whenever they were due, unless they wait for parts. " +
+    "A Celery worker of 0.8.0 or earlier postpones them again.";
   return action.confirm("Run", selections.map(onlyDelayed), {
     title: `Run ${subject} now`,
     text: note,
-    order: () => action.retry("Ended the delay of", "gone, changed or not delayed", { run_now: true }),
+    order: () => action.retry("Ended the delay of", "gone, changed, not delayed, or waiting for parts", { run_now: true }),
   });
 }
 

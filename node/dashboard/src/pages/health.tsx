@@ -20,7 +20,7 @@ function remedy(state: string, account: string, queue: string): Child {
     return h("button", { type: "button", onClick }, text);
   };
   if (state.endsWith("dead_letters")) return button("Show dead letters", link(["dead"], { account }));
-  if (state === "stranded" || state === "stuck")
+  if (["stranded", "stuck", "parts_stalled"].includes(state))
     return button("Show messages", link(["queue", account, queue, "messages"]));
   if (!may("manage")) return null;
   if (state === "no_workers")

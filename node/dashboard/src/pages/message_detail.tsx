@@ -9,6 +9,7 @@ import { stampedIds } from "../queue_order";
 import { age, count, full, many, size, when, word } from "../text";
 import { redriveDialog, runNowDialog } from "./bulk";
 import { retryGroup } from "./held_groups";
+import { jobParts } from "./job_parts";
 import { button } from "./list_controls";
 import { body } from "./message_body";
 
@@ -48,6 +49,7 @@ function reasons({ reasons: all, exact, taken_per_second: pace, dead_letter, dea
       `A worker has claimed this message until ${until(r.until)}. ` +
       `It has been claimed ${r.count === 1 ? "once" : `${count(r.count)} times`}.`,
     delayed: r => `This message is delayed until ${until(r.until)}.`,
+    parts: () => "This job waits for its parts.",
     backoff: r => `This message is in back-off until ${until(r.until)}, after ${many(r.count!, "attempt")}.`,
     rate: r =>
       `The queue's rate of ${many(r.count!, "message")} per ${age(r.period!, true)} is used up. ` +
@@ -58,6 +60,7 @@ function reasons({ reasons: all, exact, taken_per_second: pace, dead_letter, dea
     nobody_takes: () => "No worker has taken a message from this queue in the last minute.",
     group_claimed: r => `This message is behind ${r.message} in its group, which is claimed until ${until(r.until)}.`,
     group_delayed: r => `This message is behind ${r.message} in its group, which is delayed until ${until(r.until)}.`,
+    group_parts: r => `This message is behind ${r.message} in its group, which waits for its parts.`,
     group_held: r => `The group ${r.group} is held until ${until(r.until)}, because a job was released with a delay.`,
     group_rate: r =>
       `The group ${r.group} has used its rate of ${many(r.count!, "message")} per ${age(r.period!, true)}. ` +
@@ -118,10 +121,13 @@ export async function detail(account: string, why: api.Why, row: api.MessageSeen
   const from = why.dead_letter,
     failure = why.last_error,
     claims = whole ? m : (seen ?? m);
+  // Ending the delay of a waiting parent would make it send its parts again.
+  const hasDelay = m.hide > 0 && !why.parts?.waiting;
   const kind = why.kind ?? seen?.task;
   const leadingFacts: Fact[] = [
     ["Id", why.task_id ?? (kind && id)],
     ["Arguments", seen?.arguments],
+    ["Parts", why.parts?.summary],
     errorFact(failure),
     ["Failed attempt", !!why.failed_attempt && count(why.failed_attempt)],
     ["Worker", why.worker],
@@ -134,10 +140,11 @@ export async function detail(account: string, why: api.Why, row: api.MessageSeen
     ["Expires", claims.expires === null ? "never" : full(claims.expires)],
     ["Claims", count(claims.claims) + (claims.claims_total > claims.claims ? `, ${claims.claims_total} in total` : "")],
     ["First claimed", seen?.first_claimed && full(seen.first_claimed)],
-    ["Hidden for", !!m.hide && age(m.hide, true)],
+    ["Hidden for", hasDelay && age(m.hide, true)],
     ["Task", seen?.task !== kind && seen?.task],
     ["Released because", why.release_reason],
     ["Progress", why.progress_json],
+    ["Part", why.part != null && String(why.part)],
     ["Group", m.group],
     ...Object.entries(m.meta ?? {}),
     ["Trace", m.trace?.traceparent],
@@ -148,7 +155,7 @@ export async function detail(account: string, why: api.Why, row: api.MessageSeen
       title: `Delete ${id}`,
       button: "Delete message",
       danger: true,
-      text: `${name} will be deleted permanently.${m.hide ? " A worker may have claimed it." : ""}`,
+      text: `${name} will be deleted permanently.${hasDelay ? " A worker may have claimed it." : ""}`,
       line: () => curl(one, "-X DELETE "),
       order: async () => {
         await ask(one, { method: "DELETE", match: etag });
@@ -179,14 +186,15 @@ export async function detail(account: string, why: api.Why, row: api.MessageSeen
           </p>
         ))}
       </div>
+      {why.has_parts && (await jobParts(account, why))}
       <div class="actions">
         {me.bodies && (
           <a class="button" download={id} href={`../${one}?detail=body`}>
             Download
           </a>
         )}
-        {may("manage") && isDelayedTask && button("Run now…", act(runNowDialog))}
-        {may("take") && m.hide > 0 && !isDelayedTask && (
+        {may("manage") && hasDelay && isDelayedTask && button("Run now…", act(runNowDialog))}
+        {may("take") && hasDelay && !isDelayedTask && (
           <button type="button" onClick={release}>
             Make visible
           </button>
@@ -194,7 +202,7 @@ export async function detail(account: string, why: api.Why, row: api.MessageSeen
         {may("manage") && from && button("Redrive…", act(redriveDialog))}
         {may("manage") && heldGroup && button("Retry group…", retry)}
         {may("take") && [
-          (me.bodies || m.hide > 0) && <i class="apart" />,
+          (me.bodies || hasDelay) && <i class="apart" />,
           <button type="button" class="danger" onClick={remove}>
             Delete…
           </button>,

@@ -8,12 +8,13 @@ import { jobEnding } from "./job_ending";
 import { detail, detailTitle, messageLink } from "./message_detail";
 
 /** Changes when the panel has to be drawn again. Ages and places in line would do so all the time. */
-const stateOf = ({ queue, state, progress_json, last_error, reasons }: api.Why): string =>
+const stateOf = ({ queue, state, progress_json, last_error, parts, reasons }: api.Why): string =>
   JSON.stringify([
     queue,
     state,
     progress_json,
     last_error,
+    parts,
     reasons.map(r => [r.reason, r.reason.includes("rate") || r.until]),
   ]);
 

@@ -38,12 +38,13 @@ const pageSize = 100,
 
 /** The id that the application knows. */
 const usersId = (m: Seen): string => m.task_id ?? m.id;
-const runningProgress = (m: Seen): string | undefined => (m.state === "claimed" ? m.progress_json : undefined);
+const runningProgress = (m: Seen): string | undefined =>
+  m.parts?.waiting ? m.parts.summary : m.state === "claimed" ? m.progress_json : undefined;
 
 /** The end of a module's path tells tasks apart. */
 const shortName = (name = ""): string => (name.length > 36 ? `…${name.slice(-34)}` : name);
 const isInBackOff = (m: Seen): boolean => m.state === "delayed" && m.claims > 0 && !m.postponed;
-const isDueLater = (m: Seen): boolean => m.state === "delayed" && !isInBackOff(m);
+const isDueLater = (m: Seen): boolean => m.state === "delayed" && !isInBackOff(m) && !m.parts?.waiting;
 
 const columns: Column<Seen>[] = [
   { name: "Kind", text: true, part: 3.8, show: m => shortName(m.kind), title: m => m.kind ?? "", optional: true },
@@ -52,7 +53,7 @@ const columns: Column<Seen>[] = [
     name: "State",
     text: true,
     part: 1.5,
-    show: m => m.state,
+    show: m => (m.parts?.waiting ? "waits for parts" : m.state),
     tone: m => (m.state === "visible" ? "ok" : m.state === "claimed" ? "warn" : "soft"),
   },
   { name: "Age", part: 1.2, show: m => age((Date.now() - Date.parse(m.created)) / 1000) },

@@ -170,7 +170,7 @@ export function queue(at: Place, operator?: typeof import("../operator")) {
     paused = !!set?.paused.take;
     say(take, paused ? "Resume takes" : "Pause takes");
     say(purge, `Purge ${many(now.visible + now.delayed + now.claimed, "message")}…`);
-    retry.hidden = now.delayed === 0 || isTopic || !!delivery;
+    retry.hidden = now.delayed === (now.parts?.waiting ?? 0) || isTopic || !!delivery;
     if (page) return;
     if (!first) {
       first = isTopic
