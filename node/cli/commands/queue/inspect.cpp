@@ -56,7 +56,7 @@ void print_message_table(const cli_context& context, const cli_json& list) {
   append_text("KIND", "kind", 60);
   append_text("TASK", "task", 60);
   append_optional_column(context, heads, rows, list, "DUE", [](const cli_json& one) {
-    return text_of(one, "state") == "delayed" && one.at("until").is_string() ? clock_text(one, "until") : "";
+    return text_of(one, "state") == "delayed" && !job_waits_for_parts(one) ? clock_text(one, "until") : "";
   });
   append_optional_column(context, heads, rows, list, "PARTS", job_parts_text);
   append_text("ARGUMENTS", "arguments", 60);

@@ -164,7 +164,8 @@ int retry_waiting_jobs(const cli_context& context) {
   cli_client client(context);
   const auto stats = read_stats(client, context.target);
   client.send("POST", path + "/~retry");
-  const auto delayed = count_in(stats, "delayed") - count_in(stats.value("parts", cli_json::object()), "waiting");
+  const auto parents = count_in(stats.value("parts", cli_json::object()), "waiting");
+  const auto delayed = std::max(count_in(stats, "delayed"), parents) - parents;
   const auto held = count_in(stats.value("held_groups", cli_json::object()), "count");
   cli_json report{{"queue", context.words[0]}, {"delayed", delayed}};
   if (held > 0) report["held_groups"] = held;
