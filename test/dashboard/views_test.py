@@ -81,7 +81,7 @@ def parts(checks: Checks, site: Site) -> None:
     checks.check('a waiting parent is not due, and cannot be hurried',
                  'waits for parts' in b.text('tbody') and not any(word in b.text('main') for word in ('Due', 'Retry', 'Run ')), b.text('main'))
     b.open('#queue/shop/uploads/messages?open=u17')
-    checks.check('its panel lists live parts', b.shows('5 of 8 live parts, in pages', '.detail'))
+    checks.check('its panel lists live parts', b.shows('8 live parts in pages, beginning with', '.detail'))
     end_part(outcome='reject', error=error)
     b.until(lambda: b.again() or '2 of 9 parts ended, 1 failed' in b.text('.detail'), 'the failure')
     panel = b.text('.detail')

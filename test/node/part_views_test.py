@@ -67,7 +67,7 @@ class Shop:
 
 
 def a_waiting_parent(shop):
-    prepare(shop.node, 'queue create shop/pages partitions=4')
+    prepare(shop.node, 'queue create shop/pages partitions=4', 'queue create shop/uploads keep_finished=1h')
     shop.split('uploads', 'u17', 'pages', 250)
     shop.settle('pages', shop.take('pages', 100), 'done')
     shop.settle('pages', shop.take('pages', 20), 'done')

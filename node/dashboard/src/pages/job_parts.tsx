@@ -3,7 +3,8 @@ import { admin, ask, type Refusal } from "../ask";
 import type { admin as api } from "../api";
 import { h, type Child } from "../dom";
 import { burrow, command } from "../place";
-import { count } from "../text";
+import { many } from "../text";
+import { omissionText } from "./job_ending";
 import { messageLink } from "./message_detail";
 
 /** Shows the first few of each, and the command that lists all. */
@@ -15,13 +16,19 @@ export async function jobParts(account: string, { queue, id }: api.Why): Promise
       const row = (job: api.ListedPart): Child => (
         <p>
           <a href={messageLink(account, { queue: page.queue, id: job.id })}>Part {job.part}</a>: {job.state}
-          {job.dead_letter && `, sent to ${job.dead_letter.queue}`}. {job.result_omitted ?? job.last_error?.text}
+          {job.dead_letter && `, sent to ${job.dead_letter.queue}`}.{" "}
+          {job.result_omitted
+            ? `Its result was not stored: ${omissionText(job.result_omitted)}.`
+            : job.last_error?.text}
         </p>
       );
       if (page[state])
         lists.push(
           <div class="why" data-state={state}>
-            <b>{`${count(page.parts.length)} of ${count(page[state])} ${state} parts, in ${page.queue}`}</b>
+            <b>
+              {many(page[state], `${state} part`)} in {page.queue}
+              {page.parts.length < page[state] && ", beginning with"}
+            </b>
             {page.parts.map(row)}
             {command(burrow("queue", "parts", `${account}/${queue}`, id, "--state", state))}
           </div>,
