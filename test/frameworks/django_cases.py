@@ -4,6 +4,7 @@ import contextlib
 import datetime
 import json
 import os
+import re
 import types
 from unittest import mock
 
@@ -23,6 +24,7 @@ from support.cli_run import cli
 from support.manual_pages import block_with, pasted
 from support.ports import free_ports
 from support.scheduled import set_clock
+from support.stand_in import StandIn
 from support.waiting import eventually, wait
 from workers.name_cases import NameProxy
 
@@ -89,6 +91,38 @@ def features(checks):
         checks.check('so does a result that is too large', 'too-large' in oversized.errors[0].traceback and eventually(lambda: site.messages('mail-dead')))
         for id in ('unknown', '~settings', ''):
             checks.check(f'the result {id!r} does not exist', error_of(lambda: run.get_result(id)).startswith('TaskResultDoesNotExist'))
+
+
+class RequestProxy(StandIn):
+    """Records the requests for records, and can lose the response to the first conditional write."""
+
+    def __init__(self, port):
+        super().__init__(port, '')
+        self.methods, self.loses_response = [], False
+
+    def pass_on(self, request, status, fields, body):
+        if re.search('/django.results/[0-9a-f]{32}', request.path):
+            self.methods.append(request.command)
+        if self.loses_response and 'If-Match' in request.headers:
+            self.loses_response, request.close_connection = False, True
+        else:
+            super().pass_on(request, status, fields, body)
+
+
+def unread_record(checks):
+    with Project() as site, contextlib.closing(RequestProxy(site.node.http)) as proxy:
+        site.configure(URL=proxy.url + '/v1.0/shop')
+        plain = run.enqueue('plain')
+        site.work_until_empty('--queue', 'default')
+        checks.equal('a task writes its record three times, and never reads it', proxy.methods, ['PUT'] * 3)
+        checks.equal('and has one attempt', reaches(plain, 'SUCCESSFUL').attempts, 1)
+        site.edit_record(run.enqueue('finished').id, status='SUCCESSFUL', finished_at=1)
+        site.call('DELETE', 'django.results/' + run.enqueue('deleted').id)
+        site.work_until_empty('--queue', 'default')
+        checks.equal('a record that has changed or is gone is noticed', site.runs(), ['plain', 'deleted'])
+        unconfirmed, proxy.loses_response = run.enqueue('unconfirmed'), True
+        site.work_until_empty('--queue', 'default')
+        checks.equal('a lost response adds no attempt', (reaches(unconfirmed, 'SUCCESSFUL').attempts, proxy.loses_response), (1, False))
 
 
 def named_worker(checks):
@@ -380,6 +414,6 @@ def on_call(checks):
             start_worker=lambda concurrency, hide: site.manage('burrow_worker', '--queue=default', f'--concurrency={concurrency}', f'--hide={hide}')))
 
 
-CASES = (incidents, on_call, features, named_worker, other_senders, failed_tasks, refused_rejection, deleted_rule, after_a_year,
+CASES = (incidents, on_call, features, unread_record, named_worker, other_senders, failed_tasks, refused_rejection, deleted_rule, after_a_year,
          unprintable_errors, scheduled_id, moved_task, settings_as_text, pooled_connections,
          new_pooled_connections_break, wrong_settings, settings_return, wrong_access, production)

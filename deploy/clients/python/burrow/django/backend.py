@@ -21,6 +21,7 @@ from .calls import Call
 from .options import Options, hiding_variables
 
 RESULTS_QUEUE = 'django.results'
+RECORD_ETAG = 'record-etag'  # in a job's metadata: the version of the record that has the same call as its body
 MAX_ATTEMPTS = 10
 MAX_WAIT = 30 * 24 * 3600  # for a worker. After that, a task has no result until it starts
 DEFAULT_LEVEL = 4
@@ -56,9 +57,11 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
         id = uuid.uuid4().hex
         call = Call(id=id, queue=task.queue_name, job_id=id, task=task.module_path, args=normalize_json(args),
                     kwargs=normalize_json(kwargs), priority=task.priority, run_after=due.timestamp() if due else None)
-        self.records(self.config.deadline).create(self.record_of(call))
+        meta = {'task': call.task}
+        if etag := self.records(self.config.deadline).create_with_etag(self.record_of(call)):
+            meta[RECORD_ETAG] = etag
         self.task_queue(call.queue).send(Message(
-            call.job_body(), id=id, at=due, ttl=0, priority=priority_level(call.priority), meta={'task': call.task},
+            call.job_body(), id=id, at=due, ttl=0, priority=priority_level(call.priority), meta=meta,
             content_type='application/json'))
         result = call.result(task)
         task_enqueued.send(type(self), task_result=result)

@@ -5,6 +5,7 @@ import contextvars
 import dataclasses
 import hashlib
 import logging
+import re
 import time
 import uuid
 from typing import Any, NoReturn
@@ -21,7 +22,7 @@ from ..frames import message_text
 from ..frameworks.account import WORKER_DEADLINE
 from ..frameworks.records import record_name
 from ..messages import Job
-from .backend import MAX_ATTEMPTS, Backend
+from .backend import MAX_ATTEMPTS, RECORD_ETAG, Backend
 from .calls import JOB_FIELDS, Call
 
 MAX_ID_LENGTH = 63
@@ -45,7 +46,7 @@ class TaskHandler:
     def __call__(self, job: Job) -> None:
         if not job.max_attempts:
             self._backend.task_queue(self._queue).restore_settings()
-        call = self._load(job)
+        call, is_started = self._start_or_load(job)
         if call.status == 'SUCCESSFUL':
             return
         try:
@@ -54,10 +55,28 @@ class TaskHandler:
             self._postpone_unknown(call, error)
         _close_broken_connections()
         try:
+            if not is_started:
+                self._start(job, call, task)
             self._attempt(job, call, task)
         finally:
             db.reset_queries()
             db.close_old_connections()
+
+    def _start_or_load(self, job: Job) -> tuple[Call, bool]:
+        """A record that has not changed since `enqueue` need not be read. Also returns whether the call is started."""
+        etag = job.meta.get(RECORD_ETAG, '')
+        if job.attempt > 1 or not re.fullmatch('"[!#-~]+"', etag):
+            return self._load(job), False
+        call = _parse(job, self._queue)
+        try:
+            call.find_task(self._backend.alias)
+        except InvalidTask:
+            return self._load(job), False
+        call.start(WORKER_ID)
+        if self._records.replace(self._backend.record_of(call), etag):
+            return call, True
+        stored = self._load(job)
+        return stored, stored == call  # they are equal after a write whose response was lost
 
     def _load(self, job: Job) -> Call:
         call = _parse(job, self._queue)
@@ -88,12 +107,14 @@ class TaskHandler:
             raise Release(UNKNOWN_TASK_DELAY, f'InvalidTask: {error}')
         self._fail(call, None, error)
 
-    def _attempt(self, job: Job, call: Call, task: Any) -> None:
+    def _start(self, job: Job, call: Call, task: Any) -> None:
         call.interruptions = call.interruptions + 1 if call.status == 'RUNNING' else 0
         if not job.max_attempts and call.interruptions >= MAX_ATTEMPTS:
             self._fail(call, task, JobFailedError(f'{MAX_ATTEMPTS} attempts have timed out or lost their workers'))
         call.start(WORKER_ID)
         self._save(call)
+
+    def _attempt(self, job: Job, call: Call, task: Any) -> None:
         result = call.result(task)
         task_started.send_robust(type(self._backend), task_result=result)
         context = [TaskContext(task_result=result)] if task.takes_context else []

@@ -114,7 +114,7 @@ class AccountQueue:
             warn_once(f'the dead-letter rule of {self.name} names {target}, but `keep_failed` names {wanted}. Tasks '
                       f'with `acks_late` follow the rule, and the views find no others. Set `keep_failed` to match it')
 
-    def store(self, request: Request) -> None:
+    def store(self, request: Request) -> Response:
         """Sends a message. The response can show that the settings are gone, because the queue was deleted."""
         self.set_up()
         request.expected_warning = request.expected_warning or PRIORITY_LOWERED
@@ -128,6 +128,7 @@ class AccountQueue:
         if any(PRIORITY_LOWERED in warning for warning in response.headers.get_all('Burrow-Warning', [])):
             self._warn_of_lowered_priority()
             self.restore_settings()
+        return response
 
     def restore_settings(self) -> bool:
         """For a sign that the queue was deleted, such as a claim without its rule. Returns whether it had none."""

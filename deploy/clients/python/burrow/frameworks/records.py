@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ..connections import Request
+from ..connections import Request, Response
 from ..encoding import raw_request
 from ..errors import BurrowError
 from ..messages import Message, ReceivedMessage
@@ -51,11 +51,16 @@ class Records:
 
     def create(self, record: Message) -> bool:
         """Returns False if it exists, which may be the effect of an attempt whose response was lost."""
-        return self._put(record, {'If-None-Match': '*'})
+        return self.create_with_etag(record) is not None
+
+    def create_with_etag(self, record: Message) -> str | None:
+        """Returns None if it exists, and empty text if a proxy has removed the ETag."""
+        response = self._put(record, {'If-None-Match': '*'})
+        return response.headers.get('ETag', '') if response else None
 
     def replace(self, record: Message, etag: str = '*') -> bool:
         """Returns False if it is missing, or has another version."""
-        return self._put(record, {'If-Match': etag})
+        return self._put(record, {'If-Match': etag}) is not None
 
     def replace_unless(self, record: Message, is_final: Callable[[Record], bool]) -> bool:
         """Returns False if it is missing."""
@@ -69,7 +74,8 @@ class Records:
             if self.create(record):
                 return
 
-    def _put(self, record: Message, condition: Mapping[str, str]) -> bool:
+    def _put(self, record: Message, condition: Mapping[str, str]) -> Response | None:
+        """Returns None if the condition does not hold."""
         request = raw_request(record)
         request.headers.update(condition)
         request.expected_warning = 'expires-before-due'  # a record can be hidden for all of its ttl
@@ -77,11 +83,10 @@ class Records:
         failures = 0
         while True:  # until the deadline
             try:
-                self._queue.store(request)
-                return True
+                return self._queue.store(request)
             except BurrowError as error:
                 if error.status == 412:
-                    return False
+                    return None
                 if error.type != '/problems/quota-exceeded' or time.monotonic() >= give_up_at:
                     raise
                 if not failures:
