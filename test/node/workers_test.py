@@ -10,6 +10,7 @@ from workers import client_cases
 from workers import command_cases
 from workers import connection_cases
 from workers import fault_cases
+from workers import large_cases
 from workers import manual_cases
 from workers import name_cases
 from workers import progress_cases
@@ -41,7 +42,7 @@ def on_one_node():
                           scenario_cases.edited_key), command_cases.QUICK,
                 (*scenario_cases.QUICK, *client_cases.QUICK, *connection_cases.QUICK), sharing_cases.QUICK, at_once=6)
             run(service, result_cases.SHARED, result_cases.COMMAND, result_cases.CLIENTS, [fault_cases.fault_script], at_once=6)
-            run(service, name_cases.QUICK, clients=[name_cases.wrong_name], at_once=6)
+            run(service, name_cases.QUICK, clients=[name_cases.wrong_name, *large_cases.CLIENTS], at_once=6)
 
 
 def on_three_nodes():

@@ -32,7 +32,7 @@ declare global {
 }
 
 export const Buffer: {
-  from(text: string, encoding?: string): Bytes;
+  from(content: string | Uint8Array, encoding?: string): Bytes;
   from(buffer: ArrayBufferLike, offset?: number, length?: number): Bytes;
   byteLength(text: string): number;
 };

@@ -3,9 +3,8 @@
 
 const { Buffer, util } = require('#builtins');
 const { BurrowError } = require('./errors.js');
+const { Message } = require('./messages.js');
 const values = require('./values.js');
-
-/** @typedef {import('./messages.js').Message} Message */
 
 /**
  * @typedef {object} Entry
@@ -19,6 +18,47 @@ const values = require('./values.js');
 const MESSAGE_OPTIONS = ['id', 'delay', 'at', 'ttl', 'group', 'priority', 'kind', 'meta', 'traceparent', 'contentType'];
 // A node refuses this in place of any invalid metadata, which JSON may be unable to represent.
 const INVALID_META = { '': null };
+const LARGE_BODY_LENGTH = 64 << 10; // a longer body shares no request, so it needs no JSON around it
+const MAX_META_BYTES = 4096;
+const NOT_IN_HEADERS = /[\x00-\x1f\x7f]|^ | $/;
+
+/**
+ * The same message with the text or bytes that are stored, so that its body is encoded only once.
+ * @param {Message} message
+ */
+function withEncodedBody(message) {
+  const { body, options } = message;
+  if (typeof body === 'string') return message;
+  if (ArrayBuffer.isView(body)) return new Message(Buffer.from(body.buffer, body.byteOffset, body.byteLength), options);
+  if (util.types.isArrayBuffer(body)) return new Message(Buffer.from(body), options);
+  const json = values.toJson(body);
+  if (json === undefined) throw new TypeError(`the body must be bytes, text or a JSON value, not ${typeof body}`);
+  return new Message(json, { ...options, contentType: options.contentType ?? 'application/json' });
+}
+
+/** @param {Message} message From withEncodedBody(). */
+function hasLargeBody({ body }) {
+  return /** @type {string | Uint8Array} */ (body).length > LARGE_BODY_LENGTH;
+}
+
+/**
+ * Whether a node reads all options from a path, parameters and headers as it would from an entry.
+ * @param {Message} message
+ */
+function fitsRawRequest({ options }) {
+  const { id, group, content_type: contentType, traceparent, priority = 0 } = encodeOptions(options);
+  const meta = checkedMetadata(options);
+  const headers = [...Object.values(meta), group, contentType, traceparent].filter((value) => value !== undefined);
+  return [id, group].every((name) => name === undefined || (name.isWellFormed() && values.isPathSegment(name)))
+    && headers.every(fitsHeader)
+    && Buffer.byteLength(Object.entries(meta).flat().join('')) <= MAX_META_BYTES
+    && Number.isInteger(priority);
+}
+
+/** @param {unknown} value */
+function fitsHeader(value) {
+  return typeof value === 'string' && value !== '' && value.isWellFormed() && !NOT_IN_HEADERS.test(value);
+}
 
 /**
  * An entry with invalid metadata is sent too, so that its batch has the same key once it is corrected.
@@ -60,42 +100,51 @@ function batchRequest(batch, key, isAtomic = false, query = '') {
 }
 
 /**
- * A batch has no conditions, so this is a PUT, which takes its options as parameters and headers.
+ * A batch has no conditions, so this is a PUT.
  * @param {Message} message
  */
 function putIfAbsent(message) {
+  if (message.options.id == null) throw new TypeError('`ifAbsent` needs an `id`');
+  const request = rawRequest(message);
+  request.headers['If-None-Match'] = '*';
+  return request;
+}
+
+/**
+ * A request that has the message's body as its own, and its options as parameters and headers.
+ * @param {Message} message
+ * @param {string} [ifClaimed]
+ */
+function rawRequest(message, ifClaimed) {
   const { body, fields } = encode(message);
-  if (fields.id === undefined) throw new TypeError('`ifAbsent` needs an `id`');
   const query = new URLSearchParams();
   for (const name of ['hide', 'at', 'ttl', 'priority']) {
     if (name in fields) query.set(name, fields[name]);
   }
+  if (ifClaimed) query.set('if_claimed', ifClaimed);
   const defaultType = typeof body === 'string' ? 'text/plain; charset=utf-8' : 'application/octet-stream';
   /** @type {Record<string, string>} */
-  const headers = { 'If-None-Match': '*', 'Content-Type': headerValue(fields.content_type ?? defaultType) };
+  const headers = { 'Content-Type': headerValue(fields.content_type ?? defaultType) };
   if (fields.group) headers['Burrow-Group'] = headerValue(fields.group);
   if (fields.traceparent) headers.traceparent = headerValue(fields.traceparent);
   const meta = checkedMetadata(message.options);
   for (const [name, value] of Object.entries(meta)) headers[`Burrow-Meta-${name}`] = headerValue(value);
-  return { method: 'PUT', path: `/${values.pathSegment(fields.id, 'id')}?${query}`, body, headers };
+  const [method, target] = fields.id === undefined ? ['POST', '~raw'] : ['PUT', values.pathSegment(fields.id, 'id')];
+  // The caller may reuse its bytes while the request waits or is retried.
+  return { method, path: `/${target}?${query}`, body: Buffer.from(body), headers };
 }
 
 /**
  * Returns the body, and the options that are set except `kind` and `meta`, under their names in the API.
  * @param {Message} message
  */
-function encode({ body, options }) {
-  const fields = encodeOptions(options);
-  if (ArrayBuffer.isView(body)) return { body: Buffer.from(body.buffer, body.byteOffset, body.byteLength), fields };
-  if (util.types.isArrayBuffer(body)) return { body: Buffer.from(body), fields };
-  if (typeof body === 'string') {
-    if (!body.isWellFormed()) throw new TypeError('the body has a lone surrogate, which UTF-8 cannot represent');
-    return { body, fields };
+function encode(message) {
+  const encoded = withEncodedBody(message);
+  const body = /** @type {string | ReturnType<typeof Buffer.from>} */ (encoded.body);
+  if (typeof body === 'string' && !body.isWellFormed()) {
+    throw new TypeError('the body has a lone surrogate, which UTF-8 cannot represent');
   }
-  const json = values.toJson(body);
-  if (json === undefined) throw new TypeError(`the body must be bytes, text or a JSON value, not ${typeof body}`);
-  fields.content_type ??= 'application/json';
-  return { body: json, fields };
+  return { body, fields: encodeOptions(encoded.options) };
 }
 
 /** @param {Message['options']} options */
@@ -121,7 +170,7 @@ function hasMetadata({ meta, kind }) {
 
 /** @param {string} value */
 function headerValue(value) {
-  if (/[\x00-\x1f\x7f]|^ | $/.test(value)) {
+  if (NOT_IN_HEADERS.test(value)) {
     throw new TypeError('with `ifAbsent`, an option cannot have control characters or surrounding spaces: '
       + util.inspect(value));
   }
@@ -143,4 +192,7 @@ function checkedMetadata({ meta, kind }) {
   throw new BurrowError(400, { type: '/problems/invalid-parameter', detail });
 }
 
-module.exports = { MESSAGE_OPTIONS, batchEntry, batchRequest, checkedMetadata, putIfAbsent, singleEntry };
+module.exports = {
+  MESSAGE_OPTIONS, batchEntry, batchRequest, checkedMetadata, fitsRawRequest, hasLargeBody, putIfAbsent, rawRequest,
+  singleEntry, withEncodedBody,
+};

@@ -3,7 +3,7 @@
 
 const { Batcher, canShare } = require('./batching.js');
 const { Credentials } = require('./credentials.js');
-const { MESSAGE_OPTIONS, singleEntry } = require('./encoding.js');
+const { MESSAGE_OPTIONS, hasLargeBody, singleEntry, withEncodedBody } = require('./encoding.js');
 const { BurrowError } = require('./errors.js');
 const { Message, StoredMessage } = require('./messages.js');
 const { HttpProxy } = require('./proxy.js');
@@ -61,8 +61,10 @@ class Queue {
   async send(body, options) {
     options ??= {};
     checkOptions(options, SEND_OPTIONS);
-    const [message] = withDefaults([body], options);
-    if (this.#sharesSends && canShare(options)) return this.#batcher.send(singleEntry(message));
+    const [plain] = withDefaults([body], options);
+    const message = withEncodedBody(plain);
+    const isShared = this.#sharesSends && canShare(options) && !hasLargeBody(message);
+    if (isShared) return this.#batcher.send(singleEntry(message));
     return this.#sender(options).sendOne(message, options.ifAbsent);
   }
 

@@ -10,7 +10,9 @@
 'use strict';
 
 const { Buffer, crypto } = require('#builtins');
-const { batchEntry, batchRequest, checkedMetadata, putIfAbsent } = require('./encoding.js');
+const {
+  batchEntry, batchRequest, checkedMetadata, fitsRawRequest, hasLargeBody, putIfAbsent, rawRequest,
+} = require('./encoding.js');
 const { BurrowError, DuplicateError } = require('./errors.js');
 const { entryError } = require('./transport.js');
 const { MAX_BATCH_ENTRIES, newIdempotencyKey, text } = require('./values.js');
@@ -18,7 +20,8 @@ const { MAX_BATCH_ENTRIES, newIdempotencyKey, text } = require('./values.js');
 /** @typedef {import('./encoding.js').Entry} Entry */
 /** @typedef {import('./messages.js').Message} Message */
 
-const MAX_BATCH_BYTES = 7 << 20; // a node accepts 8 MiB of JSON
+const MAX_JSON_BYTES = 8 << 20; // that a node accepts
+const MAX_BATCH_BYTES = 7 << 20;
 const INVALID_STATUSES = [400, 413];
 const KEY_REUSED = '/problems/idempotency-key-reused';
 const SPANS_PARTITIONS = '/problems/invalid-parameter';
@@ -28,8 +31,10 @@ const REASONS_TO_SPLIT = [...DOES_NOT_FIT, SPANS_PARTITIONS, KEY_REUSED]; // an 
 /** One call of sendMany(), or of a send() that cannot share its request. */
 class Sender {
   #transport;
+  #ifClaimed;
   #query;
   #key;
+  #hasRandomKey;
   /** @type {(string | null)[]} By position; null until the message is known to be stored. */
   #ids = [];
 
@@ -43,27 +48,46 @@ class Sender {
     }
     if (idempotencyKey === '') throw new TypeError('`idempotencyKey` cannot be empty; leave it out for a random key');
     this.#transport = transport;
+    this.#ifClaimed = ifClaimed;
+    this.#hasRandomKey = idempotencyKey == null;
     this.#query = ifClaimed ? `?if_claimed=${ifClaimed}` : '';
     this.#key = text(idempotencyKey ?? newIdempotencyKey(), 'idempotencyKey');
   }
 
-  /** @param {Message} message */
+  /** @param {Message} message From withEncodedBody(). */
   async sendOne(message, ifAbsent = false) {
     try {
-      if (!ifAbsent) {
-        checkedMetadata(message.options);
-        return (await this.sendAll([message]))[0];
-      }
-      const request = putIfAbsent(message);
-      request.headers['Idempotency-Key'] = this.#keyAt(0);
-      await this.#transport.call(request);
-      return text(message.options.id, 'id');
+      if (ifAbsent) return await this.#sendRaw(message, putIfAbsent(message));
+      checkedMetadata(message.options);
+      if (!this.#prefersRaw(message)) return (await this.sendAll([message]))[0];
+      this.#ids = [null];
+      return await this.#sendRaw(message, rawRequest(message, this.#ifClaimed));
     } catch (error) {
       if (error instanceof BurrowError && (error.type === '/problems/already-exists' || error.type === KEY_REUSED)) {
         throw new DuplicateError(error.status, error);
       }
+      if (error instanceof BurrowError) error.sent = this.#ids;
       throw error;
     }
+  }
+
+  /**
+   * A key covers the request's path, and an earlier release may have used the caller's key for a batch.
+   * @param {Message} message
+   */
+  #prefersRaw(message) {
+    if (!hasLargeBody(message) || !fitsRawRequest(message)) return false;
+    return this.#hasRandomKey || Buffer.byteLength(batchRequest([batchEntry(message, 0)], '').body) > MAX_JSON_BYTES;
+  }
+
+  /**
+   * @param {Message} message
+   * @param {ReturnType<typeof rawRequest>} request
+   */
+  async #sendRaw(message, request) {
+    request.headers['Idempotency-Key'] = this.#keyAt(0);
+    const response = await this.#transport.call(request);
+    return text(message.options.id ?? response.document.id, 'id');
   }
 
   /** @param {Iterable<Message>} messages */

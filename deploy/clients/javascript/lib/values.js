@@ -42,6 +42,11 @@ function text(value, argument) {
   throw new TypeError(`\`${argument}\` must be text or a number, not ${util.inspect(value)}`);
 }
 
+/** @param {string} name */
+function isPathSegment(name) {
+  return !['', '.', '..'].includes(name) && !name.startsWith('~') && !name.includes('/');
+}
+
 /**
  * Refuses the names that would address something else, such as `~settings`.
  * @param {unknown} value
@@ -49,7 +54,7 @@ function text(value, argument) {
  */
 function pathSegment(value, argument) {
   const name = text(value, argument);
-  if (['', '.', '..'].includes(name) || name.startsWith('~') || name.includes('/')) {
+  if (!isPathSegment(name)) {
     throw new TypeError(`\`${argument}\` cannot be empty, "." or "..", start with "~" or contain "/": '${name}'`);
   }
   return encodeURIComponent(name);
@@ -94,5 +99,6 @@ function newIdempotencyKey() {
 }
 
 module.exports = {
-  MAX_BATCH_ENTRIES, MAX_HIDE, checkOptions, metadata, newIdempotencyKey, pathSegment, seconds, text, timestamp, toJson,
+  MAX_BATCH_ENTRIES, MAX_HIDE, checkOptions, isPathSegment, metadata, newIdempotencyKey, pathSegment, seconds, text,
+  timestamp, toJson,
 };

@@ -17,7 +17,7 @@ from collections.abc import AsyncGenerator, Callable, Iterable, Mapping, Sequenc
 from typing import Any, MutableMapping, Self, TypeVar
 
 from .batching import can_share
-from .encoding import single_entry
+from .encoding import encode_body, has_large_body, single_entry
 from .executor import DaemonExecutor
 from .forks import PerProcess
 from .messages import StoredMessage, with_defaults
@@ -69,9 +69,13 @@ class AsyncQueue:
         message.body, message.meta = snapshot(message.body), message.meta and dict(message.meta)
         if self._queue._shares_sends and can_share(idempotency_key, if_absent, if_claimed):
             async with self._send_limit():
-                encode = functools.partial(single_entry, message)
-                entry = await self._call(encode, self._encoder.get()) if is_large(message.body) else encode()
-                return await self._queue._send_batcher.get().send_async(entry)
+                if is_large(message.body):
+                    await self._call(functools.partial(encode_body, message), self._encoder.get())
+                else:
+                    encode_body(message)
+                if has_large_body(message):
+                    return await self._call(lambda: self._queue.send(message))
+                return await self._queue._send_batcher.get().send_async(single_entry(message))
         return await self._call(lambda: self._queue.send(message, if_absent=if_absent, if_claimed=if_claimed,
                                                          idempotency_key=idempotency_key))
 

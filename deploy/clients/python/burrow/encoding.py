@@ -24,6 +24,9 @@ class Entry(NamedTuple):
 
 # A node refuses this in place of any invalid metadata, which JSON may be unable to represent.
 INVALID_META = {'': None}
+LARGE_BODY_LENGTH = 64 << 10  # a longer body shares no request, so it needs no JSON around it
+MAX_META_BYTES = 4096
+NOT_IN_HEADERS = re.compile(r'[\x00-\x1f\x7f]|^ | $')
 
 _ENTRY_ENCODER = json.JSONEncoder(ensure_ascii=False)
 
@@ -40,6 +43,28 @@ def checked_metadata(message: Message) -> dict[str, str]:
                       f'write {suggestion!r} instead of {name!r}')
             raise BurrowError(400, {'type': '/problems/invalid-parameter', 'detail': detail})
     return converted
+
+
+def encode_body(message: Message) -> None:
+    """Replaces the body with the text or bytes that are stored, so that it is encoded only once."""
+    message.body, message.content_type = _stored_content(message)
+
+
+def has_large_body(message: Message) -> bool:
+    """For a message that has passed `encode_body`."""
+    return len(message.body) > LARGE_BODY_LENGTH
+
+
+def fits_raw_request(message: Message) -> bool:
+    """Whether a node reads all options from a path, parameters and headers as it would from an entry."""
+    _, fields = _encode(message)
+    meta = checked_metadata(message)
+    names = [fields[name] for name in ('id', 'group') if name in fields]
+    headers = [*meta.values(), *(fields[name] for name in ('group', 'content_type', 'traceparent') if name in fields)]
+    return (all(map(values.is_path_segment, names))
+            and all(isinstance(value, str) and value and not NOT_IN_HEADERS.search(value) for value in headers)
+            and sum(len(name) + len(value.encode()) for name, value in meta.items()) <= MAX_META_BYTES
+            and isinstance(fields.get('priority', 0), int))
 
 
 def batch_entry(message: Message, position: int) -> Entry:
@@ -83,11 +108,14 @@ def put_if_absent(message: Message) -> Request:
     return request
 
 
-def raw_request(message: Message) -> Request:
+def raw_request(message: Message, if_claimed: str | None = None) -> Request:
     """A request that has the message's body as its own, and its options as parameters and headers."""
     body, fields = _encode(message)
     default_type = 'text/plain; charset=utf-8' if isinstance(body, str) else 'application/octet-stream'
-    query = urllib.parse.urlencode({name: fields[name] for name in ('hide', 'at', 'ttl', 'priority') if name in fields})
+    parameters = {name: fields[name] for name in ('hide', 'at', 'ttl', 'priority') if name in fields}
+    if if_claimed:
+        parameters['if_claimed'] = if_claimed
+    query = urllib.parse.urlencode({name: values.text(value, name) for name, value in parameters.items()})
     headers = {
         'Content-Type': fields.get('content_type', default_type),
         'Burrow-Group': fields.get('group'),
@@ -99,13 +127,17 @@ def raw_request(message: Message) -> Request:
                    {name: _header_value(value) for name, value in headers.items() if value is not None})
 
 
+def _stored_content(message: Message) -> tuple[str | bytes, str | None]:
+    if isinstance(message.body, (bytes, bytearray, memoryview)):
+        return bytes(message.body), message.content_type
+    if isinstance(message.body, str):
+        return message.body, message.content_type
+    return values.body_json(message.body), message.content_type or 'application/json'
+
+
 def _encode(message: Message) -> tuple[str | bytes, dict[str, Any]]:
     """Returns the body, and the options that are set except `kind` and `meta`, under their names in the API."""
-    body, content_type = message.body, message.content_type
-    if isinstance(body, (bytes, bytearray, memoryview)):
-        body = bytes(body)
-    elif not isinstance(body, str):
-        body, content_type = values.body_json(body), content_type or 'application/json'
+    body, content_type = _stored_content(message)
     fields = {
         'id': None if message.id is None else values.text(message.id, 'id'),
         'hide': None if message.delay is None else math.ceil(max(values.seconds(message.delay, 'delay'), 0)),
@@ -126,6 +158,6 @@ def _ttl(value: values.Duration) -> int:
 
 
 def _header_value(value: str) -> str:
-    if re.search(r'[\x00-\x1f\x7f]|^ | $', value):
+    if NOT_IN_HEADERS.search(value):
         raise ValueError(f'with `if_absent`, an option cannot have control characters or surrounding spaces: {value!r}')
     return value.encode().decode('latin-1')  # so that http.client writes UTF-8

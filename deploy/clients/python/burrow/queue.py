@@ -15,7 +15,7 @@ from . import values
 from .batching import Batcher, can_share
 from .connections import Request, Response
 from .credentials import Credentials
-from .encoding import single_entry
+from .encoding import encode_body, has_large_body, single_entry
 from .errors import BurrowError
 from .forks import PerProcess
 from .lookups import read_status, read_statuses
@@ -94,7 +94,8 @@ class Queue:
         """
         message = with_defaults(body, dict(id=id, delay=delay, at=at, ttl=ttl, group=group, priority=priority,
                                            meta=meta, traceparent=traceparent, content_type=content_type, kind=kind))
-        if self._shares_sends and can_share(idempotency_key, if_absent, if_claimed):
+        encode_body(message)
+        if self._shares_sends and can_share(idempotency_key, if_absent, if_claimed) and not has_large_body(message):
             return self._send_batcher.get().send(single_entry(message))
         return Sender(self._transport, idempotency_key, if_claimed).send_one(message, if_absent)
 

@@ -18,15 +18,17 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Literal, cast
 
 from . import values
-from .connections import Response
-from .encoding import Entry, batch_entry, batch_request, checked_metadata, put_if_absent
+from .connections import Request, Response
+from .encoding import (Entry, batch_entry, batch_request, checked_metadata, fits_raw_request, has_large_body,
+                       put_if_absent, raw_request)
 from .errors import BurrowError, DuplicateError
 from .messages import Message
 from .transport import Transport
 
 IfClaimed = Literal['replace', 'wait', None]
 
-MAX_BATCH_BYTES = 7 << 20  # a node accepts 8 MiB of JSON
+MAX_JSON_BYTES = 8 << 20  # that a node accepts
+MAX_BATCH_BYTES = 7 << 20
 INVALID_STATUSES = (400, 413)
 KEY_REUSED = '/problems/idempotency-key-reused'
 SPANS_PARTITIONS = '/problems/invalid-parameter'
@@ -43,23 +45,27 @@ class Sender:
         if idempotency_key == '':
             raise ValueError('`idempotency_key` cannot be empty; pass None for a random key')
         self._transport = transport
-        self._query = f'?if_claimed={values.text(if_claimed, "if_claimed")}' if if_claimed else ''
+        self._if_claimed = values.text(if_claimed, 'if_claimed') if if_claimed else None
+        self._query = f'?if_claimed={self._if_claimed}' if if_claimed else ''
+        self._has_random_key = idempotency_key is None
         self._key = (values.new_idempotency_key() if idempotency_key is None
                      else values.text(idempotency_key, 'idempotency_key'))
         self._ids: list[str | None] = []  # by position; None until the message is known to be stored
 
     def send_one(self, message: Message, if_absent: bool) -> str:
+        """For a message that has passed `encode_body`."""
         try:
-            if not if_absent:
-                checked_metadata(message)
+            if if_absent:
+                return self._send_raw(message, put_if_absent(message))
+            checked_metadata(message)
+            if not self._prefers_raw(message):
                 return self.send_all([message])[0]
-            request = put_if_absent(message)
-            request.headers['Idempotency-Key'] = self._key_at(0)
-            self._transport.call(request)
-            return values.text(message.id, 'id')
+            self._ids = [None]
+            return self._send_raw(message, raw_request(message, self._if_claimed))
         except BurrowError as error:
             if error.type in ('/problems/already-exists', KEY_REUSED):
                 raise DuplicateError(*error.args) from None
+            error.sent = self._ids
             raise
 
     def send_all(self, messages: Iterable[Message]) -> list[str]:
@@ -74,6 +80,17 @@ class Sender:
             error.sent = self._ids
             raise
         return cast('list[str]', self._ids)
+
+    def _prefers_raw(self, message: Message) -> bool:
+        """A key covers the request's path, and an earlier release may have used the caller's key for a batch."""
+        if not has_large_body(message) or not fits_raw_request(message):
+            return False
+        return self._has_random_key or len(batch_request([batch_entry(message, 0)], '').body or b'') > MAX_JSON_BYTES
+
+    def _send_raw(self, message: Message, request: Request) -> str:
+        request.headers['Idempotency-Key'] = self._key_at(0)
+        response = self._transport.call(request)
+        return values.text(response.document['id'] if message.id is None else message.id, 'id')
 
     def _send_in_order(self, batch: list[Entry], force_atomic: bool = False) -> None:
         groups = [entry.group for entry in batch if entry.group]

@@ -63,10 +63,14 @@ def text(value: object, argument: str) -> str:
     raise TypeError(f'`{argument}` must be text, a number or a UUID, not {type(value).__name__}')
 
 
+def is_path_segment(name: str) -> bool:
+    return name not in ('', '.', '..') and not name.startswith('~') and '/' not in name
+
+
 def path_segment(value: Name, argument: str) -> str:
     """Refuses the names that would address something else, such as `~settings`."""
     name = text(value, argument)
-    if name in ('', '.', '..') or name.startswith('~') or '/' in name:
+    if not is_path_segment(name):
         raise ValueError(f'`{argument}` cannot be empty, "." or "..", start with "~" or contain "/": {name!r}')
     return urllib.parse.quote(name, safe='')
 
