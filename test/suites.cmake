@@ -261,6 +261,7 @@ burrow_test(cluster PART slow COST 80 COMMAND test/python test/node/cluster_test
 burrow_test(clock_steps PART slow COST 20 COMMAND test/python test/node/clock_steps_test.py --full)
 burrow_test(processes PART slow COST 40 COMMAND test/python test/node/processes_test.py --full)
 burrow_test(watch PART slow COST 50 COMMAND test/python test/node/watch_test.py --full)
+burrow_test(part_clients PART slow COST 150 COMMAND test/python test/node/part_clients_test.py --full)
 burrow_test(replacement PART slow COST 90 COMMAND test/python test/node/replacement_test.py --full)
 
 foreach(world raft replicas partitions)
@@ -378,7 +379,7 @@ burrow_test(job_clients PART clients COST 90 COMMAND test/python test/node/job_c
 burrow_test(job_clients PART timing COST 240 ALONE COMMAND test/python test/node/job_clients_test.py --timing)
 burrow_test(workers PART clients COST 370 ALONE COMMAND test/python test/node/workers_test.py --full)
 # The part `node` runs these with Debian's Python, which is the oldest that the client supports.
-foreach(suite workers processes watch)
+foreach(suite workers processes watch part_clients)
   burrow_test(${suite}_python3 PART clients COST 60 ENVIRONMENT WORKER_PYTHON=python3
     COMMAND test/python test/node/${suite}_test.py)
 endforeach()

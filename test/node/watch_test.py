@@ -1,7 +1,6 @@
 #!/usr/bin/env test/python
 """`watch` in the Python and JavaScript clients; see test/workers/README.md.
 usage: watch_test.py [--full | --timing] [NAME...]"""
-import concurrent.futures
 import json
 import os
 import sys
@@ -11,9 +10,8 @@ from support.burrow_node import ROOT, TIMING, Checks, latency
 from support.manual_pages import blocks
 from support.stand_in import StandIn
 from support.waiting import eventually, wait
-from workers.harness import DEBIAN_PYTHON, HERE, NODE, PYTHON, Case, Worker, closed_url, one_node, three_nodes
+from workers.harness import DEBIAN_PYTHON, HERE, NODE, PYTHON, Case, Worker, closed_url, one_node, run_selected, three_nodes
 
-SELECTED = [word for word in sys.argv[1:] if not word.startswith('--')]
 CLIENTS = ('python', 'javascript')
 JOBS, VIEWERS = 200, 1000
 checks = Checks()
@@ -144,10 +142,7 @@ def leader_killed(case: Case) -> None:
 
 
 def run(service, functions, front_ends, at_once: int) -> None:
-    plan = [(function, front_end) for function in functions for front_end in front_ends
-            if not SELECTED or any(word in f'{function.__name__}-{front_end}' for word in SELECTED)]
-    with concurrent.futures.ThreadPoolExecutor(at_once) as pool:
-        list(pool.map(lambda item: Case(service, checks, item[1], item[0].__name__).run(item[0]), plan))
+    run_selected(service, checks, [(function, front_ends) for function in functions], at_once)
 
 
 def main() -> int:

@@ -1,7 +1,6 @@
 #!/usr/bin/env test/python
 """`burrow work` and the Python and JavaScript clients; see test/workers/README.md.
 usage: workers_test.py [--full | --timing] [NAME...]"""
-import concurrent.futures
 import sys
 
 from support.burrow_node import TIMING, Checks
@@ -18,19 +17,14 @@ from workers import result_cases
 from workers import scenario_cases
 from workers import shared_cases
 from workers import sharing_cases
-from workers.harness import FRONT_ENDS, Case, one_node, three_nodes
+from workers.harness import FRONT_ENDS, one_node, run_selected, three_nodes
 
-SELECTED = [word for word in sys.argv[1:] if not word.startswith('--')]
 checks = Checks()
 
 
 def run(service, shared=(), command=(), clients=(), senders=(), at_once=1):
     groups = ((shared, FRONT_ENDS), (command, FRONT_ENDS[:1]), (clients, FRONT_ENDS[1:]), (senders, sharing_cases.FRONT_ENDS))
-    plan = [(function, front_end) for functions, front_ends in groups
-            for function in functions for front_end in front_ends
-            if not SELECTED or any(word in f'{function.__name__}-{front_end}' for word in SELECTED)]
-    with concurrent.futures.ThreadPoolExecutor(at_once) as pool:
-        list(pool.map(lambda item: Case(service, checks, item[1], item[0].__name__).run(item[0]), plan))
+    run_selected(service, checks, [(function, front_ends) for functions, front_ends in groups for function in functions], at_once)
 
 
 def on_one_node():

@@ -1,6 +1,7 @@
 """Runs one case of the worker suite: its queue, its worker processes, and the events that their jobs log."""
 import base64
 import collections
+import concurrent.futures
 import contextlib
 import json
 import os
@@ -8,6 +9,7 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 
 from support import matrix
@@ -209,3 +211,12 @@ class Case:
             worker.process.kill()
             worker.process.wait()
         self.scratch.cleanup()
+
+
+def run_selected(service, checks, plan, at_once):
+    """Runs each function of the plan with each of its front ends. Words on the command line select cases by a part of their names."""
+    words = [word for word in sys.argv[1:] if not word.startswith('--')]
+    cases = [(function, front_end) for function, front_ends in plan for front_end in front_ends
+             if not words or any(word in f'{function.__name__}-{front_end}' for word in words)]
+    with concurrent.futures.ThreadPoolExecutor(at_once) as pool:
+        list(pool.map(lambda item: Case(service, checks, item[1], item[0].__name__).run(item[0]), cases))

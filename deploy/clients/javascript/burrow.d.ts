@@ -50,6 +50,14 @@ export type SendOptions = SendManyOptions & {
   ifAbsent?: boolean;
 };
 
+/** All parts of a job have one group, by default its own group or id. */
+export type PartOptions = Omit<MessageOptions, 'id'>;
+
+export type PartFilter = { state?: 'live' | 'done' | 'failed' | undefined };
+
+/** A job that has `parts`, or their `key`. */
+export type Parent = Job | JobStatus | string;
+
 export type WorkOptions = {
   /** How many jobs run at a time, in all queues together; 1 by default. */
   concurrency?: number | undefined;
@@ -88,6 +96,19 @@ export class Queue {
   send(body: unknown, options?: SendOptions): Promise<string>;
   /** Sends bodies or `Message` objects in batches, and returns their ids. `options` are defaults for all. */
   sendMany(messages: Iterable<unknown>, options?: SendManyOptions): Promise<string[]>;
+  /**
+   * Sends bodies or `Message` objects to this queue as the parts of a running job, numbered from 0.
+   * When its handler returns, the job waits until all parts have ended, and then runs again with `job.parts`.
+   * Every attempt must send the same parts.
+   */
+  sendParts(job: Job, bodies: Iterable<unknown> | AsyncIterable<unknown>, options?: PartOptions): Promise<void>;
+  /**
+   * Yields the results of a job's parts in order.
+   * It throws `Reject` if a part has failed or the parts are gone, and `Release` while a redriven part is live.
+   */
+  partResults(job: Parent): AsyncGenerator<any, void, undefined>;
+  /** Yields a job's parts in order. */
+  parts(job: Parent, filter?: PartFilter): AsyncGenerator<Part, void, undefined>;
   /** Looks up a message without claiming it. Returns null if it is not in the queue. */
   get(id: Name): Promise<StoredMessage | null>;
   /** Returns null if the id is unknown. Without `keep_finished`, that includes every job that has ended. */
@@ -170,6 +191,23 @@ export interface JobStatus {
   resultOmitted: string | null;
   lastError: string | null;
   deadLetter: { queue: string; reason: string } | null;
+  /** Null unless the job has sent all of its parts, and has not ended. */
+  parts?: PartCounts | null;
+}
+
+/** The parts of a job. `queue` is the name of their queue, and `key` identifies them there. */
+export interface PartCounts {
+  queue: string;
+  key: string;
+  total: number;
+  done: number;
+  failed: number;
+}
+
+/** One part of a job. It has failed if it has ended other than 'done', or has `resultOmitted`. */
+export interface Part extends Pick<JobStatus, 'id' | 'state' | 'result' | 'resultOmitted' | 'lastError'> {
+  /** Its number. */
+  part: number;
 }
 
 /** A claimed message. */
@@ -185,6 +223,10 @@ export class Job extends ReceivedMessage {
   signal: AbortSignal;
   /** What an earlier attempt has last reported, or null. */
   lastProgress?: any;
+  /** Its number, if it is a part of another job, or null. */
+  part?: number | null;
+  /** Null until the parts that it has sent have all ended. */
+  parts?: PartCounts | null;
   /**
    * `progress(value)` reports up to 1 KiB of JSON, if the queue has `keep_finished`. It neither blocks nor throws.
    * Every real job has it. Only the type `any` lets test doubles omit it, and handlers call it without a check.

@@ -15,7 +15,6 @@ const values = require('./values.js');
  * @property {string | undefined} fault Why the node will refuse it.
  */
 
-const MESSAGE_OPTIONS = ['id', 'delay', 'at', 'ttl', 'group', 'priority', 'kind', 'meta', 'traceparent', 'contentType'];
 // A node refuses this in place of any invalid metadata, which JSON may be unable to represent.
 const INVALID_META = { '': null };
 const LARGE_BODY_LENGTH = 64 << 10; // a longer body shares no request, so it needs no JSON around it
@@ -193,6 +192,6 @@ function checkedMetadata({ meta, kind }) {
 }
 
 module.exports = {
-  MESSAGE_OPTIONS, batchEntry, batchRequest, checkedMetadata, fitsRawRequest, hasLargeBody, putIfAbsent, rawRequest,
-  singleEntry, withEncodedBody,
+  batchEntry, batchRequest, checkedMetadata, fitsRawRequest, hasLargeBody, putIfAbsent, rawRequest, singleEntry,
+  withEncodedBody,
 };

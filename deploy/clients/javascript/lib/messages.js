@@ -2,6 +2,9 @@
 'use strict';
 
 const { Buffer } = require('#builtins');
+const { checkOptions } = require('./values.js');
+
+const MESSAGE_OPTIONS = ['id', 'delay', 'at', 'ttl', 'group', 'priority', 'kind', 'meta', 'traceparent', 'contentType'];
 
 /** @type {TextDecoder | undefined} Created on first use, because some test environments lack the class. */
 let decoder;
@@ -15,6 +18,16 @@ class Message {
     this.body = body;
     this.options = options;
   }
+}
+
+/**
+ * @param {unknown} item A body or a Message.
+ * @param {import('../burrow.js').MessageOptions} defaults
+ */
+function withDefaults(item, defaults) {
+  if (!(item instanceof Message)) return new Message(item, defaults);
+  checkOptions(item.options ?? {}, MESSAGE_OPTIONS);
+  return new Message(item.body, { ...defaults, ...item.options });
 }
 
 class ReceivedMessage {
@@ -53,21 +66,34 @@ class StoredMessage extends ReceivedMessage {
 
 class Job extends ReceivedMessage {
   #onProgress;
+  #split;
 
   /**
    * @param {Record<string, any>} message
    * @param {AbortSignal} signal
    * @param {number} maxClaims 0 if the queue has no dead-letter rule.
    * @param {((value: unknown) => void) | null} onProgress
+   * @param {import('./split.js').Split | null} split
    */
-  constructor(message, signal, maxClaims = 0, queue = '', onProgress = null) {
+  constructor(message, signal, maxClaims = 0, queue = '', onProgress = null, split = null) {
     super(message);
     this.queue = queue;
     this.attempt = Number(message.claims);
     this.isLastAttempt = maxClaims > 0 && this.attempt >= maxClaims;
     this.signal = signal;
     this.lastProgress = message.progress ?? null;
+    this.part = message.part ?? null;
+    this.parts = message.parts ?? null;
     this.#onProgress = onProgress;
+    this.#split = split;
+  }
+
+  /**
+   * Null unless a worker has created this very object.
+   * @param {unknown} job
+   */
+  static splitOf(job) {
+    return job instanceof Job && #split in job ? job.#split : null;
   }
 
   /**
@@ -79,4 +105,4 @@ class Job extends ReceivedMessage {
   }
 }
 
-module.exports = { Job, Message, StoredMessage };
+module.exports = { Job, MESSAGE_OPTIONS, Message, StoredMessage, withDefaults };

@@ -3,9 +3,11 @@
 
 const { Batcher, canShare } = require('./batching.js');
 const { Credentials } = require('./credentials.js');
-const { MESSAGE_OPTIONS, hasLargeBody, singleEntry, withEncodedBody } = require('./encoding.js');
+const { hasLargeBody, singleEntry, withEncodedBody } = require('./encoding.js');
 const { BurrowError } = require('./errors.js');
-const { Message, StoredMessage } = require('./messages.js');
+const { MESSAGE_OPTIONS, StoredMessage, withDefaults } = require('./messages.js');
+const { PartReader } = require('./part_reader.js');
+const { sendParts } = require('./part_sender.js');
 const { HttpProxy } = require('./proxy.js');
 const { Results } = require('./results.js');
 const { Sender } = require('./sending.js');
@@ -61,8 +63,7 @@ class Queue {
   async send(body, options) {
     options ??= {};
     checkOptions(options, SEND_OPTIONS);
-    const [plain] = withDefaults([body], options);
-    const message = withEncodedBody(plain);
+    const message = withEncodedBody(withDefaults(body, options));
     const isShared = this.#sharesSends && canShare(options) && !hasLargeBody(message);
     if (isShared) return this.#batcher.send(singleEntry(message));
     return this.#sender(options).sendOne(message, options.ifAbsent);
@@ -82,7 +83,32 @@ class Queue {
     if (options.id != null) {
       throw new TypeError('one `id` for a batch would keep only its last message; give each Message its own');
     }
-    return this.#sender(options).sendAll(withDefaults(messages, options));
+    return this.#sender(options).sendAll(allWithDefaults(messages, options));
+  }
+
+  /**
+   * It is not async, because a further promise would reject unhandled if the handler did not await it.
+   * @param {import('../burrow.js').Job} job
+   * @param {Iterable<unknown> | AsyncIterable<unknown>} bodies
+   * @param {import('../burrow.js').PartOptions} [options]
+   */
+  sendParts(job, bodies, options) {
+    this.#batcher.startBatches();
+    return sendParts(this.#transport, job, bodies, options ?? {});
+  }
+
+  /** @param {import('../burrow.js').Parent} job */
+  partResults(job) {
+    return new PartReader(this.#transport, job).results();
+  }
+
+  /**
+   * @param {import('../burrow.js').Parent} job
+   * @param {import('../burrow.js').PartFilter} [filter]
+   */
+  parts(job, filter = {}) {
+    checkOptions(filter, ['state']);
+    return new PartReader(this.#transport, job).parts(filter.state);
   }
 
   /** @param {Name} id */
@@ -231,15 +257,8 @@ async function work(handlers, options = {}) {
  * @param {Iterable<unknown>} items
  * @param {SendOptions} defaults
  */
-function* withDefaults(items, defaults) {
-  for (const item of items) {
-    if (item instanceof Message) {
-      checkOptions(item.options ?? {}, MESSAGE_OPTIONS);
-      yield new Message(item.body, { ...defaults, ...item.options });
-    } else {
-      yield new Message(item, defaults);
-    }
-  }
+function* allWithDefaults(items, defaults) {
+  for (const item of items) yield withDefaults(item, defaults);
 }
 
 module.exports = { Queue, work };

@@ -26,6 +26,7 @@ function parseStatus(job) {
     resultOmitted: job.result_omitted ?? null,
     lastError: job.last_error?.text ?? null,
     deadLetter: job.dead_letter ?? null,
+    parts: job.parts ?? null,
   };
 }
 

@@ -7,7 +7,7 @@ from .errors import (BurrowError, DuplicateError, JobFailedError, Reject, Releas
                      ResultTimeoutError, Retry, UnknownJobError)
 from .messages import Job, Message, StoredMessage
 from .queue import Queue, work
-from .status import JobStatus
+from .status import JobStatus, Part, PartCounts
 
 __all__ = [
     'AsyncQueue',
@@ -17,6 +17,8 @@ __all__ = [
     'JobFailedError',
     'JobStatus',
     'Message',
+    'Part',
+    'PartCounts',
     'Queue',
     'Reject',
     'Release',

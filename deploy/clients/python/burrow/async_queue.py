@@ -13,18 +13,21 @@ import os
 import ssl
 import threading
 import weakref
-from collections.abc import AsyncGenerator, Callable, Iterable, Mapping, Sequence
+from collections.abc import AsyncGenerator, AsyncIterable, Callable, Coroutine, Iterable, Iterator, Mapping, Sequence
 from typing import Any, MutableMapping, Self, TypeVar
 
 from .batching import can_share
 from .encoding import encode_body, has_large_body, single_entry
 from .executor import DaemonExecutor
 from .forks import PerProcess
-from .messages import StoredMessage, with_defaults
+from .messages import Job, StoredMessage, with_defaults
+from .part_reader import Parent, PartFilter, PartReader
+from .part_sender import begin_split, part_sender
 from .queue import Queue
 from .results import Waiter
 from .sending import IfClaimed
-from .status import JobStatus
+from .split import Split
+from .status import JobStatus, Part
 from .transport import call_cancelled
 from .values import Duration, Meta, Name, Time, is_beside_event_loop, is_large, snapshot
 from .watching import Viewer
@@ -82,6 +85,17 @@ class AsyncQueue:
     async def send_many(self, messages: Iterable[Any], **options: Any) -> list[str]:
         return await self._call(lambda: self._queue.send_many(messages, **options))
 
+    def send_parts(self, job: Job, bodies: Iterable[Any] | AsyncIterable[Any],
+                   **options: Any) -> Coroutine[Any, Any, None]:
+        """It is no coroutine function, so that the worker notices a call that is never awaited."""
+        return self._send_parts(job, begin_split(job), bodies, options)
+
+    def part_results(self, job: Parent) -> AsyncGenerator[Any, None]:
+        return self._items_of(PartReader(self._queue._transport, job).result_pages())
+
+    def parts(self, job: Parent, *, state: PartFilter = None) -> AsyncGenerator[Part, None]:
+        return self._items_of(PartReader(self._queue._transport, job).part_pages(state))
+
     async def get(self, id: Name) -> StoredMessage | None:
         return await self._call(lambda: self._queue.get(id))
 
@@ -128,6 +142,22 @@ class AsyncQueue:
 
     async def close(self) -> None:
         self._queue.close()
+
+    async def _send_parts(self, job: Job, split: Split, bodies: Iterable[Any] | AsyncIterable[Any],
+                          options: Mapping[str, Any]) -> None:
+        with part_sender(self._queue._transport, job, split, bodies, options) as sender:
+            if isinstance(bodies, AsyncIterable):
+                async for body in bodies:
+                    if batch := sender.add(body):
+                        await self._call(functools.partial(sender.submit, batch))
+                await self._call(sender.finish)
+            else:
+                await self._call(functools.partial(sender.send_all, bodies))
+
+    async def _items_of(self, pages: Iterator[list[Result]]) -> AsyncGenerator[Result, None]:
+        while (page := await self._call(lambda: next(pages, None))) is not None:
+            for item in page:
+                yield item
 
     def _send_limit(self) -> asyncio.Semaphore:
         """As in the executor, the later calls of a large `gather` are not encoded yet, and have no deadline yet."""

@@ -10,6 +10,8 @@ from datetime import datetime
 from typing import Any, Literal
 
 from .reports import Reports
+from .split import Split
+from .status import part_counts
 from .values import Duration, Meta, Name, Time, parse_time
 
 
@@ -92,13 +94,16 @@ class Job(ReceivedMessage):
         attempt: 1 for the first attempt.
         is_last_attempt: Whether a failure makes the job a dead letter.
         max_attempts: The queue's `max_claims`, or 0 without a dead-letter rule.
-        keeps_result: Whether the queue has `keep_finished`.
+        keeps_result: Whether the queue has `keep_finished`, or the job was claimed with a part.
         last_progress: What an earlier attempt has last reported, or None.
+        part: Its number, if it is a part of another job.
+        parts: None until the parts that it has sent have all ended.
         cancelled: An event that is set, and true, when the handler should stop. Its result is then ignored.
     """
 
     def __init__(self, message: Mapping[str, Any], is_fifo: bool = False, confirmed: float = 0, *,
-                 max_claims: int = 0, queue: str = '', reports: Reports | None = None) -> None:
+                 max_claims: int = 0, queue: str = '', reports: Reports | None = None,
+                 split: Split | None = None) -> None:
         super().__init__(message)
         self.queue = queue
         self.attempt: int = message['claims']
@@ -107,6 +112,9 @@ class Job(ReceivedMessage):
         self.keeps_result = reports is not None
         self.cancelled: threading.Event = Cancellation()
         self.last_progress: Any = message.get('progress')
+        self.part: int | None = message.get('part')
+        self.parts = part_counts(message)
+        self._split = split  # None unless a worker runs this very object
         self._reports = reports  # None unless the queue keeps them
         self._fifo_group = self.group if is_fifo else None
         self._claimed_at = confirmed
@@ -123,8 +131,8 @@ class Job(ReceivedMessage):
             self._on_cancel()
 
     def __getstate__(self) -> dict[str, Any]:
-        """A job can be passed to a process pool. The copy is never cancelled, and reports no progress."""
-        return {**vars(self), 'cancelled': None, '_on_cancel': None, '_reports': None}
+        """A job can be passed to a process pool. The copy is never cancelled, and sends neither progress nor parts."""
+        return {**vars(self), 'cancelled': None, '_on_cancel': None, '_reports': None, '_split': None}
 
     def __setstate__(self, state: Mapping[str, Any]) -> None:
         vars(self).update(state, cancelled=Cancellation())

@@ -3,11 +3,12 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import itertools
 import os
 import ssl
 import threading
 import urllib.parse
-from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta, timezone
 from typing import Any, Self
 
@@ -19,11 +20,13 @@ from .encoding import encode_body, has_large_body, single_entry
 from .errors import BurrowError
 from .forks import PerProcess
 from .lookups import read_status, read_statuses
-from .messages import StoredMessage, with_defaults
+from .messages import Job, StoredMessage, with_defaults
+from .part_reader import Parent, PartFilter, PartReader
+from .part_sender import begin_split, part_sender
 from .proxy import Proxy
 from .results import Results, Waiter
 from .sending import IfClaimed, Sender
-from .status import JobStatus
+from .status import JobStatus, Part
 from .transport import Transport
 from .values import Duration, Meta, Name, Time
 from .watching import Viewer, Watches
@@ -110,6 +113,26 @@ class Queue:
             raise TypeError('one `id` for a batch would keep only its last message; give each Message its own')
         sender = Sender(self._transport, idempotency_key, if_claimed)
         return sender.send_all(with_defaults(item, options) for item in messages)
+
+    def send_parts(self, job: Job, bodies: Iterable[Any], **options: Any) -> None:
+        """Sends bodies or `Message` objects to this queue as the parts of a running job, numbered from 0.
+
+        When its handler returns, the job waits until all parts have ended, and then runs again with `job.parts`. Every
+        attempt must send the same parts. `options` are as for `send_many`, but all parts have one `group` and no `id`.
+        """
+        with part_sender(self._transport, job, begin_split(job), bodies, options) as sender:
+            sender.send_all(bodies)
+
+    def part_results(self, job: Parent) -> Iterator[Any]:
+        """Yields the results of a job's parts in order.
+
+        It raises `Reject` if a part has failed or the parts are gone, and `Release` while a redriven part is live.
+        """
+        return itertools.chain.from_iterable(PartReader(self._transport, job).result_pages())
+
+    def parts(self, job: Parent, *, state: PartFilter = None) -> Iterator[Part]:
+        """Yields the parts of a job, a status or a key in order. `state` selects 'live', 'done' or 'failed' ones."""
+        return itertools.chain.from_iterable(PartReader(self._transport, job).part_pages(state))
 
     def get(self, id: Name) -> StoredMessage | None:
         """Looks up a message without claiming it. Returns None if it is not in the queue."""

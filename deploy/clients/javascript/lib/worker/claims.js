@@ -3,9 +3,14 @@
 
 const { Buffer } = require('#builtins');
 const { Job } = require('../messages.js');
+const { Split } = require('../split.js');
 const { MAX_BATCH_ENTRIES } = require('../values.js');
 
-/** @typedef {import('../../burrow.js').OutcomeFields & {result?: unknown, result_omitted?: string}} Outcome */
+/** @typedef {import('../../burrow.js').OutcomeFields} OutcomeFields */
+/**
+ * @typedef {Omit<OutcomeFields, 'outcome'> & {outcome: OutcomeFields['outcome'] | 'wait', parts?: string,
+ *   result?: unknown, result_omitted?: string}} Outcome
+ */
 
 const CANCEL_TIME = 3; // for a cancelled handler to return
 const REPORT_RETRY_TIME = 0.25;
@@ -45,9 +50,10 @@ class Claim {
   constructor(message, { queue, isFifo, isNamed, maxClaims, sentAt, receivedAt }, reports) {
     this.isNamed = isNamed; // a node keeps `running_ms` only with the worker's name
     this.reports = reports;
+    this.split = new Split(message.receipt);
     this.job = new Job(message, this.#controller.signal, maxClaims, queue, reports && ((value) => {
       if (!this.outcome) reports.setProgress(value);
-    }));
+    }), this.split);
     this.entry = { id: this.job.id, receipt: message.receipt };
     this.fifoGroup = isFifo ? this.job.group : null;
     this.confirmedAt = sentAt; // of the last request that claimed or extended it

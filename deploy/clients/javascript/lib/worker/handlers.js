@@ -24,10 +24,11 @@ function checkHandler(handler) {
  * @param {import('./claims.js').Claim} claim
  * @param {import('../../burrow.js').Log} log
  */
-async function runHandler(handler, { job, reports }, log) {
+async function runHandler(handler, { job, reports, split }, log) {
   recordMoreFrames();
   try {
     const result = await handler(job);
+    if (split.hasBegun) return await split.outcome();
     if (util.types.isGeneratorObject(result)) throw new TypeError(IS_GENERATOR);
     return reports && result != null ? reports.done(result) : DONE;
   } catch (/** @type {any} */ error) {
@@ -36,6 +37,8 @@ async function runHandler(handler, { job, reports }, log) {
       log(`attempt ${job.attempt} of ${JSON.stringify(job.id)} failed: ${trace}`);
     }
     return fields;
+  } finally {
+    split.isClosed = true;
   }
 }
 

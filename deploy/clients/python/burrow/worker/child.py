@@ -23,6 +23,7 @@ from ..errors import Outcome, RejectOrFinish, restore_outcome
 from ..frames import error_text, message_text
 from ..messages import Job
 from ..reports import Done, Reports
+from ..split import Split
 from .handlers import Handler, run_handler
 
 if sys.platform == 'linux':
@@ -122,7 +123,8 @@ class Runner:
 
     def run_jobs(self, handlers: Sequence[Handler]) -> None:
         while True:  # until the worker closes the pipe
-            index, job = self._jobs.recv()
+            index, job, receipt = self._jobs.recv()
+            job._split = Split(receipt)
             self._run(handlers[index], job)
 
     def relay(self) -> None:

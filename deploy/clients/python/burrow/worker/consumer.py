@@ -17,6 +17,7 @@ from ..connections import Interrupter, Request, Response
 from ..errors import BurrowError
 from ..messages import Job
 from ..reports import Reports
+from ..split import Split
 from ..transport import Transport, back_off
 from ..values import MAX_BATCH_ENTRIES, new_idempotency_key
 from .claims import Claim, Claims
@@ -222,7 +223,7 @@ class Consumer:
         timing = Timing.of(response)
         for message in messages:
             job = Job(message, is_fifo, exchange.created_at, max_claims=max_claims, queue=self._transport.queue_name,
-                      reports=Reports(message['id']) if keeps_reports else None)
+                      reports=Reports(message['id']) if keeps_reports else None, split=Split(message['receipt']))
             self.claims.held.append(Claim(job, message['receipt'], now, message.get('expired_claims', 0), timing))
         self.has_backlog = bool(messages)
         self.claim_ended_at = now

@@ -93,7 +93,14 @@ def start_handlers(handler: Handler | LoopHandler, jobs: Starting, pool: ThreadP
 
 def run_handler(handler: Handler, job: Job) -> Outcome:
     try:
-        result = handler(job)
+        try:
+            result = handler(job)
+        finally:
+            split_outcome = job._split.close() if job._split else None
+        if split_outcome:
+            if 'error' in split_outcome.fields:
+                log.error('attempt %d of %r failed: %s', job.attempt, job.id, split_outcome)
+            return split_outcome
         if inspect.isgenerator(result) or inspect.isasyncgen(result):
             raise TypeError(IS_GENERATOR)
         if inspect.isawaitable(result):

@@ -87,7 +87,7 @@ class Child:
     def run(self, handler_index: int, job: Job) -> Outcome | None:
         """Returns None if the pipe has closed first."""
         with contextlib.suppress(EOFError, OSError):
-            self._jobs.send((handler_index, job))
+            self._jobs.send((handler_index, job, job._split and job._split.receipt))
             while isinstance(reply := self._jobs.recv(), child.Progress):
                 job.progress(reply.value)
             return child.Ending.outcome(reply)
