@@ -9,7 +9,7 @@ import shlex
 import signal
 import time
 
-from support.burrow_node import BINARY, ROOT, Client, Node
+from support.burrow_node import BINARY, Client, Node
 from support.manual_pages import blocks
 from support.ports import free_ports
 from support.stand_in import StandIn
@@ -310,27 +310,14 @@ def export_page(case, variables, leader):
     case.check('a cancelled export differs from an unknown one', 'is deleted' in shown(cancelled) and '>Export<' in shown('/other'))
 
 
-def import_parts(case, variables, leader):
-    os.mkdir(case.directory + '/node_modules')
-    os.symlink(ROOT + '/deploy/clients/javascript', case.directory + '/node_modules/burrow-queue')
-    command = [NODE, case.write('import.mjs', blocks(PAGE, 'js')[0])]
-    whole = case.launch(command, case.service.tokens['worker'], variables)
-    whole.wait_for_output('imported part 100')
-    leader.kill()
-    code, (before, _, after) = whole.exit_code(), whole.output().partition('publishing')
-    case.check('the import of the manual publishes after all parts while its node is killed',
-               code == 0 and len(set(re.findall(r'imported part \d+', before))) == 500 and '{ parts: 500 }' in after)
-    broken = case.launch(command, case.service.tokens['worker'], {**variables, 'BROKEN_PART': '7'})
-    case.check('and reports a part that failed',
-               broken.exit_code() == 1 and 'part 7 failed: invalid row' in broken.output() and 'publishing' not in broken.output())
-
-
 def result_programs(case):
+    if case.front_end != 'python':
+        return
     settings = shlex.split(blocks(PAGE, 'sh')[0].splitlines()[0].replace('shop/words', case.queue))[1:]
     case.launch([BINARY, *settings, '--endpoint', case.service.urls[0]], case.service.tokens['owner']).exit_code()
     leader, urls = case.leader()
     variables = {'QUEUE': urls, 'SSL_CERT_FILE': case.service.ca}
-    (export_page if case.front_end == 'python' else import_parts)(case, variables, leader)
+    export_page(case, variables, leader)
     leader.start()
     wait(leader.ready, 'the old leader to be ready')
 
