@@ -1,4 +1,4 @@
-#!/usr/bin/env -S test/python --debian
+#!/usr/bin/env -S PYTHONPATH=deploy/clients/python test/python --debian
 """Runs one cluster with TLS and keys for a long time, under mixed load and faults. README.md, "The soak test".
 
 usage: soak.py [--minutes N] [--seed N] [--loopback]

@@ -8,6 +8,7 @@ from support.cluster_load import AnyNode, stored
 from support.partitioned import call_when_led, configure, stats_of
 from support.waiting import eventually
 from chaos import clients, history
+from chaos.soak_parents import Parents
 from chaos.sqs_clients import SqsQueue, SqsWorkers, SqsWriters
 
 PAUSE = 0.05  # between the inserts of a writer
@@ -232,5 +233,38 @@ class Churn(Tenant):
         yield 'no queue is left', call_when_led(self.endpoints, 'GET', f'{self.account}?on_empty=200').json()
 
 
+class Scans(Tenant):
+    """Jobs with nested parts, in a partitioned queue."""
+    account = 'scans'
+
+    def __init__(self, world, seed):
+        super().__init__(world, seed)
+        configure(self.endpoints, f'{self.account}/uploads', keep_finished=600)
+        configure(self.endpoints, f'{self.account}/pages', partitions=3)
+
+    def begin(self, number):
+        super().begin(number)
+        urls = [f'https://{member.host}:{member.http}/v1.0/{self.account}' for member in self.world.members]
+        self.parents = Parents(urls, self.key['token'], self.world.members[0].context, f'u{number}-')
+        self.senders = [self.parents]
+
+    def sent(self):
+        return len(self.parents.sent)
+
+    def live_parts(self):
+        return [queue for queue in ('pages', 'lines') if self.count(queue, 'visible', 'claimed', 'delayed')]
+
+    def finish(self):
+        self.parents.sender.join()
+        eventually(lambda: not self.parents.unfinished(), DRAIN_SECONDS, interval=0.2)
+        yield 'there are parents', [] if self.parents.sent else ['none']
+        yield 'every parent resumes with the results of its parts', self.parents.wrong_results()
+        eventually(lambda: not self.live_parts(), DRAIN_SECONDS, interval=0.2)
+        yield 'no part is left', self.live_parts()
+        self.parents.stop()
+        yield 'no parent resumes early, and no client fails', self.parents.odd
+
+
 def tenants_of(world, receiver, seed):
-    return [Shop(world, seed), Mail(world, seed), Amazon(world, seed), Events(world, seed, receiver), Churn(world, seed)]
+    return [Shop(world, seed), Mail(world, seed), Amazon(world, seed), Events(world, seed, receiver), Churn(world, seed),
+            Scans(world, seed)]
