@@ -81,9 +81,8 @@ std::string rewritten(shard_id shard, std::string_view relative, std::string_vie
   switch (relative[0]) {
     case 0x10: return encode(queue::decode_shard(value).value());
     case queue::key::due_family:
-      if (queue::is_trail_deadline(value)) return std::string(value);
-      [[fallthrough]];
     case queue::key::regroup_family:
+      if (queue::is_trail_deadline(value)) return std::string(value);
       return queue::key::queue(queue::key::queue_of(queue::key::queue_family + std::string(value))).substr(1);
     case queue::key::rehash_family: return encode(queue::decode_rehash(value).value());
     case queue::key::memory_family: return encode(queue::decode_memory(value).value());
