@@ -45,7 +45,7 @@ def allowed(method, path, of_account=False):
     if path == '/v1.0' or path.startswith('/admin/'):
         return {'operator'}
     rest = path.removeprefix('/v1.0/{account}').removeprefix('/{queue}')
-    if rest in ('/~messages', '/~raw') or (rest, method) == ('/{message}', 'put'):
+    if rest in ('/~messages', '/~raw', '/~parts') or (rest, method) == ('/{message}', 'put'):
         return INSERT
     if rest in ('/~ack', '/~extend', '/~settle'):
         return TAKE
@@ -53,7 +53,7 @@ def allowed(method, path, of_account=False):
         return MANAGE
     if method in ('post', 'delete') and path.endswith(('{queue}', '{message}')):
         return TAKE
-    if rest in ('/~stats', '/~limits', '/~resolve', '/~finished', '/~jobs', '/~jobs/{message}') or (method == 'get' and rest in ('', '/{message}', *SCHEDULES)):
+    if rest in ('/~stats', '/~limits', '/~resolve', '/~finished', '/~jobs', '/~jobs/{message}', '/~parts/{key}') or (method == 'get' and rest in ('', '/{message}', *SCHEDULES)):
         return READ
     return MANAGE
 
