@@ -276,42 +276,44 @@ public:
    out += body_;
    out += "\r\n";
  }
-  std::size_t hear(std::string_view in, std::string& out, const std::function<void(answer)>& each) override {
-    return read_messages(in, out, [&](std::string_view head, std::string_view body) {
-      std::uint64_t number = 0;
-      std::from_chars(head.data() + 4 + inbox_.size(), head.data() + head.size(), number);
-      each({number, body.find("\"seq\":") != std::string_view::npos && !body.starts_with("{\"error\""), false});
-    });
-  }
+ std::size_t hear(std::string_view in, std::string& out, const std::function<void(answer)>& each) override {
+   return read_messages(in, out, [&](std::string_view head, std::string_view body) {
+     std::uint64_t number = 0;
+     std::from_chars(head.data() + 4 + inbox_.size(), head.data() + head.size(), number);
+     each({number, body.find("\"seq\":") != std::string_view::npos && !body.starts_with("{\"error\""), false});
+   });
+ }
 
-  static void subscribe(greeting& with, const std::string& subject) {
-    with.hear(line_size);
-    with.say("CONNECT {\"verbose\":false,\"pedantic\":false}\r\nSUB " + subject + " 1\r\nPING\r\n");
-    while (!with.hear(line_size).starts_with("PONG")) {
-    }
-  }
-  /// Passes the first line and the body of each whole message to `each`, and returns the bytes that it has read.
-  static std::size_t read_messages(std::string_view in, std::string& out,
-                                   const std::function<void(std::string_view, std::string_view)>& each) {
-    std::size_t taken = 0;
-    while (true) {
-      const auto rest = in.substr(taken);
-      const auto line = line_size(rest);
-      if (line == 0) return taken;
-      if (!rest.starts_with("MSG ")) {
-        if (rest.starts_with("PING")) out += "PONG\r\n";
-        else if (rest.starts_with("-ERR")) throw std::runtime_error("NATS: " + std::string(rest.substr(0, line)));
-        taken += line;
-        continue;
-      }
-      const auto head = rest.substr(0, line - 2);
-      std::size_t size = 0;
-      std::from_chars(head.data() + head.rfind(' ') + 1, head.data() + head.size(), size);
-      if (rest.size() < line + size + 2) return taken;
-      each(head, rest.substr(line, size));
-      taken += line + size + 2;
-    }
-  }
+ static void subscribe(greeting& with, const std::string& subject) {
+   with.hear(line_size);
+   with.say("CONNECT {\"verbose\":false,\"pedantic\":false}\r\nSUB " + subject + " 1\r\nPING\r\n");
+   while (!with.hear(line_size).starts_with("PONG")) {
+   }
+ }
+ /// Passes the first line and the body of each whole message to `each`, and returns the bytes that it has read.
+ static std::size_t read_messages(std::string_view in, std::string& out,
+                                  const std::function<void(std::string_view, std::string_view)>& each) {
+   std::size_t taken = 0;
+   while (true) {
+     const auto rest = in.substr(taken);
+     const auto line = line_size(rest);
+     if (line == 0) return taken;
+     if (!rest.starts_with("MSG ")) {
+       if (rest.starts_with("PING"))
+         out += "PONG\r\n";
+       else if (rest.starts_with("-ERR"))
+         throw std::runtime_error("NATS: " + std::string(rest.substr(0, line)));
+       taken += line;
+       continue;
+     }
+     const auto head = rest.substr(0, line - 2);
+     std::size_t size = 0;
+     std::from_chars(head.data() + head.rfind(' ') + 1, head.data() + head.size(), size);
+     if (rest.size() < line + size + 2) return taken;
+     each(head, rest.substr(line, size));
+     taken += line + size + 2;
+   }
+ }
 
 private:
   static std::size_t line_size(std::string_view in) {

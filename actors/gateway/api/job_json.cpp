@@ -21,7 +21,8 @@ void write_job_members(json_writer& json, std::string_view id, const queue::job_
   json.member("attempts", job.attempts);
   json.member("created", job.created);
   json.member("ended", job.ended);
-  if (job.state == queue::job_state::delayed && job.due != no_instant) json.member("due", job.due);
+  const bool waits_for_parts = job.parts && job.parts->state == queue::parent_state::waiting;
+  if (job.state == queue::job_state::delayed && job.due != no_instant && !waits_for_parts) json.member("due", job.due);
   if (job.state == queue::job_state::claimed && job.first_claimed != no_instant)
     json.member("first_claimed", job.first_claimed);
   if (job.state == queue::job_state::dead)

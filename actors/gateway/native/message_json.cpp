@@ -47,7 +47,8 @@ void write_dead_letter(json_writer& json, const queue::message& message) {
 
 /// Each is left out unless it applies.
 void write_retry_members(json_writer& json, const queue::message& message, instant now) {
-  if (!message.claimed && message.hidden_until > now) json.member("due", message.hidden_until);
+  if (!message.claimed && message.hidden_until > now && !message.waits_for_parts())
+    json.member("due", message.hidden_until);
   if (message.rerun_at != no_instant) json.member("replacement_hide", seconds_left(message.rerun_at, now));
   if (message.notes.expired_claims > 0) json.member("expired_claims", message.notes.expired_claims);
   if (message.notes.runs_now) json.member("run_now", true);

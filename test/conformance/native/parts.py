@@ -45,7 +45,7 @@ def whole_run(t):
     key = split(t, start(t), 3)
     counts = {'queue': 'pages', 'key': key, 'total': 3, 'done': 0, 'failed': 0}
     waiting = t.get(t.q + '/~jobs/u').json()
-    eq((waiting['state'], waiting['attempts'], waiting['parts']), ('delayed', 0, counts))
+    eq((waiting['state'], waiting['attempts'], waiting['parts'], 'due' in waiting), ('delayed', 0, counts, False))
     eq(t.get(t.q + '/~stats').json()['parts']['waiting'], 1)
     claim = t.post(t.a + '/pages?hide=600&limit=3&detail=full')
     parts = claim.json()
