@@ -292,7 +292,6 @@ void replace_contents(message& item, message& incoming) {
   item.ttl_restarted = incoming.ttl_restarted;
   item.last_error = std::move(incoming.last_error);
   item.notes.progress.clear();
-  item.parent.reset();
   item.notes.release_reason.clear();
   item.rejected = item.notes.runs_now = false;
   item.notes.republished = incoming.notes.republished;
@@ -448,6 +447,7 @@ void reset_claims(message& item) {
   item.notes.expired_claims = 0;
   item.lateness = late_retry::unknown;
   item.first_claimed = item.rerun_at = no_instant;
+  item.parent.reset(); // not earlier, because the worker of a replaced body may still read its parts
 }
 
 void set_last_error(queue_state& queue, held& loaded, job_error failure) {

@@ -53,6 +53,7 @@ void set_ttl_end(message& item, instant end) {
 
 void forget_attempts(message& item) {
   item.notes = {};
+  if (item.rerun_at != no_instant) item.parent.reset(); // it is that of the replaced body
   if (auto& link = item.parent) link = {.key = link->key, .queue = link->queue, .round = link->round};
   item.lateness = late_retry::unknown;
   item.outlives_ttl = false;

@@ -68,6 +68,7 @@ def few_parts(t):
     split(t, start(t), 0)
     parent, = take(t, 'q')
     eq(parent['parts']['total'], 0)
+    that('have ended' in want(send(t, parent, range(1)), 409, 'parts-mismatch').json()['detail'], 'a second stage')
     sent = want(send(t, start(t, 'v'), range(2), total=2, group='customer'), 200).json()
     eq((sent['failed'], page(t, sent['key'])['live']), (0, 2))
     eq({one['group'] for one in take(t, 'pages')}, {'customer'})

@@ -34,11 +34,6 @@ class queue_entry {
   errc run() {
     if (const errc problem = in_.request != nullptr ? admit_request(*in_.request) : errc::ok; problem != errc::ok)
       return problem;
-    if (repeats_waiting_parent()) {
-      not_stored(txn_, in_.request->item);
-      out_.replaced = true;
-      return errc::ok;
-    }
     const bool has_limits = queue_.record.has_settings() && audience() == nullptr;
     if (const errc problem = has_limits ? make_room() : errc::ok; problem != errc::ok) return problem;
     std::uint8_t& priority = in_.item.attributes.priority;
@@ -50,6 +45,7 @@ class queue_entry {
       return errc::ok;
     }
     apply_ttl();
+    if (repeats_waiting_parent()) return renew_waiting_parent();
     const bool was_shared = in_.item.body.shared;
     if (in_.request == nullptr && obeys(arrival_rule::arrival_subscriptions)) {
       delivery_queues_ = open_arrival_queues(txn_, queue_);
@@ -92,12 +88,16 @@ class queue_entry {
     return command.waits_for_receipt && txn_.version() >= version_0_10 && !old->item().notes.lacks_receipt &&
            old->item().attributes.group == in_.request->item.attributes.group;
   }
-  /// Whether it only sends a job again that waits for its parts. A replacement would cancel them all.
+  /// Whether it only sends a job again that waits for its parts. A replacement would cancel them all, which is what
+  /// `if_claimed` and a delay ask for.
   [[nodiscard]] bool repeats_waiting_parent() const {
     const held* const old = previous();
-    if (old == nullptr || !old->item().waits_for_parts()) return false;
+    if (old == nullptr || !old->item().waits_for_parts() || !in_.request->command.waits_for_receipt) return false;
     const insert_item& item = in_.request->item;
-    return item.body_hash == old->item().body.hash && !item.due && item.hide.value_or(duration{0}) == duration{0};
+    if (item.due || item.hide.value_or(duration{0}) != duration{0}) return false;
+    const message_attributes &sent = in_.item.attributes, &stored = old->item().attributes;
+    return item.body_hash == old->item().body.hash && sent.content_type == stored.content_type &&
+           sent.meta == stored.meta && sent.group == stored.group && sent.priority == stored.priority;
   }
   [[nodiscard]] bool lowers_priority() const {
     if (!obeys(arrival_rule::priorities) || audience() != nullptr) return false;
@@ -210,6 +210,18 @@ class queue_entry {
       item.ttl_restarted = no_instant;
     else if (item.ttl_from != ttl_source::presumed)
       item.ttl_from = ttl_source::queue;
+  }
+
+  /// It keeps its parts, but lives as long as the insert has promised.
+  errc renew_waiting_parent() {
+    not_stored(txn_, in_.request->item);
+    out_.replaced = true;
+    held& parent = out_.stored.value();
+    parent.item().ttl_from = in_.item.ttl_from;
+    parent.item().ttl_restarted = txn_.now();
+    set_expiry(txn_, queue_, parent, in_.item.expires);
+    save(txn_, queue_, parent);
+    return errc::ok;
   }
 
   errc store() {

@@ -40,9 +40,9 @@ void take_back(work& txn, queue_state& source, const leaving_message& refused) {
     return txn.body_gone(item.body);
   }
   const instant due = is_copy && !item.claimed ? item.hidden_until : no_instant;
+  forget_attempts(item);
   item.hidden_until = item.rerun_at = no_instant;
   item.claimed = item.rejected = false;
-  forget_attempts(item);
   // The retention may have changed while it was away.
   if (follows_retention(item.ttl_from) && item.expires != no_instant && source.record.rules.default_ttl_s) {
     const instant retained = expiry_under(item, retention_of(source.record.rules, {}));

@@ -119,6 +119,9 @@ errc plan_parts(work& txn, queue_state& queue, held& loaded, const parts_plan& p
   if (is_replaced(item) || loaded.now.lined) return errc::receipt_stale;
   const std::uint64_t group_hash = hash_of(plan.group_for(item)).low;
   const bool keeps_key = item.parent && item.parent->queue == plan.queue && item.parent->key.group_hash == group_hash;
+  // With nothing to repeat it would resume at once, again and again. Another key would erase results that it may read.
+  if (const auto& earlier = item.parent; earlier && earlier->state == parent_state::resumed)
+    if (!keeps_key || earlier->counts.failed == 0) return errc::parts_mismatch;
   parent_link link = keeps_key ? *item.parent : parent_link{draw_parts_key(txn, group_hash), plan.queue};
   if (link.claim != item.claim)
     link = {.key = link.key, .queue = plan.queue, .round = link.round + 1, .shard = txn.shard(), .claim = item.claim};

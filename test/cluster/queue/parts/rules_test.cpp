@@ -169,6 +169,46 @@ TEST_CASE_FIXTURE(upload_fixture, "parts: only another body replaces a waiting p
   CHECK(stats(pages).summary.visible == 0);
 }
 
+TEST_CASE_FIXTURE(upload_fixture, "parts: sending a waiting parent again ignores no part of the request") {
+  run<queue::targets_reply>(uploads, queue::change{{{"u", {}}}, 5s, {}});
+  split(1);
+  queue::insert again = job_insert("u", "document");
+  again.items.at(0).ttl = 1h;
+  bool keeps_parts = false;
+  SUBCASE("its ttl") { keeps_parts = true; }
+  SUBCASE("its metadata") { again.items.at(0).attributes.meta["language"] = "de"; }
+  SUBCASE("if_claimed") { again.waits_for_receipt = false; }
+  run<queue::insert_reply>(uploads, again);
+  pass(1min);
+  CHECK(upload().parts.has_value() == keeps_parts);
+}
+
+TEST_CASE_FIXTURE(upload_fixture, "parts: a merge can read its parts until it ends, even if it is replaced") {
+  split(1);
+  settle(pages, claim(pages).at(0), job_outcome::done);
+  pass(1s);
+  const queue::message merging = claim(uploads).at(0);
+  run<queue::insert_reply>(uploads, job_insert("u", "another"));
+  pass(20s);
+  CHECK(parts().is_found);
+  settle(uploads, merging, job_outcome::done);
+  CHECK(split(1) == 1);
+}
+
+TEST_CASE_FIXTURE(upload_fixture, "parts: a parent that has resumed can only repeat failed parts") {
+  split(1);
+  bool has_failed = false;
+  SUBCASE("none has failed") { settle(pages, claim(pages).at(0), job_outcome::done); }
+  SUBCASE("one has") { has_failed = run<queue::purge_reply>(pages, queue::purge{}).count == 1; }
+  pass(11s);
+  const queue::message parent = claim(uploads).at(0);
+  const auto problem_with = [&](const placed_queue& to) {
+    return run<queue::targets_reply>(uploads, round_change(parent, to)).items.at(0).problem;
+  };
+  CHECK(problem_with(dead) == errc::parts_mismatch);
+  CHECK(problem_with(pages) == (has_failed ? errc::ok : errc::parts_mismatch));
+}
+
 TEST_CASE_FIXTURE(upload_fixture, "parts: a dead parent keeps its tally, and a redriven part is live again") {
   SUBCASE("on another shard") {}
   SUBCASE("on the same shard") { dead.shard = uploads.shard; }
