@@ -289,7 +289,8 @@ bool is_listed(const queue_record& r, const list_queues& what) {
   if (what.include_discards && !r.discards.counts.empty()) return true;
   if (what.include_discards && r.incarnation.topic != topic_counts{}) return true;
   return r.messages() > 0 ||
-         (what.include_empty && (r.has_settings() || r.fanout.is_used() || r.schedules.count > 0)) ||
+         (what.include_empty &&
+          (r.has_settings() || r.fanout.is_used() || r.schedules.count > 0 || r.tallies.count > 0)) ||
          (what.include_tombstones && r.partition.has_layout());
 }
 

@@ -368,12 +368,11 @@ struct queue_record {
   [[nodiscard]] std::uint64_t takeable() const { return sorts_first() ? 0 : visible - groups.behind; }
   [[nodiscard]] bool is_in_use() const {
     return messages() > 0 || has_settings() || moves.moving > 0 || moves.tasks > 0 || !fanout.subscribers.empty() ||
-           schedules.count > 0;
+           schedules.count > 0 || tallies.count > 0;
   }
   /// Whether it has a record.
   [[nodiscard]] bool is_kept() const {
-    return is_in_use() || partition.has_layout() || !discards.counts.empty() || group_timers.count() > 0 ||
-           tallies.count > 0;
+    return is_in_use() || partition.has_layout() || !discards.counts.empty() || group_timers.count() > 0;
   }
   /// Whether it counts as a queue of its tenant.
   [[nodiscard]] bool is_counted() const { return is_in_use() && partition.index == 0; }

@@ -109,6 +109,7 @@ problem parts_refusal(errc code) {
     return refusal(problem_type::receipt_stale, "The parent was claimed again or replaced, or its claim has ended.");
   if (code == errc::message_not_found || code == errc::queue_not_found)
     return refusal(problem_type::message_not_found, "The parent is no longer in its queue.");
+  if (code == errc::queue_paused) return refusal(problem_type::queue_paused, "The queue of the parts is paused.");
   return refusal(problem_of(code), insert_refusal_detail(code));
 }
 
@@ -124,8 +125,10 @@ step seal_tally(const request& r, const parts_request& sent, const queue::parts_
   const auto respond = [results = sent.results, key = sender.key](const queue::done_reply& reply) -> step {
     if (reply.problem == errc::ok) return parts_response(results, &key);
     if (reply.problem != errc::parts_mismatch) return parts_refusal(reply.problem);
-    return refusal(problem_type::parts_mismatch,
-                   "A part below the total is missing, or this or an earlier attempt has sent a higher one.");
+    return refusal(
+        problem_type::parts_mismatch,
+        "A part below the total is missing, or this or an earlier attempt has sent a higher one. To start afresh with "
+        "fewer parts, replace the job or name another group.");
   };
   return perform<queue::done_reply>(r.queue, queue::seal_parts{sender, *sent.plan.total, r.with.options.defaults},
                                     respond);

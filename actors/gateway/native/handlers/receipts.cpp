@@ -217,6 +217,10 @@ step finish_messages(request& r, receipts_or_problem (*read_body)(request&)) {
   auto parsed = read_body(r);
   if (const auto* const invalid = std::get_if<problem>(&parsed)) return *invalid;
   auto& batch = std::get<checked_receipts>(parsed);
+  if (const auto* const outcomes = batch.command ? std::get_if<queue::settle>(&batch.command->what) : nullptr;
+      outcomes != nullptr && r.with.version < queue::version_0_10 &&
+      std::ranges::contains(outcomes->targets, queue::job_outcome::wait, &queue::settle_target::outcome))
+    return queue::upgrade_required(queue::version_0_10);
   if (!query.take) return submit_receipts(std::move(batch));
   // By default the messages have receipts, and the next request can acknowledge all of them.
   query.detail = query.detail.value_or(detail_level::full);

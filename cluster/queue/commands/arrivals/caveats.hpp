@@ -10,7 +10,8 @@ namespace burrow::queue {
 }
 
 [[nodiscard]] inline bool expires_while_delayed(const message& item, instant now) {
-  return is_waiting_for_delay(item, now) && item.expires != no_instant && item.expires <= item.hidden_until;
+  return is_waiting_for_delay(item, now) && !item.waits_for_parts() && item.expires != no_instant &&
+         item.expires <= item.hidden_until;
 }
 
 } // namespace burrow::queue

@@ -22,7 +22,7 @@ std::expected<loaded_tally, errc> begin_sending(work& txn, queue_state& queue, c
                                                 const defaults& account) {
   if (txn.version() < version_0_10 || !accepts_parts(queue)) return std::unexpected(errc::parts_unsupported);
   auto tally = read_tally(txn, queue, sender.key);
-  const errc problem = tally ? errc::ok : join_bytes(txn, queue, account, tally_fixed_bytes);
+  const errc problem = tally ? errc::ok : admit(txn, queue, account, tally_fixed_bytes, 0);
   if (!txn.ok()) return std::unexpected(errc::not_here);
   if (problem != errc::ok) return std::unexpected(problem);
   if (!tally)

@@ -153,6 +153,8 @@ TEST_CASE_FIXTURE(upload_fixture, "parts: a purge fails the live parts, and keep
   pass(11s);
   CHECK(upload().parts.value().counts == queue::part_counts{3, 1, 2});
   CHECK(parts().items.at(0).job.result == "0");
+  const auto listed = ask(pages.shard, {{}, queue::list_queues{"tenant", {}, {}, 10, true}});
+  CHECK(std::get<queue::queues_answer>(listed).items.size() == 1); // its bytes must not be hidden
   CHECK(parts(0, queue::part_state::failed).items.at(0).job.state == queue::job_state::deleted);
   CHECK(split(3) == 2);
 }
