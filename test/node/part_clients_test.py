@@ -171,7 +171,7 @@ def waiting_tree(case: Case) -> None:
     """Two parts wait for three of their own, which no worker serves."""
     send(case, 'job', 2, 3)
     work(case, 0, 1)
-    wait(lambda: len(stored(case, 2)) == 6 and all('due' in part for part in stored(case, 1).values()), 'both levels to wait')
+    wait(lambda: len(stored(case, 2)) == 6 and all('parts' in part for part in stored(case, 1).values()), 'both levels to wait')
 
 
 def cancelled_leaf(case: Case) -> None:
