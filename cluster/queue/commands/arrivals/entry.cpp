@@ -219,6 +219,7 @@ class queue_entry {
     held& parent = out_.stored.value();
     parent.item().ttl_from = in_.item.ttl_from;
     parent.item().ttl_restarted = txn_.now();
+    ++parent.item().revision;
     set_expiry(txn_, queue_, parent, in_.item.expires);
     save(txn_, queue_, parent);
     return errc::ok;

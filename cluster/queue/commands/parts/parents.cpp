@@ -5,6 +5,7 @@
 #include "cluster/queue/commands/moves/hold.hpp"
 #include "cluster/queue/commands/takes/attempts.hpp"
 #include "cluster/queue/records/parent_trails.hpp"
+#include "cluster/queue/types/back_off.hpp"
 
 namespace burrow::queue {
 namespace {
@@ -29,13 +30,27 @@ bool is_sending(const message& item) {
          item.parent->claim == item.claim;
 }
 
+/// Whether the present claim sends failed parts again after a wait. Only such a round keeps the time of that wait.
+bool repeats_parts(const message& item) {
+  return item.parent && is_sending(item) && item.parent->progressed != no_instant;
+}
+
+/// A repetition counts as a failed attempt, or a part that always fails would run for ever. With nothing to repeat the
+/// parent would resume at once, again and again.
+bool may_repeat_parts(const queue_record& queue, const message& item, const parent_link& link) {
+  const auto& rule = queue.rules.dead_letter;
+  return link.counts.failed > 0 && (!rule || item.claims < rule->max_claims);
+}
+
 /// Lets the parent wait for the next report, or resumes it if the last one is complete.
 void await_report(work& txn, queue_state& queue, held& loaded, parent_link& link) {
   if (link.reported == log_index{} || !link.counts.is_complete()) {
     hide_for_parts(txn, queue, loaded, txn.now() + parent_wait);
     return;
   }
-  set_hide(txn, queue, loaded, no_instant, false);
+  const bool has_failed_again = link.counts.failed > 0 && loaded.item().claims > 0;
+  const duration delay = has_failed_again ? back_off(queue.record.rules, loaded.item()) : duration{0};
+  set_hide(txn, queue, loaded, delay > duration{0} ? txn.now() + delay : no_instant, false);
   link.state = parent_state::resumed;
 }
 
@@ -103,7 +118,7 @@ void apply_tally_report(work& txn, const tally_report& report) {
   message& item = loaded->item();
   BURROW_ASSERT(item.parent);
   parent_link& link = *item.parent;
-  if (report.counts != link.counts) link.progressed = txn.now();
+  if (item.waits_for_parts() && report.counts != link.counts) link.progressed = txn.now();
   link.counts = report.counts;
   link.reported = report.revision;
   if (item.waits_for_parts()) await_report(txn, queue, *loaded, link);
@@ -119,12 +134,19 @@ errc plan_parts(work& txn, queue_state& queue, held& loaded, const parts_plan& p
   if (is_replaced(item) || loaded.now.lined) return errc::receipt_stale;
   const std::uint64_t group_hash = hash_of(plan.group_for(item)).low;
   const bool keeps_key = item.parent && item.parent->queue == plan.queue && item.parent->key.group_hash == group_hash;
-  // With nothing to repeat it would resume at once, again and again. Another key would erase results that it may read.
-  if (const auto& earlier = item.parent; earlier && earlier->state == parent_state::resumed)
-    if (!keeps_key || earlier->counts.failed == 0) return errc::parts_mismatch;
+  const bool has_resumed = item.parent && item.parent->state == parent_state::resumed;
+  // Another key would erase results that the claim may still read.
+  if (!keeps_key && (has_resumed || repeats_parts(item))) return errc::parts_mismatch;
   parent_link link = keeps_key ? *item.parent : parent_link{draw_parts_key(txn, group_hash), plan.queue};
-  if (link.claim != item.claim)
-    link = {.key = link.key, .queue = plan.queue, .round = link.round + 1, .shard = txn.shard(), .claim = item.claim};
+  if (has_resumed && !may_repeat_parts(queue.record, item, link)) return errc::parts_mismatch;
+  if (link.claim != item.claim) {
+    link = {.key = link.key,
+            .queue = plan.queue,
+            .round = link.round + 1,
+            .shard = txn.shard(),
+            .claim = item.claim,
+            .progressed = has_resumed ? link.progressed : no_instant};
+  }
   if (plan.total && plan.total != link.counts.total) {
     link.counts = {plan.total};
     link.reported = {};
@@ -140,9 +162,9 @@ errc wait_for_parts(work& txn, queue_state& queue, held& loaded, const parts_key
   if (!item.parent || !is_sending(item) || item.parent->key != name || !item.parent->counts.total)
     return errc::parts_mismatch;
   parent_link& link = *item.parent;
+  if (item.claims > 0 && !repeats_parts(item)) --item.claims;
   link.progressed = txn.now();
   note_finished(queue);
-  if (item.claims > 0) --item.claims;
   item.notes.expired_claims = 0;
   item.set_claim({});
   ++item.revision;

@@ -180,7 +180,8 @@ TEST_CASE_FIXTURE(upload_fixture, "parts: sending a waiting parent again ignores
   SUBCASE("its ttl") { keeps_parts = true; }
   SUBCASE("its metadata") { again.items.at(0).attributes.meta["language"] = "de"; }
   SUBCASE("if_claimed") { again.waits_for_receipt = false; }
-  run<queue::insert_reply>(uploads, again);
+  const auto before = std::get<queue::message_answer>(ask(uploads.shard, {uploads.ref(), queue::get_message{"u"}}));
+  CHECK(run<queue::insert_reply>(uploads, again).items.at(0).revision > before.item.value().revision);
   pass(1min);
   CHECK(upload().parts.has_value() == keeps_parts);
 }
@@ -209,6 +210,21 @@ TEST_CASE_FIXTURE(upload_fixture, "parts: a parent that has resumed can only rep
   };
   CHECK(problem_with(dead) == errc::parts_mismatch);
   CHECK(problem_with(pages) == (has_failed ? errc::ok : errc::parts_mismatch));
+  CHECK(problem_with(dead) == errc::parts_mismatch);
+}
+
+TEST_CASE_FIXTURE(upload_fixture, "parts: repeating a part that always fails backs off, and uses up the attempts") {
+  run<queue::settings_reply>(uploads, dead_letter_change(dead, 3));
+  for (std::uint32_t repeated = 0; repeated < 3; ++repeated) {
+    CHECK(split(1) == 1);
+    run<queue::targets_reply>(pages, queue::remove{{{claim(pages).at(0).shown_id(), {}}}});
+    pass(100ms);
+    CHECK(upload().attempts == repeated);
+    CHECK((upload().state == queue::job_state::delayed) == (repeated > 0));
+    pass(1min);
+  }
+  const auto last = run<queue::targets_reply>(uploads, round_change(claim(uploads).at(0), pages));
+  CHECK(last.items.at(0).problem == errc::parts_mismatch);
 }
 
 TEST_CASE_FIXTURE(upload_fixture, "parts: a dead parent keeps its tally, and a redriven part is live again") {

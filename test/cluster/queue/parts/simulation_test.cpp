@@ -115,7 +115,7 @@ class pipeline_world : public parts_shards {
     const auto change = round_change(job, levels_[level + 1], from == total ? std::optional(total) : std::nullopt);
     request<queue::targets_reply>(levels_[level], change, [=, this](const queue::targets_reply& begun) {
       const auto& parent = begun.items.at(0).item;
-      if (!parent) return;
+      if (!parent) return; // the claim runs out
       if (from == total) return seal(level, *parent, total);
       request<queue::insert_reply>(levels_[level + 1], parts_insert(levels_[level], *parent, from, to),
                                    [=, this](const queue::insert_reply& sent) {
