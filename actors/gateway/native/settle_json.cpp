@@ -85,7 +85,7 @@ std::string read_outcome(const raw_outcome& raw, settle_entry& entry) {
   if (!raw.receipt.starts_with('"')) return "Field receipt is required, and must be a string.";
   target.id = json_unquoted(raw.id);
   entry.receipt = json_unquoted(raw.receipt);
-  if (auto why = raw.report.read_into(target); !why.empty()) return why;
+  if (auto why = raw.report.read_into(target, "done, retry, reject, release or wait"); !why.empty()) return why;
   if (auto why = read_diagnostic_fields(raw, target); !why.empty()) return why;
   if (auto why = read_parts_field(raw, target); !why.empty()) return why;
   target.running = raw.report.running_time();
@@ -174,10 +174,10 @@ std::optional<queue::job_outcome> outcome_fields::kind() const {
   return static_cast<queue::job_outcome>(found - outcome_names.begin());
 }
 
-std::string outcome_fields::read_into(queue::settle_target& target) const {
+std::string outcome_fields::read_into(queue::settle_target& target, std::string_view allowed) const {
   using queue::job_outcome;
   const auto known = kind();
-  if (!known) return "Field outcome must be done, retry, reject, release or wait.";
+  if (!known) return "Field outcome must be " + std::string(allowed) + ".";
   target.outcome = *known;
   if (!after.empty()) {
     if (target.outcome != job_outcome::retry && target.outcome != job_outcome::release)

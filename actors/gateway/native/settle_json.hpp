@@ -30,7 +30,8 @@ struct outcome_fields {
   /// Nothing unless `running_ms` is valid.
   [[nodiscard]] std::optional<duration> running_time() const;
   /// Reads all but `running_ms`. Returns what is wrong with them; empty if nothing is.
-  [[nodiscard]] std::string read_into(queue::settle_target& target) const;
+  /// `allowed` lists the outcomes of the route, for the message.
+  [[nodiscard]] std::string read_into(queue::settle_target& target, std::string_view allowed) const;
 };
 
 /// Errors: invalid_json, invalid_parameter, batch_too_large.

@@ -83,7 +83,8 @@ checked_receipts check_ack_outcomes(request& r, receipt_batch& batch) {
   const auto read_target = [&r](receipt_entry& entry, queue::settle_target& target) -> std::optional<problem> {
     target.id = std::move(entry.id);
     target.running = running_time_of(r, entry);
-    if (entry.unknown.empty() && reports_outcome(entry)) entry.unknown = entry.report.read_into(target);
+    if (entry.unknown.empty() && reports_outcome(entry))
+      entry.unknown = entry.report.read_into(target, "done, retry, reject or release");
     if (target.outcome == queue::job_outcome::wait) entry.unknown = "Send the outcome wait to ~settle.";
     return read_entry_guard(r, entry, target.guard);
   };
