@@ -156,13 +156,14 @@ struct drawing {
     if (yes()) parts.stalled = {text(), a_parent()};
     return {summary(), minute, yes(), time(), number(), duration{small()}, setbacks, groups, number(), parts};
   }
+  std::string a_name() { return "n" + std::to_string(small()); }
   parts_key a_key() { return {number(), number()}; }
   part_counts some_counts() { return {yes() ? std::optional<std::uint32_t>(digit()) : std::nullopt, digit(), digit()}; }
   parent_link a_parent() {
-    return {a_key(), "q" + text(), small(), parent_state::waiting, some_counts(), shard(), {}, {}, time()};
+    return {a_key(), a_name(), small(), parent_state::waiting, some_counts(), shard(), {}, {}, time()};
   }
-  parent_address an_address() { return {"q" + text(), shard(), {number(), number()}, number()}; }
-  tally_ref a_tally() { return {{"t" + text(), "q" + text()}, a_key()}; }
+  parent_address an_address() { return {a_name(), shard(), {number(), number()}, number()}; }
+  tally_ref a_tally() { return {{a_name(), a_name()}, a_key()}; }
   tally_report a_report() { return {a_tally(), an_address(), small(), some_counts(), {number()}}; }
   job_status a_job() {
     job_status out{static_cast<job_state>(chance.below(8)), {number(), number()}, small()};
