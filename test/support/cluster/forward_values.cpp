@@ -269,7 +269,7 @@ query some_query(random& chance) {
   case 19: out.what = get_jobs{{d.text(), d.text()}, d.yes()}; break;
   case 20: out.what = d.yes() ? list_endings{} : list_endings{job_state::dead, d.an_ending(), limit % 101}; break;
   case 21: out.what = d.yes() ? list_parts{} : list_parts{d.a_key(), d.small(), part_state::failed}; break;
-  case 22: out.what = d.yes() ? list_tallies{{d.a_tally()}} : list_tallies{{}, d.a_tally()}; break;
+  case 22: out.what = list_tallies{{d.a_tally()}, d.a_tally()}; break;
   case 23: out.what = check_parents{{d.a_report(), d.a_report()}}; break;
   default: out.what = names_taken{{d.text(), d.text()}};
   }
