@@ -178,10 +178,10 @@ step post_parts(request& r) {
     if (reply.items.size() != 1) return error{errc::corrupt};
     const queue::target_result& found = reply.items.front();
     if (found.problem == errc::parts_mismatch)
-      return refusal(
-          problem_type::parts_mismatch,
-          "The parts of this job have ended, so it can only send the failed ones again, while it has attempts left. "
-          "Check its `parts` before you send any. For a further stage, let a part or a new job send those.");
+      return refusal(problem_type::parts_mismatch,
+                     "The parts of this job have ended, so it can only send the failed ones again, while it has "
+                     "attempts and ttl left. "
+                     "Check its `parts` before you send any. For a further stage, let a part or a new job send those.");
     if (found.problem != errc::ok) return parts_refusal(found.problem);
     return found.item ? insert_parts(r, sent, *found.item) : parts_refusal(errc::message_not_found);
   };

@@ -88,11 +88,15 @@ class queue_entry {
     return command.waits_for_receipt && txn_.version() >= version_0_10 && !old->item().notes.lacks_receipt &&
            old->item().attributes.group == in_.request->item.attributes.group;
   }
+  [[nodiscard]] bool backs_off_with_parts(const message& job) const {
+    return job.parent && job.parent->state == parent_state::resumed && !job.claimed && job.hidden_until > txn_.now();
+  }
   /// Whether it only sends a job again that waits for its parts. A replacement would cancel them all, which is what
   /// `if_claimed` and a delay ask for.
   [[nodiscard]] bool repeats_waiting_parent() const {
     const held* const old = previous();
-    if (old == nullptr || !old->item().waits_for_parts() || !in_.request->command.waits_for_receipt) return false;
+    if (old == nullptr || !in_.request->command.waits_for_receipt) return false;
+    if (!old->item().waits_for_parts() && !backs_off_with_parts(old->item())) return false;
     const insert_item& item = in_.request->item;
     if (item.due || item.hide.value_or(duration{0}) != duration{0}) return false;
     const message_attributes &sent = in_.item.attributes, &stored = old->item().attributes;

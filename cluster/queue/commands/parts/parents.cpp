@@ -37,9 +37,18 @@ bool repeats_parts(const message& item) {
 
 /// A repetition counts as a failed attempt, or a part that always fails would run for ever. With nothing to repeat the
 /// parent would resume at once, again and again.
-bool may_repeat_parts(const queue_record& queue, const message& item, const parent_link& link) {
-  const auto& rule = queue.rules.dead_letter;
-  return link.counts.failed > 0 && (!rule || item.claims < rule->max_claims);
+bool may_repeat_parts(const work& txn, const queue_rules& rules, const message& item, const parent_link& link) {
+  if (link.counts.failed == 0) return false;
+  // After a refusal the attempt fails, and the job becomes a dead letter like any other.
+  return !rules.dead_letter ||
+         (item.claims < rules.dead_letter->max_claims && fits_ttl(back_off(rules, item), item, txn.now()));
+}
+
+/// The end of the back-off of a parent whose parts have failed, or no_instant.
+instant back_off_end(const work& txn, const queue_rules& rules, const message& item) {
+  duration delay = back_off(rules, item);
+  if (!fits_ttl(delay, item, txn.now())) delay = cut_to_ttl(delay, item, txn.now());
+  return delay > duration{0} ? txn.now() + delay : no_instant;
 }
 
 /// Lets the parent wait for the next report, or resumes it if the last one is complete.
@@ -48,9 +57,12 @@ void await_report(work& txn, queue_state& queue, held& loaded, parent_link& link
     hide_for_parts(txn, queue, loaded, txn.now() + parent_wait);
     return;
   }
-  const bool has_failed_again = link.counts.failed > 0 && loaded.item().claims > 0;
-  const duration delay = has_failed_again ? back_off(queue.record.rules, loaded.item()) : duration{0};
-  set_hide(txn, queue, loaded, delay > duration{0} ? txn.now() + delay : no_instant, false);
+  instant due = no_instant;
+  if (link.counts.failed > 0 && loaded.item().claims > 0) {
+    set_last_error(queue, loaded, {std::to_string(link.counts.failed) + " of its parts failed", txn.now()});
+    due = back_off_end(txn, queue.record.rules, loaded.item());
+  }
+  set_hide(txn, queue, loaded, due, false);
   link.state = parent_state::resumed;
 }
 
@@ -138,7 +150,7 @@ errc plan_parts(work& txn, queue_state& queue, held& loaded, const parts_plan& p
   // Another key would erase results that the claim may still read.
   if (!keeps_key && (has_resumed || repeats_parts(item))) return errc::parts_mismatch;
   parent_link link = keeps_key ? *item.parent : parent_link{draw_parts_key(txn, group_hash), plan.queue};
-  if (has_resumed && !may_repeat_parts(queue.record, item, link)) return errc::parts_mismatch;
+  if (has_resumed && !may_repeat_parts(txn, queue.record.rules, item, link)) return errc::parts_mismatch;
   if (link.claim != item.claim) {
     link = {.key = link.key,
             .queue = plan.queue,
@@ -162,9 +174,13 @@ errc wait_for_parts(work& txn, queue_state& queue, held& loaded, const parts_key
   if (!item.parent || !is_sending(item) || item.parent->key != name || !item.parent->counts.total)
     return errc::parts_mismatch;
   parent_link& link = *item.parent;
-  if (item.claims > 0 && !repeats_parts(item)) --item.claims;
+  if (repeats_parts(item)) {
+    if (item.claimed) note_failed(txn, queue, item); // otherwise it was counted when its claim expired
+  } else {
+    if (item.claims > 0) --item.claims;
+    note_finished(queue);
+  }
   link.progressed = txn.now();
-  note_finished(queue);
   item.notes.expired_claims = 0;
   item.set_claim({});
   ++item.revision;

@@ -221,10 +221,32 @@ TEST_CASE_FIXTURE(upload_fixture, "parts: repeating a part that always fails bac
     pass(100ms);
     CHECK(upload().attempts == repeated);
     CHECK((upload().state == queue::job_state::delayed) == (repeated > 0));
+    CHECK(upload().last_error.has_value() == (repeated > 0));
+    if (repeated > 0) run<queue::insert_reply>(uploads, job_insert("u", "document")); // changes nothing
     pass(1min);
   }
   const auto last = run<queue::targets_reply>(uploads, round_change(claim(uploads).at(0), pages));
   CHECK(last.items.at(0).problem == errc::parts_mismatch);
+}
+
+TEST_CASE_FIXTURE(upload_fixture, "parts: a parent does not back off beyond its ttl") {
+  queue::insert brief = job_insert("u", "document");
+  brief.items.at(0).ttl = 20s;
+  run<queue::insert_reply>(uploads, brief);
+  run<queue::settings_reply>(uploads, dead_letter_change(dead, 100));
+  split(1);
+  const auto fail_part = [&] {
+    run<queue::targets_reply>(pages, queue::remove{{{claim(pages).at(0).shown_id(), {}}}});
+    pass(100ms);
+  };
+  fail_part();
+  split(1);
+  pass(18500ms); // a back-off of a second no longer leaves time for a claim
+  fail_part();
+  pass(750ms);
+  const queue::message last = claim(uploads).at(0);
+  CHECK(run<queue::targets_reply>(uploads, round_change(last, pages)).items.at(0).problem == errc::parts_mismatch);
+  CHECK(settle(uploads, last, job_outcome::retry).state == queue::settled_state::dead);
 }
 
 TEST_CASE_FIXTURE(upload_fixture, "parts: a dead parent keeps its tally, and a redriven part is live again") {
