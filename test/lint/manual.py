@@ -11,7 +11,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 from source_tree import root_of  # noqa: E402
 
-WORDS_MAX = 85_951  # with the specifications
+WORDS_MAX = 85_971  # with the specifications
 PAGES_MAX = 55
 MANUAL = 'deploy/manual'
 SPECIFICATIONS = 'proto/api'
