@@ -31,6 +31,8 @@ def run_released(command: list[str]) -> subprocess.CompletedProcess[str]:
         os.symlink(f'{ROOT}/build', f'{tree}/build')  # for downloaded tools
         Path(tree, 'test/sitecustomize.py').write_text(HEXADECIMAL_NAMES)
         variables = {'PYTHONPATH': '', 'BURROW_BINARY': os.path.abspath(BINARY), 'BURROW_TREE': os.path.abspath(TREE)}
+        # The release's tests name Debian's Node.js, which is too old for today's client.
+        variables['WORKER_NODE'] = shutil.which(os.environ.get('WORKER_NODE', 'node')) or 'node'
         return subprocess.run(command, cwd=tree, env=os.environ | variables, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors='replace')
 
