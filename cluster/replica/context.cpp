@@ -1,5 +1,6 @@
 #include "cluster/replica/context.hpp"
 
+#include "cluster/base/random.hpp"
 #include "cluster/raft/give_back.hpp"
 #include "cluster/storage/keys.hpp"
 
@@ -27,7 +28,8 @@ constexpr std::size_t own_reads_max = 1024;
 raft::raft_options core_options(const replica_options& o, const codec::replica_record& record) {
   auto out = o.core;
   out.self = {record.replica, o.self};
-  out.seed = record.replica.value ^ record.start.value;
+  // Replica ids and numbers of starts are both small. Voters with the same seed could split every vote.
+  out.seed = random(record.replica.value).next() + record.start.value;
   out.reads_waiting_max = limits::questions_waiting_max + own_reads_max;
   return out;
 }

@@ -52,6 +52,30 @@ TEST_CASE("three voters elect one, and what it acknowledges is on all of them") 
   }
 }
 
+TEST_CASE("two voters do not campaign in step, however often each has restarted") {
+  for (int restarts = 0; restarts < 16; ++restarts) {
+    CAPTURE(restarts);
+    replica_group g(3, 3);
+    g.stop(1);
+    for (int round = 0; round <= restarts; ++round) {
+      g.stop(3);
+      g.run(2s);
+      g.start(3);
+      REQUIRE(g.leader() != 0); // an election stores the number of starts
+    }
+    g.start(2);
+    g.start(3);
+    std::map<std::uint64_t, std::vector<duration>> campaigns; // when each hears of the other's
+    for (const std::uint64_t voter : {2U, 3U})
+      g.at(voter).hears = [&, voter](const peer_content&) {
+        campaigns[voter].push_back(g.now(g.at(voter)).steady);
+        return false;
+      };
+    g.run(10s);
+    CHECK(campaigns[2] != campaigns[3]);
+  }
+}
+
 TEST_CASE("a group is low when most of its nodes say so by their own marks, whatever is free there") {
   replica_group g(3, 3);
   for (std::uint64_t n = 1; n <= 3; ++n) g.at(n).disk.set_space({500 << 20, 640 << 20});
