@@ -11,6 +11,7 @@ from support.burrow_node import Node, operator_token
 from support.cases import run_cases
 from support.cli_run import cli
 from support.stand_in import StandIn
+from support.waiting import wait
 
 COUNT = 150
 
@@ -61,6 +62,8 @@ def overlapping(checks):
         checks.check('a file that just fits the quota is applied', done.returncode == 0, done.stderr)
         checks.equal('each queue has its own settings in the export', exported(node, **through(node, reads)), numbered())
         checks.equal('both commands overlap their requests', [one.has_overlapped.is_set() for one in (writes, reads)], [True, True])
+        wait(lambda: f'showing 100 of {COUNT}' in cli(node, 'queue', 'list', '--all', '--output', 'json').stderr,
+             'a JSON list to say that it is cut')
         done = apply(node, numbered(1), '--prune')
         checks.equal('--prune deletes the others', (done.returncode, exported(node)), (0, numbered(1)))
 
@@ -79,6 +82,21 @@ def reversed_rules(checks):
             done = apply(node, queues, **options)
             checks.check('old and new dead-letter rules never form a loop', done.returncode == 0, done.stderr)
             checks.equal('and all are applied', apply(node, queues).stdout, 'no changes\n')
+
+
+def rules_outside_the_file(checks):
+    def rules(count, **targets):
+        return {f'{number}{name}': {'dead_letter': {'queue': f'{number}{target}', 'max_claims': 3}}
+                for number in range(count) for name, target in targets.items()}
+
+    for count, first, second in (1, 'b', 'a'), (50, 'a', 'b'):
+        with Node(arguments=['--shards=4']) as node:
+            node.start()
+            apply(node, rules(count, **{first: second, 'kept': first})).check_returncode()
+            slow = StandIn(node.admin)
+            slow.rules['0a/~settings'] = 0.3
+            done = apply(node, rules(count, **{first: 'dead', second: 'kept'}), **through(node, slow))
+            checks.check(f'{count} chains through a queue that is not in the file form no loop', done.returncode == 0, done.stderr)
 
 
 def failure(checks):
@@ -105,4 +123,4 @@ def limited(checks):
 
 
 if __name__ == '__main__':
-    sys.exit(run_cases([overlapping, reversed_rules, failure, limited]))
+    sys.exit(run_cases([overlapping, reversed_rules, rules_outside_the_file, failure, limited]))

@@ -110,13 +110,14 @@ int list_all_queues(const cli_context& context) {
   if (!whole)
     fmt::print(stderr, "warning: some shards did not respond; the figures of some queues may be out of date\n");
   const int done = whole ? exit_done : exit_warnings;
-  if (print_json_list(context, all)) return done;
-  std::vector<std::vector<std::string>> rows;
-  for (const auto& q : all) rows.push_back(row_of(q));
-  print_table(context, {"QUEUE", "VISIBLE", "OLDEST", "CLAIMED", "IN", "TAKEN", "GROWTH", "DEAD", "DELAYED", "STATE"},
-              rows, "no queues");
-  if (!context.quiet)
-    fmt::print(stderr, "as of {}; burrow queue show has a queue's current figures\n", one_line(surveyed_at, 40));
+  if (!print_json_list(context, all)) {
+    std::vector<std::vector<std::string>> rows;
+    for (const auto& q : all) rows.push_back(row_of(q));
+    print_table(context, {"QUEUE", "VISIBLE", "OLDEST", "CLAIMED", "IN", "TAKEN", "GROWTH", "DEAD", "DELAYED", "STATE"},
+                rows, "no queues");
+    if (!context.quiet)
+      fmt::print(stderr, "as of {}; burrow queue show has a queue's current figures\n", one_line(surveyed_at, 40));
+  }
   if (total > all.size() && !context.quiet)
     fmt::print(stderr, "showing {} of {}; raise --limit to see more\n", human_count(all.size()), human_count(total));
   return done;
