@@ -119,6 +119,7 @@ TEST_CASE("a body that is too large is refused before it is sent") {
   CHECK(got.status == 413);
   CHECK(got.body.find("/problems/body-too-large") != std::string::npos);
   CHECK(got.body.find("exceeds the limit of ") != std::string::npos);
+  CHECK(got.body.contains("max_body"));
   const auto json = world.ask("POST /v1.0/a/q/~messages HTTP/1.1\r\n" + host +
                               "Content-Type: application/json\r\nContent-Length: 8388609\r\n\r\n");
   CHECK(json.status == 413);

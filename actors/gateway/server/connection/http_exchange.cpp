@@ -243,7 +243,8 @@ io_task<void> http_exchange::refuse(problem_type type) {
   problem why{type, has_no_room ? "Node has too many connections." : "", {}};
   const bool large = type == problem_type::body_too_large || type == problem_type::request_too_large;
   if (large && parser_->refused())
-    why.detail = "The request body exceeds the limit of " + std::to_string(parser_->body_bytes_max()) + " bytes.";
+    why.detail = "The request body exceeds the limit of " + std::to_string(parser_->body_bytes_max()) + " bytes." +
+                 (type == problem_type::body_too_large ? " A body must fit the queue's max_body." : "");
   answer_ = dialect_->refuse(request_, why);
   keep_ = false;
   co_await write_answer();
