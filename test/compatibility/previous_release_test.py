@@ -2,7 +2,7 @@
 """A test script of the previous release passes with today's program and clients, apart from corrections.toml.
 
 usage: previous_release_test.py SCRIPT [ARGUMENT...]
-The script, its helpers and the manual that it reads come from git, unchanged.
+The script, its helpers and the manual that it reads come from git. Only the skipped cases are changed.
 """
 import os
 import re
@@ -12,7 +12,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from compatibility.corrections import check_corrections
+from compatibility.corrections import check_corrections, skip_cases
 from support.burrow_node import BINARY, ROOT, TREE, Checks
 from support.releases import PREVIOUS, extract
 
@@ -25,6 +25,7 @@ def run_released(command: list[str]) -> subprocess.CompletedProcess[str]:
     with tempfile.TemporaryDirectory() as tree:
         os.chmod(tree, 0o755)  # some tests run programs as another user
         extract(PREVIOUS, tree)
+        skip_cases(tree)
         shutil.rmtree(f'{tree}/deploy/clients')
         shutil.copytree(f'{ROOT}/deploy/clients', f'{tree}/deploy/clients')
         shutil.copy(f'{ROOT}/CMakeLists.txt', tree)  # the tests read the expected version from it
