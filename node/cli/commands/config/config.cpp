@@ -130,7 +130,7 @@ std::vector<cli_command> config_commands() {
        "  burrow config check /etc/burrow.conf\n  BURROW_LIMITS_MAX_BODY=2MiB burrow config check\n",
        config_check_flags, arg::list(arg::file("FILE").optional()), config_check},
       {"config show", "burrow config show [FILE] [--example | --markdown]",
-       "Show each node setting with its value and source.",
+       "Show each setting with its value and source. No node is asked.",
        "  burrow config show /etc/burrow.conf\n  burrow config show --example > burrow.conf\n", config_show_flags,
        arg::list(arg::file("FILE").optional()), config_show},
       {"config metrics", "burrow config metrics [--markdown]", "List all metrics that /metrics can report.",
