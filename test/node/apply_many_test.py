@@ -7,6 +7,7 @@ import sys
 import threading
 from pathlib import Path
 
+from conformance.sqs.sqs_client import Sqs
 from support.burrow_node import Node, operator_token
 from support.cases import run_cases
 from support.cli_run import cli
@@ -99,6 +100,19 @@ def rules_outside_the_file(checks):
             checks.check(f'{count} chains through a queue that is not in the file form no loop', done.returncode == 0, done.stderr)
 
 
+def rule_kept_for_sqs(checks):
+    with Node(arguments=['--sqs=127.0.0.1:0', '--sqs-account=shop']) as node:
+        node.start()
+        sqs = Sqs(node.http)
+        sqs.json('CreateQueue', QueueName='a')
+        for name, target in ('b', 'a'), ('kept', 'b'):
+            policy = {'deadLetterTargetArn': f'arn:aws:sqs:us-east-1:shop:{target}', 'maxReceiveCount': 3}
+            sqs.json('CreateQueue', QueueName=name, Attributes={'RedrivePolicy': json.dumps(policy)})
+        rules = {name: {'dead_letter': {'queue': target, 'max_claims': 3}} for name, target in (('a', 'kept'), ('b', 'dead'))}
+        done = apply(node, rules | {'kept': {'default_ttl': 1000}})
+        checks.check('a chain through a rule that the file omits forms no loop', done.returncode == 0, done.stderr)
+
+
 def failure(checks):
     with Node(arguments=['--shards=4']) as node:
         node.start()
@@ -123,4 +137,4 @@ def limited(checks):
 
 
 if __name__ == '__main__':
-    sys.exit(run_cases([overlapping, reversed_rules, rules_outside_the_file, failure, limited]))
+    sys.exit(run_cases([overlapping, reversed_rules, rules_outside_the_file, rule_kept_for_sqs, failure, limited]))

@@ -277,25 +277,26 @@ apply_json keeping_partitions(const std::string& name, const apply_json& current
 }
 
 /// The number of dead-letter rules that lead on from a queue. A loop counts as one more than is allowed.
-std::size_t dead_letter_hops(const std::map<std::string, const apply_json*>& queues, std::string name) {
+std::size_t dead_letter_hops(const std::map<std::string, apply_json>& queues, std::string name) {
   std::size_t hops = 0;
   for (auto link = queues.find(name); link != queues.end() && hops <= limits::dead_letter_hops_max; ++hops) {
-    const auto rule = link->second->value("dead_letter", apply_json());
+    const auto rule = link->second.value("dead_letter", apply_json());
     if (rule.is_null()) break;
     link = queues.find(name.replace(name.find('/') + 1, std::string::npos, rule.at("queue").get<std::string>()));
   }
   return hops;
 }
 
-/// The queues of the file by their dead_letter_hops(). A chain can pass through queues that the plan leaves unchanged.
+/// The queues of the file by their dead_letter_hops(). A chain can pass through rules that the file omits.
 std::multimap<std::size_t, std::string> queues_by_hops(const std::map<std::string, apply_json>& current,
                                                        const std::map<std::string, apply_json>& wanted,
                                                        const apply_plan& plan) {
-  std::map<std::string, const apply_json*> resulting;
-  for (const auto& [name, settings] : current) resulting[name] = &settings;
+  auto resulting = current;
   for (const auto& step : plan.steps)
     if (step.kind == "queue" && step.action == "delete") resulting.erase(step.name);
-  for (const auto& [name, settings] : wanted) resulting[name] = &settings;
+  apply_plan unused;
+  for (const auto& [name, settings] : wanted)
+    resulting[name] = current.contains(name) ? with_kept_settings(name, current.at(name), settings, unused) : settings;
   std::multimap<std::size_t, std::string> by_hops;
   for (const auto& entry : wanted) by_hops.emplace(dead_letter_hops(resulting, entry.first), entry.first);
   return by_hops;
