@@ -10,6 +10,7 @@ import re
 import socket
 import statistics
 import sys
+import tempfile
 import threading
 import time
 
@@ -49,28 +50,29 @@ class Bench:
         return done['errors'] / done['seconds'], done['messages']
 
 
-def repeat(port, sent, answered, count, until):
+def repeat(port, sent, answered, count, accepted, until):
     """Connects, sends the file `sent` and waits for an answer, or for the end, again and again."""
     while time.time() < until:
         try:
             with socket.create_connection(('127.0.0.1', port), 10) as s:
                 s.settimeout(0.2 if not answered else 10)
                 s.sendfile(sent)
-                s.recv(4096)
+                if s.recv(4096).startswith(b'HTTP/1.1 2'):
+                    accepted.value += 1
         except OSError:
             pass
         with count.get_lock():
             count.value += 1
 
 
-def many(port, sent, answered, count):
+def many(port, sent, answered, count, accepted):
     give_way()
     # send() would copy each body to new pages. A virtual machine may have to get those from its host, which takes
     # milliseconds in the kernel, where the sender does not give way. sendfile() uses the pages of the file.
-    with open(os.memfd_create('request'), 'r+b') as file:
+    with tempfile.TemporaryFile() as file:
         file.write(sent)
         file.flush()
-        arguments = (port, file, answered, count, time.time() + SECONDS + 1)
+        arguments = (port, file, answered, count, accepted, time.time() + SECONDS + 1)
         threads = [threading.Thread(target=repeat, args=arguments) for _ in range(CONNECTIONS)]
         for t in threads:
             t.start()
@@ -82,8 +84,8 @@ class Strangers:
     """The same bytes on each connection, from a process of its own."""
 
     def __init__(self, port, sent, answered=True):
-        self.count = multiprocessing.Value('Q', 0)
-        self.process = multiprocessing.Process(target=many, args=(port, sent, answered, self.count))
+        self.count, self.accepted = multiprocessing.Value('Q', 0), multiprocessing.Value('Q', 0)
+        self.process = multiprocessing.Process(target=many, args=(port, sent, answered, self.count, self.accepted))
         self.process.start()
 
     def runs(self):
@@ -91,7 +93,7 @@ class Strangers:
 
     def end(self):
         self.process.join(120)
-        return self.count.value / (SECONDS + 1), 0
+        return self.count.value / (SECONDS + 1), self.accepted.value
 
 
 def quiet_times(node, token, seconds, goes_on=lambda: False):
