@@ -12,7 +12,9 @@ namespace {
 
 std::optional<held> untried_copy_of(work& txn, const queue_state& delivery, const message& original) {
   if (!delivery.exists()) return std::nullopt;
-  const place from = std::max(original.place, original.notes.copies_from);
+  // A replacement from before version_0_10 has no copies_from. Its body names its entry.
+  const place body_entry{original.body.index.value << work::number_bits};
+  const place from = std::max({original.place, original.notes.copies_from, body_entry});
   const place next_entry{((from.value >> work::number_bits) + 1) << work::number_bits};
   auto page = txn.state().scan({.from = key::message(delivery.record.number, from),
                                 .to = key::message(delivery.record.number, next_entry),
@@ -23,7 +25,8 @@ std::optional<held> untried_copy_of(work& txn, const queue_state& delivery, cons
   held loaded = hold(delivery.record, {key::last_number(stored_key)}, std::move(bytes)).value();
   const message& copy = loaded.item();
   const bool is_untried = copy.claims_total == 0 && !copy.claimed && !copy.is_gone(txn.now()) && !loaded.now.lined;
-  if (!is_untried || copy.attributes.original_id != original.shown_id()) return std::nullopt;
+  const bool has_same_body = copy.body.index == original.body.index && copy.body.n == original.body.n;
+  if (!is_untried || !has_same_body || copy.attributes.original_id != original.shown_id()) return std::nullopt;
   return loaded;
 }
 

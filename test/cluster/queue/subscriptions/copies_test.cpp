@@ -129,6 +129,28 @@ TEST_CASE_FIXTURE(subscriptions_fixture, "a subscribed queue gets its copy in th
   CHECK(check() == "");
 }
 
+TEST_CASE_FIXTURE(subscriptions_fixture, "a replacement from before the upgrade cancels only its own copy") {
+  run({{{}, {}, queue::set_version{queue::version_0_9}}});
+  add(url_subscription(1));
+  put(named({"job"}));
+  auto delayed = named({"job"});
+  delayed.items[0].hide = 1h;
+  std::uint64_t delayed_copies = 0;
+  SUBCASE("in an entry of its own") { put(delayed); }
+  SUBCASE("in the entry of an earlier replacement, which hides the copy") {
+    auto both = named({"job", "job"});
+    both.items[1].hide = 1h;
+    put(both);
+    delayed_copies = 1;
+  }
+  const auto visible = stats_of(delivery(1)).visible;
+  run({{{}, {}, queue::set_version{queue::version_0_10}}});
+  run_one<queue::targets_reply>(queue::remove{{{"job", {}}}});
+  CHECK(stats_of(delivery(1)).visible == visible);
+  CHECK(stats_of(delivery(1)).delayed == delayed_copies);
+  CHECK(check() == "");
+}
+
 TEST_CASE_FIXTURE(subscriptions_fixture, "a paused subscription keeps its copies and forwards them in order") {
   add(queue_subscription(1, "near", here));
   add(pause_command(1, true));
