@@ -44,14 +44,23 @@ void empty_ranges::split(ranges::iterator at, const std::string& key) {
   if (upper.from >= at->first) ranges_.erase(at);
 }
 
+// Joined ranges do not compete while they are few. A busy shard replaces its samples several times a second, but scans
+// the deadlines of idempotency keys only every ten seconds, and would then pass all of their tombstones again.
 void empty_ranges::drop_lightest() {
+  const auto joined = std::ranges::count_if(ranges_, [](const auto& one) { return one.second.is_joined; });
+  const auto competes = [&](const range& r) { return !r.is_joined || std::cmp_greater(joined, ranges_max / 2); };
   std::vector<std::uint64_t> weights;
   weights.reserve(ranges_.size());
-  for (const auto& [to, r] : ranges_) weights.push_back(r.weight);
+  for (const auto& [to, r] : ranges_)
+    if (competes(r)) weights.push_back(r.weight);
   const auto middle = weights.begin() + static_cast<std::ptrdiff_t>(weights.size() / 2);
   std::ranges::nth_element(weights, middle);
   std::size_t ties = 0;
   for (auto at = ranges_.begin(); at != ranges_.end();) {
+    if (!competes(at->second)) {
+      ++at;
+      continue;
+    }
     auto& weight = at->second.weight;
     const bool drops = weight < *middle || (weight == *middle && ties++ % 2 == 0);
     weight /= 2; // so that a range which no scan uses is dropped in the end

@@ -196,6 +196,18 @@ TEST_CASE("tombstones: deleting a key that does not exist hides no later insert"
   CHECK(request.to == key(20) + '\0');
 }
 
+TEST_CASE("tombstones: a range that is seldom scanned outlasts many deletions elsewhere") {
+  const auto key = [](std::uint64_t n) { return queue::key::message({1}, {n}); };
+  empty_ranges gaps;
+  gaps.follow({key(1), std::nullopt, hash128{}});
+  gaps.learn({key(0), key(100)}, {true, {}, true});
+  for (std::uint64_t n = 0; n < 100 * empty_ranges::ranges_max; ++n)
+    gaps.follow({key(200 + n), std::nullopt, hash128{}});
+  scan_request request{key(0), key(200)};
+  gaps.skip(request);
+  CHECK(request.from == key(100));
+}
+
 TEST_CASE("tombstones: the number of ranges is bounded, and appended keys leave none behind") {
   const auto key = [](std::uint64_t n) { return queue::key::message({1}, {n}); };
   empty_ranges gaps;
