@@ -20,7 +20,8 @@ from user_load_rows import ROWS, Row, Site
 
 def measure(row: Row, rounds: int, scale: float) -> str:
     port, = free_ports(1)
-    with Node(arguments=['--sqs', f'127.0.0.1:{port}', '--limits-queues', '0', *ALLOW_RECEIVER]) as node:
+    # Names are random, and a copy for another shard is written twice. With one shard, both sides are alike.
+    with Node(arguments=['--sqs', f'127.0.0.1:{port}', '--limits-queues', '0', '--shards-per-account', '1', *ALLOW_RECEIVER]) as node:
         node.start()
         with row.prepare(Site(node, port, scale)) as sides:
             results = [[side() for side in sides] for _ in range(rounds)]
