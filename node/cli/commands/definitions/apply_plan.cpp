@@ -3,10 +3,10 @@
 #include "actors/gateway/api/subscription_table.hpp"
 #include "actors/text/json_document.hpp"
 #include "actors/text/timestamp.hpp"
-#include "cluster/queue/types/queue_limits.hpp"
 #include "node/base/text.hpp"
 #include "node/cli/client/unstored_defaults.hpp"
 #include "node/cli/commands/definitions/creation_pauses.hpp"
+#include "node/cli/commands/definitions/dead_letter_order.hpp"
 #include "node/cli/commands/definitions/definitions.hpp"
 #include "node/cli/commands/definitions/kept_settings.hpp"
 #include "node/cli/commands/definitions/schedule_definitions.hpp"
@@ -276,32 +276,6 @@ apply_json keeping_partitions(const std::string& name, const apply_json& current
   return wanted;
 }
 
-/// The number of dead-letter rules that lead on from a queue. A loop counts as one more than is allowed.
-std::size_t dead_letter_hops(const std::map<std::string, apply_json>& queues, std::string name) {
-  std::size_t hops = 0;
-  for (auto link = queues.find(name); link != queues.end() && hops <= limits::dead_letter_hops_max; ++hops) {
-    const auto rule = link->second.value("dead_letter", apply_json());
-    if (rule.is_null()) break;
-    link = queues.find(name.replace(name.find('/') + 1, std::string::npos, rule.at("queue").get<std::string>()));
-  }
-  return hops;
-}
-
-/// The queues of the file by their dead_letter_hops(). A chain can pass through rules that the file omits.
-std::multimap<std::size_t, std::string> queues_by_hops(const std::map<std::string, apply_json>& current,
-                                                       const std::map<std::string, apply_json>& wanted,
-                                                       const apply_plan& plan) {
-  auto resulting = current;
-  for (const auto& step : plan.steps)
-    if (step.kind == "queue" && step.action == "delete") resulting.erase(step.name);
-  apply_plan unused;
-  for (const auto& [name, settings] : wanted)
-    resulting[name] = current.contains(name) ? with_kept_settings(name, current.at(name), settings, unused) : settings;
-  std::multimap<std::size_t, std::string> by_hops;
-  for (const auto& entry : wanted) by_hops.emplace(dead_letter_hops(resulting, entry.first), entry.first);
-  return by_hops;
-}
-
 bool defines_topic(const apply_json& settings) {
   return settings.is_object() && settings.value("topic", apply_json()) == true;
 }
@@ -363,7 +337,6 @@ void plan_queues(const definitions& current, const definitions& wanted, const ap
     else
       ++plan.not_in_file;
   }
-  // The end of a chain of dead-letter rules comes first, so that old and new rules form no loop on the way.
   for (const auto& [hops, name] : queues_by_hops(*current.queues, *wanted.queues, plan)) {
     const auto& settings = wanted.queues->at(name);
     const auto found = current.queues->find(name);
