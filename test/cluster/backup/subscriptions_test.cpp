@@ -75,6 +75,39 @@ TEST_CASE_FIXTURE(subscribed_cluster, "a restored tenant has its subscriptions p
   }
 }
 
+TEST_CASE_FIXTURE(subscribed_cluster, "cancelling a restored message cancels its restored copy and no other") {
+  subscribe("hook");
+  const auto send = [&](const std::vector<std::string>& names, const std::string& suffix) {
+    queue::insert command;
+    std::vector<std::string> bodies;
+    for (const auto& name : names) {
+      const auto& body = bodies.emplace_back(name + suffix);
+      auto& item = command.items.emplace_back();
+      item.name = name;
+      item.body = static_cast<std::uint32_t>(bodies.size() - 1);
+      item.body_size = static_cast<std::uint32_t>(body.size());
+      item.body_hash = hash_of(body);
+      item.hide = 1h;
+    }
+    cluster.run(direct_cluster::source, {orders, {}, command}, bodies);
+  };
+  send({"a", "b", "c", "d"}, "1");
+  send({"c", "d"}, "2");
+  REQUIRE(restore_as(cluster.back_up(), "copy", 1).ok());
+
+  const queue_ref source{"copy", orders.queue};
+  const auto listed = std::get<queue::subscriptions_answer>(cluster.ask({source, queue::list_subscriptions{}}).first);
+  const queue_ref delivery{source.tenant, queue::delivery_queue_name(source.queue, listed.items.at(0).record.id)};
+  const auto cancel = [&](const std::string& name) {
+    const auto reply =
+        cluster.run(placement::shard_of(source, direct_cluster::routing), {source, {}, queue::remove{{{name, {}}}}});
+    CHECK(std::get<queue::targets_reply>(reply).items.at(0).caveats == 0);
+    return cluster.bodies_in(delivery);
+  };
+  CHECK(cancel("b") == std::vector<std::string>{"a1", "c2", "d2"});
+  CHECK(cancel("d") == std::vector<std::string>{"a1", "c2"});
+}
+
 TEST_CASE_FIXTURE(subscribed_cluster, "a restore in place pauses the subscriptions that the tenant still has") {
   const auto id_of = [](const queue_ref& delivery) { return delivery.queue.substr(delivery.queue.find('@') + 1); };
   const auto run = [&](const queue::subscribe& what) { cluster.run(direct_cluster::source, {orders, {}, what}); };

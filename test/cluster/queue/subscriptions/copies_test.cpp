@@ -135,19 +135,17 @@ TEST_CASE_FIXTURE(subscriptions_fixture, "a replacement from before the upgrade 
   put(named({"job"}));
   auto delayed = named({"job"});
   delayed.items[0].hide = 1h;
-  std::uint64_t delayed_copies = 0;
   SUBCASE("in an entry of its own") { put(delayed); }
-  SUBCASE("in the entry of an earlier replacement, which hides the copy") {
+  SUBCASE("in the entry of an earlier replacement") {
     auto both = named({"job", "job"});
     both.items[1].hide = 1h;
     put(both);
-    delayed_copies = 1;
   }
   const auto visible = stats_of(delivery(1)).visible;
   run({{{}, {}, queue::set_version{queue::version_0_10}}});
   run_one<queue::targets_reply>(queue::remove{{{"job", {}}}});
   CHECK(stats_of(delivery(1)).visible == visible);
-  CHECK(stats_of(delivery(1)).delayed == delayed_copies);
+  CHECK(stats_of(delivery(1)).delayed == 0);
   CHECK(check() == "");
 }
 
