@@ -8,7 +8,6 @@ import tempfile
 from selenium import webdriver
 from selenium.common.exceptions import WebDriverException
 from selenium.webdriver.chrome.service import Service
-from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
 from support.waiting import eventually
@@ -80,7 +79,9 @@ class Browser:
         return bool(self.until(lambda: text in self.text(css), f'{css} to show {text!r}', seconds))
 
     def find(self, css):
-        return self.until(lambda: self.driver.find_element(By.CSS_SELECTOR, css), css)
+        """Waits until no dialog covers it: one stays open until its order is answered, which a test may see earlier."""
+        return self.until(lambda: self.js('''const found = document.querySelector(arguments[0]);
+            return (!document.querySelector(":modal") || found?.closest(":modal")) && found''', css), css)
 
     def button(self, text, within='body'):
         """The one that begins with this text and can be seen."""
