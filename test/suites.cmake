@@ -412,7 +412,7 @@ burrow_test(native PART compatibility COST 150 HEAVY COMMAND ${previous} test/co
 burrow_test(sqs PART compatibility COST 120 HEAVY COMMAND ${previous} test/conformance/sqs/run)
 burrow_test(sns PART compatibility COST 90 COMMAND ${previous} test/conformance/sns/run --full)
 burrow_test(zaqar PART compatibility COST 30 COMMAND ${previous} test/conformance/zaqar/run)
-burrow_test(workers PART compatibility COST 260 ALONE COMMAND ${previous} test/node/workers_test.py --full)
+burrow_test(workers PART compatibility COST 570 ALONE COMMAND ${previous} test/node/workers_test.py --full)
 burrow_test(job_clients PART compatibility COST 90 COMMAND ${previous} test/node/job_clients_test.py --full)
 burrow_test(javascript PART compatibility COST 30 COMMAND ${previous} test/conformance/sqs/run --only javascript)
 burrow_test(sns_clients PART compatibility COST 200
