@@ -21,6 +21,27 @@ struct subscribed_cluster {
             errc::ok);
     return {orders.tenant, queue::delivery_queue_name(orders.queue, what.id)};
   }
+  /// One batch of names and delays. A body is its name and the suffix.
+  void send(const std::vector<std::pair<std::string, duration>>& messages, const std::string& suffix) {
+    queue::insert command;
+    std::vector<std::string> bodies;
+    for (const auto& [name, delay] : messages) {
+      auto& item = command.items.emplace_back();
+      item.name = name;
+      item.body = static_cast<std::uint32_t>(bodies.size());
+      const auto& body = bodies.emplace_back(name + suffix);
+      item.body_size = static_cast<std::uint32_t>(body.size());
+      item.body_hash = hash_of(body);
+      item.hide = delay;
+    }
+    cluster.run(direct_cluster::source, {orders, {}, command}, bodies);
+  }
+  /// Returns the caveats.
+  std::uint8_t cancel(const queue_ref& source, const std::string& name) {
+    const auto shard = placement::shard_of(source, direct_cluster::routing);
+    const auto reply = cluster.run(shard, {source, {}, queue::remove{{{name, {}}}}});
+    return std::get<queue::targets_reply>(reply).items.at(0).caveats;
+  }
   result<backup::tenant_restore_counts> restore_as(const backup::manifest& backup, const tenant_id& as,
                                                    std::uint64_t life) {
     memory_store scratch;
@@ -77,35 +98,35 @@ TEST_CASE_FIXTURE(subscribed_cluster, "a restored tenant has its subscriptions p
 
 TEST_CASE_FIXTURE(subscribed_cluster, "cancelling a restored message cancels its restored copy and no other") {
   subscribe("hook");
-  const auto send = [&](const std::vector<std::string>& names, const std::string& suffix) {
-    queue::insert command;
-    std::vector<std::string> bodies;
-    for (const auto& name : names) {
-      const auto& body = bodies.emplace_back(name + suffix);
-      auto& item = command.items.emplace_back();
-      item.name = name;
-      item.body = static_cast<std::uint32_t>(bodies.size() - 1);
-      item.body_size = static_cast<std::uint32_t>(body.size());
-      item.body_hash = hash_of(body);
-      item.hide = 1h;
-    }
-    cluster.run(direct_cluster::source, {orders, {}, command}, bodies);
-  };
-  send({"a", "b", "c", "d"}, "1");
-  send({"c", "d"}, "2");
+  send({{"a", 1h}, {"b", 1h}, {"c", 1h}, {"d", 1h}}, "1");
+  send({{"c", 1h}, {"d", 1h}, {"e", 0h}, {"e", 1h}}, "2");
   REQUIRE(restore_as(cluster.back_up(), "copy", 1).ok());
 
   const queue_ref source{"copy", orders.queue};
   const auto listed = std::get<queue::subscriptions_answer>(cluster.ask({source, queue::list_subscriptions{}}).first);
   const queue_ref delivery{source.tenant, queue::delivery_queue_name(source.queue, listed.items.at(0).record.id)};
-  const auto cancel = [&](const std::string& name) {
-    const auto reply =
-        cluster.run(placement::shard_of(source, direct_cluster::routing), {source, {}, queue::remove{{{name, {}}}}});
-    CHECK(std::get<queue::targets_reply>(reply).items.at(0).caveats == 0);
-    return cluster.bodies_in(delivery);
-  };
-  CHECK(cancel("b") == std::vector<std::string>{"a1", "c2", "d2"});
-  CHECK(cancel("d") == std::vector<std::string>{"a1", "c2"});
+  for (const auto* const name : {"b", "d", "e"}) CHECK(cancel(source, name) == 0);
+  CHECK(cluster.bodies_in(delivery) == std::vector<std::string>{"a1", "c2", "e2"});
+  CHECK(cluster.bodies_in(delivery, false) == std::vector<std::string>{"e2"});
+}
+
+TEST_CASE_FIXTURE(subscribed_cluster, "cancelling a message after its purge was undone cancels its copy or warns") {
+  const auto delivery = subscribe("hook");
+  send({{"a", 1h}, {"b", 1h}, {"c", 1h}}, "1");
+  send({{"c", 1h}}, "2");
+  const auto backup = cluster.back_up();
+  cluster.run(direct_cluster::source, {orders, {}, queue::purge{}});
+  memory_store scratch;
+  const backup::tenant_restore_options options{.tenant = orders.tenant,
+                                               .as = orders.tenant,
+                                               .routing = direct_cluster::routing,
+                                               .life = 1,
+                                               .queue = orders.queue,
+                                               .as_queue = orders.queue};
+  REQUIRE(backup::restore_tenant(cluster, cluster.target, backup, scratch, options).value().messages == 3);
+  CHECK(cancel(orders, "b") == 0);
+  CHECK(cancel(orders, "c") == queue::caveat::copies_remain);
+  CHECK(cluster.bodies_in(delivery) == std::vector<std::string>{"a1", "c2"});
 }
 
 TEST_CASE_FIXTURE(subscribed_cluster, "a restore in place pauses the subscriptions that the tenant still has") {

@@ -12,60 +12,69 @@ namespace {
 
 struct copy_search {
   std::optional<held> copy{};
-  bool gave_up = false; ///< it may be among the messages that were not examined
+  bool may_remain = false; ///< it may be among the messages that were not examined
 };
 
-bool is_untried_copy(const work& txn, const held& loaded, const message& original) {
+bool is_waiting_copy(const work& txn, const held& loaded, const message& original) {
   const message& copy = loaded.item();
-  return copy.claims_total == 0 && !copy.claimed && !copy.is_gone(txn.now()) && !loaded.now.lined &&
-         copy.attributes.original_id == original.shown_id();
+  return is_waiting_for_delay(copy, txn.now()) && copy.claims_total == 0 && !copy.is_gone(txn.now()) &&
+         !loaded.now.lined && copy.attributes.original_id == original.shown_id();
 }
 
-copy_search search_entry(work& txn, const queue_state& delivery, const message& original) {
-  // A replacement from before version_0_10 has no copies_from. Only its body names its entry.
-  const place known = std::max(original.place, original.notes.copies_from);
-  const place from = std::max(known, place{original.body.index.value << work::number_bits});
+/// The messages from this place on that the same log entry has stored.
+std::vector<held> read_entry(work& txn, const queue_state& delivery, place from, std::size_t items_max) {
   const place next_entry{((from.value >> work::number_bits) + 1) << work::number_bits};
-  const bool is_first = from == known;
   auto page = txn.state().scan({.from = key::message(delivery.record.number, from),
                                 .to = key::message(delivery.record.number, next_entry),
                                 .order = direction::ascending,
-                                .items_max = is_first ? 1 : limits::batch_entries_max});
-  for (auto& [stored_key, bytes] : page.items) {
-    held loaded = hold(delivery.record, {key::last_number(stored_key)}, std::move(bytes)).value();
-    const body_ref& body = loaded.item().body;
-    if (body.index == original.body.index && body.n == original.body.n && is_untried_copy(txn, loaded, original))
-      return {std::move(loaded)};
-  }
-  return {.gave_up = !is_first && !page.complete};
+                                .items_max = items_max});
+  std::vector<held> found;
+  for (auto& [stored_key, bytes] : page.items)
+    found.push_back(hold(delivery.record, {key::last_number(stored_key)}, std::move(bytes)).value());
+  return found;
 }
 
-/// Examines the restored messages whose ids follow `from` within its millisecond.
-copy_search search_ids(work& txn, const queue_state& delivery, const message& original, const message_id& from,
-                       std::size_t examined_max) {
+/// The restored messages from this id on that were created in the same millisecond.
+std::vector<held> read_restored(work& txn, const queue_state& delivery, const message_id& from, std::size_t items_max) {
   const auto page = txn.state().scan({.from = key::id(delivery.record.number, from),
                                       .to = key::id(delivery.record.number, {from.high + 1, 0}),
                                       .order = direction::ascending,
-                                      .items_max = examined_max});
-  for (const auto& [stored_key, places] : page.items) {
-    auto loaded = read(txn, delivery, decode_places(places).front());
-    if (loaded && loaded->item().created == original.created && loaded->item().body.hash == original.body.hash &&
-        is_untried_copy(txn, *loaded, original))
-      return {std::move(loaded)};
-  }
-  return {.gave_up = !page.complete};
+                                      .items_max = items_max});
+  std::vector<held> found;
+  for (const auto& [stored_key, places] : page.items)
+    if (auto loaded = read(txn, delivery, decode_places(places).front())) found.push_back(std::move(*loaded));
+  return found;
+}
+
+std::optional<held> copy_of_restored(work& txn, const queue_state& delivery, const message& original) {
+  const auto choose = [&](std::vector<held> candidates) -> std::optional<held> {
+    for (held& one : candidates)
+      if (one.item().created == original.created && one.item().body.hash == original.body.hash &&
+          is_waiting_copy(txn, one, original))
+        return std::move(one);
+    return std::nullopt;
+  };
+  // The restore of a queue leaves the copy in its place, and that of a tenant keeps its id.
+  if (auto copy = choose(read_entry(txn, delivery, {original.id.number()}, 1))) return copy;
+  if (auto copy = choose(read_restored(txn, delivery, original.id, 1))) return copy;
+  // A replacement is newer than its id.
+  const auto first_of_its_time = message_id::make(original.created.ms, original.id.shard(), 0);
+  return choose(read_restored(txn, delivery, first_of_its_time, limits::batch_entries_max));
 }
 
 copy_search search(work& txn, const queue_state& delivery, const message& original) {
-  if (!delivery.exists()) return {};
-  copy_search found = search_entry(txn, delivery, original);
-  const bool was_moved = original.id.number() != original.place.value;
-  if (found.copy || found.gave_up || !was_moved) return found;
-  found = search_ids(txn, delivery, original, original.id, 1);
-  if (found.copy) return found;
-  // A replacement is newer than its id.
-  const auto first_of_its_time = message_id::make(original.created.ms, original.id.shard(), 0);
-  return search_ids(txn, delivery, original, first_of_its_time, limits::batch_entries_max);
+  if (delivery.record.delayed == 0) return {};
+  // A replacement from before version_0_10 has no copies_from. Only its body names its entry.
+  const place known = std::max(original.place, original.notes.copies_from);
+  const place from = std::max(known, place{original.body.index.value << work::number_bits});
+  auto candidates = read_entry(txn, delivery, from, from == known ? 1 : limits::batch_entries_max);
+  for (held& one : candidates)
+    if (one.item().body.index == original.body.index && one.item().body.n == original.body.n)
+      return is_waiting_copy(txn, one, original) ? copy_search{std::move(one)} : copy_search{};
+  const bool has_moved = original.id.number() != original.place.value;
+  if (!has_moved) return {.may_remain = candidates.size() == limits::batch_entries_max};
+  auto copy = copy_of_restored(txn, delivery, original);
+  return copy ? copy_search{std::move(copy)} : copy_search{.may_remain = true};
 }
 
 } // namespace
@@ -84,7 +93,7 @@ bool delayed_copies::find(work& txn, const queue_state& source, const message& o
   for (queue_state* const delivery : delivery_queues) {
     const bool is_for_queue = delivery->record.fanout.target.has_value();
     copy_search found = is_for_queue ? copy_search{} : search(txn, *delivery, original);
-    if (is_for_queue || found.gave_up) has_others_ = true;
+    if (is_for_queue || found.may_remain) has_others_ = true;
     if (found.copy) found_.push_back({delivery, std::move(*found.copy)});
   }
   return txn.ok();

@@ -4,7 +4,7 @@
 //
 // A copy is stored by the entry that stores its original, so it is the first message of its delivery queue after the
 // original's place. A replacement keeps its old place, and remembers the new one in attempt_notes::copies_from.
-// The restore of a tenant gives both new places, but keeps their ids, which are in the order of the old ones.
+// A restored message has a new place, but its id names the old one.
 #pragma once
 
 #include "cluster/queue/records/loaded_message.hpp"

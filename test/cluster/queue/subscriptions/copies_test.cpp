@@ -149,6 +149,15 @@ TEST_CASE_FIXTURE(subscriptions_fixture, "a replacement from before the upgrade 
   CHECK(check() == "");
 }
 
+TEST_CASE_FIXTURE(subscriptions_fixture, "a copy that is due outlasts a message that was delayed later") {
+  run({{{}, {}, queue::set_version{queue::version_0_10}}});
+  add(url_subscription(1));
+  put(named({"job"}));
+  run_one<queue::targets_reply>(queue::change{{{"job", {}}}, {}, 1h});
+  run_one<queue::targets_reply>(queue::remove{{{"job", {}}}});
+  CHECK(stats_of(delivery(1)).visible == 1);
+}
+
 TEST_CASE_FIXTURE(subscriptions_fixture, "a paused subscription keeps its copies and forwards them in order") {
   add(queue_subscription(1, "near", here));
   add(pause_command(1, true));
