@@ -137,6 +137,17 @@ def partitions_and_dead_letters():
             (group := [n for n in found if n % 10 == rest and n < 200]) == sorted(group) for rest in range(10)), found)
 
 
+def rejected_job():
+    with cluster_with_target(1) as c:
+        node = c[0]
+        call(node, 'PUT', 'shop/orders/job', 'x')
+        as_json(node, 'backup', 'create')
+        receipt = call(node, 'POST', 'shop/orders?hide=600&limit=1&detail=full').json()[0]['receipt']
+        call(node, 'POST', 'shop/orders/~settle', {'messages': [{'id': 'job', 'receipt': receipt, 'outcome': 'reject'}]})
+        c.wait(lambda: contents(node, 'shop', 'orders-dead'), 30, 'the dead letter')
+        checks.equal('a job that was rejected without a rule is not missing', as_json(node, 'restore', '--queue', 'shop/orders')['messages'], 0)
+
+
 def interrupt(c, member, account, *words, kills=True):
     before = len(names_stored(member.endpoint, account, 'orders'))
     as_json(member, 'restore', *words, '--no-wait')
@@ -263,6 +274,6 @@ def new_volume_and_new_ttl():
 
 
 if __name__ == '__main__':
-    sys.exit(run_drills(checks, [undo_a_purge], [new_volume_and_new_ttl, undo_a_purge_in_cluster, partitions_and_dead_letters,
-                                                 interrupted, retention_after_interruption, interrupted_in_cluster,
-                                                 interrupted_by_previous_release]))
+    sys.exit(run_drills(checks, [undo_a_purge, rejected_job],
+                        [new_volume_and_new_ttl, undo_a_purge_in_cluster, partitions_and_dead_letters, interrupted,
+                         retention_after_interruption, interrupted_in_cluster, interrupted_by_previous_release]))

@@ -145,7 +145,13 @@ TEST_CASE_FIXTURE(queue_restore_fixture, "a restore whose progress was unknown w
   const queue_ref tenant{jobs.tenant, ""}, copy{"copy", ""};
   REQUIRE(restore(tenant, copy, true).code() == backup::stopped);
   cluster.leaderless = {direct_cluster::destination};
-  CHECK(restore(jobs, jobs).ok());
+  queue_ref other = jobs; // it and its default dead-letter queue must avoid that shard
+  const auto is_on_source = [&](const std::string& name) {
+    return placement::shard_of({jobs.tenant, name}, direct_cluster::routing) == direct_cluster::source;
+  };
+  for (int n = 0; n < 100 && !(is_on_source(other.queue) && is_on_source(other.queue + "-dead")); ++n)
+    other.queue = "other" + std::to_string(n);
+  CHECK(restore(jobs, other).ok());
   cluster.leaderless.clear();
   CHECK(restore(tenant, copy).code() == errc::config_invalid);
 }
