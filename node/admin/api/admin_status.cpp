@@ -101,15 +101,18 @@ void describe_cluster(const admin_context& admin, json& out) {
   const bool is_known = gaps.reason.empty();
   std::set<zone_id> zones;
   std::size_t nodes = 0, up = 0, without = seen->view.map.shards.size() - seen->view.shards.size();
+  bool has_hung_disk = false;
   for (const auto& n : seen->view.nodes) {
     if (n.state == placement::node_state::gone) continue;
     ++nodes;
+    has_hung_disk = has_hung_disk || disk_of(seen->view, n.node) == membership::disk_condition::hung;
     zones.insert(n.zone);
     const auto m = std::ranges::find(seen->members, n.node, &membership::member::id);
     up += m != seen->members.end() && m->state == membership::member_state::alive ? 1 : 0;
   }
   // Just after a node has failed, the report of a new leader can be late. The failure is then the better explanation.
-  const bool shows_loss = is_known || (seen->whole && gaps.missing_links.empty() && up < nodes);
+  // So is a hung disk, whose node may lead an idle shard without reporting it.
+  const bool shows_loss = is_known || (seen->whole && gaps.missing_links.empty() && (up < nodes || has_hung_disk));
   const auto loss = placement::can_lose(seen->view);
   out["can_lose"] = shows_loss ? loss.text : "unknown: " + gaps.reason;
   out["can_lose_text"] = shows_loss ? json(loss.said) : out["can_lose"];
