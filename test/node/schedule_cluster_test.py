@@ -136,7 +136,7 @@ def all_zones():
         for year in (2031, 2040):
             restart_at(node, f'{year}-01-01T00:00:00Z')
             client, wrong = node.client(), []
-            zones = sorted(zoneinfo.available_timezones() - {'Factory', 'localtime'})
+            zones = sorted(zone for zone in zoneinfo.available_timezones() if not zone.endswith(('Factory', 'localtime')))
             for zone in zones:
                 times = define(client, 'shop/q/s', '0 12 15 1,7 *', time_zone=zone)['next']
                 local = [datetime.datetime.fromisoformat(due).astimezone(zoneinfo.ZoneInfo(zone)) for due in times]

@@ -28,7 +28,7 @@ def fill(member, queue, count):
     """Returns the bodies, in order."""
     client, bodies = member.client(), [new_body() for _ in range(count)]
     for i, body in enumerate(bodies):
-        timed(client, 'PUT', f'/v1.0/zones/{queue}/m{i}', body)
+        timed(client, 'PUT', f'/v1.0/zones/{queue}/m{i}?if_claimed=replace', body)
     return bodies
 
 
