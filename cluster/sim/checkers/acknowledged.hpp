@@ -20,6 +20,7 @@ class acknowledged {
   void replied(const operation& op, findings& found) const;
   /// A whole queue, read when nothing is under way any more.
   void read_all(const queue_ref& queue, const queue::messages_answer& all, const ledger& book, findings& found) const;
+  [[nodiscard]] duration date_offset() const { return date_offset_; }
 
  private:
   std::unordered_map<std::uint64_t, std::string> digests_; ///< by number of the operation

@@ -154,10 +154,16 @@ void replica_world::read_everything(std::size_t shard) {
     all.match_hidden = true;
     all.limit = 100'000;
     all.examine_max = 100'000;
-    const auto* op = ask_leader(shard, queue::query{queue, all});
+    // The checker converts times with the last offset of the date, so a read during a step must be repeated.
+    const auto read = [&] {
+      const duration offset = shards_[shard].answers.date_offset();
+      const auto* const done = ask_leader(shard, queue::query{queue, all});
+      return offset == shards_[shard].answers.date_offset() ? done : ask_leader(shard, queue::query{queue, all});
+    };
+    const auto* op = read();
     for (int i = 0; i < tries_max && op == nullptr && !found_.any() && !plan_.base.keeps_leader(); ++i) {
       run_for(1000 * ms);
-      op = ask_leader(shard, queue::query{queue, all});
+      op = read();
     }
     if (found_.any()) return;
     if (op == nullptr) return found_.add("liveness", "a healed group does not answer");
