@@ -20,7 +20,7 @@ duration ttl_length(const message& item, const queue_rules& rules, instant now) 
 
 } // namespace
 
-errc reschedule(work& txn, queue_state& queue, held& loaded, instant due, const ttl_choice& ttl) {
+errc reschedule(work& txn, queue_state& queue, held& loaded, instant due, const ttl_choice& ttl, bool follows_date) {
   message& item = loaded.item();
   if (is_too_far_ahead(due, txn.now())) return errc::invalid_parameter;
   if (loaded.now.lined || (item.claimed && item.hidden_until > txn.now())) return errc::message_claimed;
@@ -34,7 +34,7 @@ errc reschedule(work& txn, queue_state& queue, held& loaded, instant due, const 
   set_expiry(txn, queue, loaded, length.count() == 0 ? no_instant : start + length);
   set_hide(txn, queue, loaded, start > txn.now() ? start : no_instant, false);
   mark_postponed(txn, loaded);
-  item.due_date = due_date_for(txn, start);
+  item.due_date = follows_date ? due_date_for(txn, start) : no_instant;
   ++item.revision;
   loaded.now.changed = true;
   save(txn, queue, loaded);

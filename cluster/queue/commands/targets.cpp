@@ -77,7 +77,7 @@ targets_reply each(work& w, queue_state& q, const Command& command, errc refused
     if constexpr (!std::same_as<Command, change>)
       copies.cancel(w); // nothing else can be done to a message that was never claimed
     else if (h->item().hidden_until != due)
-      copies.reschedule(w, h->item().hidden_until);
+      copies.reschedule(w, h->item());
     if (!w.ok()) return out;
     if (copies.has_others()) result.caveats |= caveat::copies_remain;
     update_as_seen(q.record, result.item.emplace(std::move(h->item())), w.now());

@@ -129,6 +129,19 @@ TEST_CASE_FIXTURE(subscribed_cluster, "cancelling a message after its purge was 
   CHECK(cluster.bodies_in(delivery) == std::vector<std::string>{"a1", "c2"});
 }
 
+TEST_CASE_FIXTURE(subscribed_cluster, "a postponed copy follows the date only if its original does") {
+  const auto delivery = subscribe("hook");
+  send({{"a", 1h}}, "1");
+  const auto due_date_after = [&](const queue::change& change) {
+    cluster.run(direct_cluster::source, {orders, {}, change});
+    queue::list_messages list;
+    list.match_hidden = true;
+    return std::get<queue::messages_answer>(cluster.ask({delivery, list}).first).items.at(0).due_date;
+  };
+  CHECK(due_date_after({{{"a", {}}}, {}, {}, cluster.now() + 2h}) != no_instant);
+  CHECK(due_date_after({{{"a", {}}}, {}, 3h}) == no_instant);
+}
+
 TEST_CASE_FIXTURE(subscribed_cluster, "a restore in place pauses the subscriptions that the tenant still has") {
   const auto id_of = [](const queue_ref& delivery) { return delivery.queue.substr(delivery.queue.find('@') + 1); };
   const auto run = [&](const queue::subscribe& what) { cluster.run(direct_cluster::source, {orders, {}, what}); };

@@ -104,10 +104,11 @@ void delayed_copies::cancel(work& txn) {
     if (txn.ok()) remove_message(txn, *delivery, loaded, removal_reason::deleted);
 }
 
-void delayed_copies::reschedule(work& txn, instant due) {
+void delayed_copies::reschedule(work& txn, const message& original) {
+  const bool follows_date = original.due_date != no_instant;
   for (auto& [delivery, loaded] : found_) {
     if (!txn.ok()) return;
-    const errc problem = queue::reschedule(txn, *delivery, loaded, due, {});
+    const errc problem = queue::reschedule(txn, *delivery, loaded, original.hidden_until, {}, follows_date);
     BURROW_ASSERT(problem == errc::ok);
   }
 }

@@ -21,8 +21,8 @@ class delayed_copies {
   [[nodiscard]] bool has_others() const { return has_others_; }
 
   void cancel(work& txn);
-  /// no_instant makes them visible.
-  void reschedule(work& txn, instant due);
+  /// Gives them the new delay of the original.
+  void reschedule(work& txn, const message& original);
 
  private:
   struct found_copy {
