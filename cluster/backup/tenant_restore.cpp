@@ -110,7 +110,8 @@ class running_restore {
     if (current->layout.is_partitioned() && !options_.is_dry_run)
       if (auto sent = queues_.send_copies(name, current->value, current->layout); !sent) return sent;
     std::set<std::string> dead_letter_queues;
-    if (auto rejected = queue::default_dead_letter_queue(name); !rejected.empty())
+    // The operator may be restoring that queue's messages into their origin.
+    if (auto rejected = queue::default_dead_letter_queue(name); !rejected.empty() && rejected != options_.queue)
       dead_letter_queues.insert(std::move(rejected));
     if (const auto& rule = current->value.rules.dead_letter) dead_letter_queues.insert(rule->queue);
     bool is_missing_topic = false;

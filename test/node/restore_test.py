@@ -146,6 +146,8 @@ def rejected_job():
         call(node, 'POST', 'shop/orders/~settle', {'messages': [{'id': 'job', 'receipt': receipt, 'outcome': 'reject'}]})
         c.wait(lambda: contents(node, 'shop', 'orders-dead'), 30, 'the dead letter')
         checks.equal('a job that was rejected without a rule is not missing', as_json(node, 'restore', '--queue', 'shop/orders')['messages'], 0)
+        as_json(node, 'backup', 'create')
+        checks.equal('but can be restored into its origin', as_json(node, 'restore', '--queue', 'shop/orders-dead', '--as', 'orders')['messages'], 1)
 
 
 def interrupt(c, member, account, *words, kills=True):
