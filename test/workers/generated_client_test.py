@@ -57,8 +57,13 @@ def add_what_is_read(site):
         checks.check(f'{method} {path}', response.status < 300, response.body)
     subscription = site.operator.call('POST', queue + '/~subscriptions', {'queue': 'copies'}).json()['id']
     task = site.operator.call('POST', queue + '/~redrive', {'to': 'copies', 'ids': ['absent']}).json()['task']
+    job = site.operator.call('POST', queue + '?hide=600&limit=1&detail=full').json()[0]
+    parent = {'id': job['id'], 'receipt': job['receipt']}
+    key = site.operator.call('POST', queue + '/~parts', {'parent': {'queue': 'mail', **parent}, 'total': 1,
+                                                         'messages': [{'part': 0, 'body': 'x'}]}).json()['key']
+    site.operator.call('POST', queue + '/~settle', {'messages': [{**parent, 'outcome': 'wait', 'parts': key}]})
     return {'account': 'shop', 'queue': 'mail', 'message': 'm', 'id': 'm', 'name': 'm', 'schedule': 'm', 'slug': 'forbidden',
-            'subscription': subscription, 'task': task, 'cron': '@daily'}
+            'subscription': subscription, 'task': task, 'cron': '@daily', 'key': key}
 
 
 def comparable(value):
