@@ -90,10 +90,17 @@ def limit_amply(overflow):
 
 
 def limit_groups(**settings: int) -> typing.Callable:
-    """The groups are fair, unless another feature decides."""
+    """The groups are fair, unless another feature decides. A queue with priorities has none, and must refuse the limit."""
     def enable(scenario: typing.Any) -> None:
-        is_decided = scenario.has('fifo_groups') or scenario.has('priorities')
-        scenario.configure(**settings, **({} if is_decided else {'groups': 'fair'}))
+        if not scenario.has('priorities'):
+            return scenario.configure(**settings, groups='fifo' if scenario.has('fifo_groups') else 'fair')
+        try:
+            scenario.configure(**settings)
+        except Refusal as refusal:
+            if 'has no effect while groups is none' in str(refusal):
+                return None
+            raise
+        raise AssertionError(f'a queue without groups has accepted {settings}')
     return enable
 
 

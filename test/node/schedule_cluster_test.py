@@ -132,11 +132,13 @@ def midnight():
 
 def all_zones():
     """Zone files list their transitions until 2037, and give a rule for the later ones."""
+    zoneinfo.reset_tzpath(['/usr/share/zoneinfo'])  # the node's, because Python may bring another version
+    zoneinfo.ZoneInfo.clear_cache()
     with Node() as node:
         for year in (2031, 2040):
             restart_at(node, f'{year}-01-01T00:00:00Z')
             client, wrong = node.client(), []
-            zones = sorted(zone for zone in zoneinfo.available_timezones() if not zone.endswith(('Factory', 'localtime')))
+            zones = sorted(zoneinfo.available_timezones() - {'Factory', 'localtime'})
             for zone in zones:
                 times = define(client, 'shop/q/s', '0 12 15 1,7 *', time_zone=zone)['next']
                 local = [datetime.datetime.fromisoformat(due).astimezone(zoneinfo.ZoneInfo(zone)) for due in times]
