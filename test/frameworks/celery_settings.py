@@ -58,11 +58,13 @@ def schemes(checks):
 
 def entry_point(checks):
     first_line = 'import kombu.serialization' if IS_INSTALLED else 'import burrow_kombu'
+    without_entry_points = 'import importlib.metadata as m; m.entry_points = lambda **_: (); ' if IS_INSTALLED else ''
     scripts = {
         'registering the schemes imports neither Celery nor the client':
             f'{first_line}; import sys, kombu.transport as t; assert "burrows" in t.TRANSPORT_ALIASES and not {{"celery", "burrow"}} & set(sys.modules)',
         'it does not fail with an unknown kombu': 'import kombu.transport as t; del t.TRANSPORT_ALIASES; import burrow_kombu',
         'a copy of the directory `burrow` is enough':
+            without_entry_points +
             'import sys, kombu; sys.modules["burrow_kombu"] = None; import burrow.celery; kombu.Connection("burrow://localhost/v1.0/a").transport',
         'plain kombu needs one import': 'import burrow.celery, kombu; assert kombu.Connection("burrow://localhost/v1.0/a").transport.driver_name == "burrow"',
     }
