@@ -6,4 +6,5 @@ set(BURROW_SANITIZE "address,undefined" CACHE STRING "")
 set(BURROW_FUZZ ON CACHE BOOL "")
 # Half of the build is test cases, each of whose assertions is many calls: optimised, with counters for the fuzzers' sake,
 # they take twice as long to compile. What they test is optimised and counted as before.
-set(BURROW_TEST_OPTIONS "-O0;-fno-sanitize=fuzzer-no-link" CACHE STRING "")
+# debug.cmake explains the macro.
+set(BURROW_TEST_OPTIONS "-O0;-D_GLIBCXX_NO_ASSERTIONS;-fno-sanitize=fuzzer-no-link" CACHE STRING "")
