@@ -326,7 +326,7 @@ std::optional<leaving_message> decode_leaving(const move_number& number, std::st
   x.task = in.varint();
   if (const auto ttl = in.varint(); ttl > 0) x.moved.ttl = duration{static_cast<std::int64_t>(ttl - 1)};
   auto stored = decode_message({}, in.rest());
-  if (!in.ok() || !stored) return std::nullopt;
+  if (!in.ok() || !stored || x.from.tenant.empty()) return std::nullopt;
   x.moved.what = std::move(stored->item);
   return x;
 }
