@@ -3,7 +3,9 @@
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <stdlib.h>
+#include <sys/syscall.h>
 #include <time.h>
+#include <unistd.h>
 
 typedef int (*gettime_function)(clockid_t, struct timespec*);
 
@@ -17,9 +19,8 @@ __attribute__((constructor)) static void begin(void) {
 }
 
 int clock_gettime(clockid_t which, struct timespec* at) {
-  // Another library's constructor may have come before ours.
-  if (!real_gettime) real_gettime = (gettime_function)dlsym(RTLD_NEXT, "clock_gettime");
-  const int done = real_gettime(which, at);
+  // Before our constructor, the caller may be the allocator of a sanitizer, which dlsym() would enter again.
+  const int done = real_gettime ? real_gettime(which, at) : (int)syscall(SYS_clock_gettime, which, at);
   if (done != 0 || (which != CLOCK_REALTIME && which != CLOCK_REALTIME_COARSE)) return done;
   long long ns = (long long)at->tv_sec * 1000000000LL + at->tv_nsec + offset_ms * 1000000LL;
   at->tv_sec = (time_t)(ns / 1000000000LL);
