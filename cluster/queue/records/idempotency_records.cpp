@@ -3,6 +3,8 @@
 #include "cluster/queue/records/records.hpp"
 #include "cluster/queue/records/tagged_section.hpp"
 
+#include <utility>
+
 namespace burrow::queue {
 
 std::uint64_t zigzag(std::uint64_t to, std::uint64_t from) {
@@ -237,8 +239,10 @@ std::optional<remembered_id> decode_id(std::string_view bytes) {
   byte_reader in(bytes);
   remembered_id x;
   if (!remembered_id_section::read(in, x)) return std::nullopt;
-  x.at = {static_cast<std::int64_t>(in.varint())};
-  x.until = x.at + duration{static_cast<std::int64_t>(in.varint())};
+  const std::uint64_t at = in.varint(), until = at + in.varint();
+  if (until < at || !std::in_range<std::int64_t>(until)) return std::nullopt;
+  x.at = {static_cast<std::int64_t>(at)};
+  x.until = {static_cast<std::int64_t>(until)};
   x.number = in.varint();
   x.place = {unzigzag(in.varint(), x.number)};
   x.is_marked = in.ok() && in.left() > 0;
