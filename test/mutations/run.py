@@ -29,7 +29,7 @@ LIST_LOCK = threading.Lock()
 def outcome(program, test):
     """(passed, failed) test cases. A program that aborts has failed one."""
     if os.path.basename(program) == PRODUCT:
-        done = run(['test/python', *test.split()], TEST_SECONDS, env={**os.environ, 'BURROW_BINARY': program})
+        done = run(test.split(), TEST_SECONDS, env={**os.environ, 'BURROW_BINARY': program})
         return (0, 1) if done.returncode else (1, 0)
     # A comma would end the pattern.
     done = run([program, '--no-colors=1', '-tc=' + test.replace(',', '?')], TEST_SECONDS)

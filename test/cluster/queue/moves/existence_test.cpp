@@ -66,6 +66,12 @@ TEST_CASE_FIXTURE(existence_fixture, "the time of the first claim stays") {
   CHECK(fail_one().first_claimed == first);
 }
 
+TEST_CASE_FIXTURE(test::sqs_fixture, "version 4 stores no time of the first claim") {
+  upgrade(version_first_claim - 1);
+  send();
+  CHECK(fail_one().first_claimed == no_instant);
+}
+
 TEST_CASE_FIXTURE(existence_fixture, "a message stays in its queue while its dead-letter queue does not exist") {
   set_policy(test::here);
   send();
