@@ -122,8 +122,10 @@ class pipeline_world : public parts_shards {
                                      for (const auto& item : sent.items)
                                        met["a part is not repeated"] +=
                                            item.status == queue::insert_status::duplicate ? 1 : 0;
+                                     // A repeat is slow, so that its first parts can end before the others are sent.
+                                     const bool is_slow = suffers(job.parent ? 900 : 300);
                                      if (sent.problem == errc::ok)
-                                       after(duration{suffers(300) ? 500 : 0}, [=, this] { split(level, job, to); });
+                                       after(duration{is_slow ? 500 : 0}, [=, this] { split(level, job, to); });
                                    });
     });
   }
