@@ -110,6 +110,9 @@ class Browser:
     def size(self, width, height=860):
         self.driver.execute_cdp_cmd('Emulation.setDeviceMetricsOverride',
                                     {'width': width, 'height': height, 'deviceScaleFactor': 1, 'mobile': width < 500})
+        # Tables and charts fit themselves in the frames after the change.
+        self.driver.execute_async_script('''const next = n => n ? requestAnimationFrame(() => next(n - 1)) : arguments[0]();
+            next(4)''')
 
     def scheme(self, name):
         feature = {'name': 'prefers-color-scheme', 'value': name}
