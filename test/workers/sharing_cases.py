@@ -284,27 +284,31 @@ def shared_expiring_key(case):
 
 
 def shared_settings_lookup(case):
-    """The first URL loses a batch. The second finds room for all messages but one, so the sender reads the settings."""
-    def lose_batch(insert):
-        if insert.entries == 1:
+    """The first URL loses the first batch. The second finds room for all messages but one, so the sender reads the settings."""
+    def lose_first_batch(insert):
+        if insert.entries == 1 or seen.setdefault('batch', insert) != insert:
             return None
         wait(lambda: case.stats()['visible'] == len(messages) - insert.entries, 'the other requests')
         return 'drop'
 
-    messages = numbered(30)
+    def note_change_of_node(insert):
+        seen.setdefault('inserts at first', len(first.inserts))
+
+    messages, seen = numbered(30), {}
     for role, lookup_status in (('producer', None), ('owner', 503), ('owner', None)):
+        seen.clear()
         case.call('DELETE', '?on_empty=200')
         case.configure(max_messages=len(messages) - 1, dedupe_window=600)
-        with after_stalled_places(case, lose_batch) as first, contextlib.closing(InsertProxy(case, lambda insert: None)) as second:
+        with after_stalled_places(case, lose_first_batch) as first, contextlib.closing(InsertProxy(case, note_change_of_node)) as second:
             second.rules['~settings'] = lookup_status
             plan = case.write('plan', json.dumps({'messages': messages, 'deadline': 60}))
             program = start(case, 'together', plan, proxy=first, role=role, more_urls=[second.url])
             wait(lambda: len(second.inserts) > 2, 'the retries')
             case.configure(max_messages=None)
             results = report_of(program)['results']
-        batches = sum(insert.entries > 1 for insert in first.inserts)
+        returned = len(first.inserts) - seen['inserts at first']
         case.check(f'a lookup of the settings changes no node ({role}, {lookup_status})',
-                   second.lookups and batches == 1 and not failures(results) and are_stored_once(case, messages, results), (second.lookups, batches))
+                   second.lookups and not returned and not failures(results) and are_stored_once(case, messages, results), (second.lookups, returned))
 
 
 def shared_unknown_outcomes(case):
