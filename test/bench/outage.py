@@ -4,7 +4,7 @@ import concurrent.futures
 import contextlib
 import os
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection
 from typing import Any
 
 import chart
@@ -23,20 +23,21 @@ SHAPES = ((4, 100), (16, 100), (2, 1000))
 
 Shape = tuple[int, int]
 
+RESTART = 'Restart after `kill -9`, s'
 ROWS: dict[str, Callable[[Figures], str]] = {
     'Messages stored per second': lambda r: report.number(r['fill']['rate']),
     'Messages drained per second': lambda r: report.number(r['drain']['rate']),
     'Peak memory, MiB': lambda r: report.number(max(r['fill']['memory_kib'], r['drain']['memory_kib']) / 1024),
     'Bytes written per byte, filling': lambda r: f'{r["fill"]["written"]:.1f}',
     'Bytes written per byte, draining': lambda r: f'{r["drain"]["written"]:.1f}',
-    'Restart after `kill -9`, s': lambda r: f'{r["restart_seconds"]:.1f}',
+    RESTART: lambda r: f'{r["restart_seconds"]:.1f}',
     'Refused messages of the backlog': lambda r: str(r['fill']['errors']),
     'Quiet tenant: refused inserts': lambda r: str(r['fill']['quiet_errors'] + r['drain']['quiet_errors']),
     'Quiet tenant: slowest insert, ms': lambda r: report.number(max(r['fill']['quiet_max'], r['drain']['quiet_max']) / 1000),
     'Senders × messages in flight': lambda r: '{} × {}'.format(*r['fill']['shape']),
     'Workers × messages in flight': lambda r: '{} × {}'.format(*r['drain']['shape']),
 }
-HEADLINES = ('Messages stored per second', 'Messages drained per second', 'Peak memory, MiB', 'Restart after `kill -9`, s')
+HEADLINES = ('Messages stored per second', 'Messages drained per second', 'Peak memory, MiB', RESTART)
 
 
 def fill(servers: Any, queue: str, shape: Shape, messages: int) -> Figures:
@@ -121,20 +122,20 @@ def measure(systems: dict[str, Any], options: argparse.Namespace) -> Figures:
     return results
 
 
-def table(results: Figures, labels: Iterable[str]) -> str:
+def table(results: Figures, labels: Collection[str]) -> str:
     values = results['values']
     caption = (f'One run per system, with {report.number(results["outage"])} unnamed messages of 1 KiB. Machine: {report.machine(results)}, '
                f'shared by the client and the server. Versions: {report.versions(results)}.')
     caption += ''.join(f' {name} did not complete the run.' for name in results['versions'] if name not in values)
     lines = ['| Figure | ' + ' | '.join(values) + ' |', '|---' + '|--:' * len(values) + '|']
     lines += ['| ' + ' | '.join([label, *map(ROWS[label], values.values())]) + ' |' for label in labels]
-    return '\n'.join([report.paragraph(caption), '', *lines])
-
-
-def full_section(results: Figures, labels: Iterable[str] = ROWS) -> str:
     notes = [f'{name} exited during a start after the kill, so its restart time includes another start.'
-             for name, figures in results['values'].items() if figures['failed_starts']]
-    return '\n\n'.join([table(results, labels), *notes, f'![Rates at each depth]({os.path.basename(CHART)})'])
+             for name, figures in values.items() if figures['failed_starts'] and RESTART in labels]
+    return '\n\n'.join([report.paragraph(caption), '\n'.join(lines), *notes])
+
+
+def full_section(results: Figures, labels: Collection[str] = ROWS) -> str:
+    return f'{table(results, labels)}\n\n![Rates at each depth]({os.path.basename(CHART)})'
 
 
 def rates_by_depth(figures: Figures, phase: str, planned: int) -> list[tuple[float, float]]:

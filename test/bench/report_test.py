@@ -13,6 +13,7 @@ from unittest import mock
 
 import chart
 import manual_table
+import outage
 import report
 from support.burrow_node import ROOT, Checks
 
@@ -132,8 +133,16 @@ def failures(directory):
     equal('every failure is saved', [line.partition(',')[0] for line in saved['failures']], ['missing', 'broken', 'broken'])
 
 
+def repeated_start():
+    results = {'outage': 1000, 'machine': {'processor': 'P', 'cores': 2}, 'versions': {'Slow': '1'},
+               'values': {'Slow': {'restart_seconds': 90, 'failed_starts': 1, 'fill': {'rate': 5}}}}
+    equal('a repeated start is mentioned where the restart time is',
+          ['another start' in outage.table(results, [label]) for label in ('Restart after `kill -9`, s', 'Messages stored per second')], [True, False])
+
+
 if __name__ == '__main__':
     numbers()
+    repeated_start()
     tables()
     charts()
     for case in (pages, failures):
