@@ -29,7 +29,7 @@ from systems import Burrow
 HERE = os.path.dirname(os.path.abspath(__file__))
 CLIENTS = ROOT + '/deploy/clients'
 PYTHON = '/usr/bin/python3'
-BULLMQ_VERSION, REDIS_DRIVER = '6.9.0', 'ioredis@6.2.0'
+BULLMQ_VERSION, REDIS_DRIVER = '6.9.14', 'ioredis@6.2.0'
 MAX_SECONDS = 300
 MARKER = '<!-- Written by test/bench/jobs.py --{mode} -->'
 
