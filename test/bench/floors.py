@@ -1,7 +1,5 @@
 """The floors of a run: what the machine gives to a sync, a group commit, a round trip, nginx and Redis just now."""
 import contextlib
-import csv
-import io
 import json
 import os
 import shutil
@@ -73,8 +71,9 @@ def redis(directory, messages):
         with server(command, port, scratch + '/log'):
             done = subprocess.run(['redis-benchmark', '-p', str(port), '-c', '64', '-n', str(messages), '--csv', 'XADD', 's',
                                    '*', 'body', json_body(1024)], capture_output=True, text=True, check=True, timeout=180)
-    rows = [r for r in csv.reader(io.StringIO(done.stdout)) if len(r) > 1 and r[0].startswith('XADD')]
-    return float(rows[0][1])
+    # The first column is the command, in which redis-benchmark does not escape the body's quotes.
+    header, row = done.stdout.splitlines()[-2:]
+    return float(row.rsplit(',', header.count(','))[1].strip('"'))
 
 
 NGINX_CONFIG = """daemon off; worker_processes 1; pid {scratch}/pid; error_log {scratch}/log crit;
