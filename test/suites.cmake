@@ -424,6 +424,7 @@ endforeach()
 
 burrow_test(commands PART compatibility COST 40 TIMEOUT 3000 COMMAND test/compatibility/commands_test.py)
 burrow_test(pickles PART compatibility COST 10 COMMAND test/compatibility/pickles_test.py)
+burrow_test(expiry_candidates PART compatibility COST 15 COMMAND test/compatibility/expiry_candidates_test.py)
 
 # By name only.
 burrow_test(root PART debian13 COST 4500 ALONE COMMAND test/python test/deploy/debian13_test.py)
