@@ -67,6 +67,8 @@ function(burrow_program name)
   add_dependencies(${name} burrow_version)
   target_include_directories(${name} PRIVATE ${generated})
   target_link_libraries(${name} PRIVATE burrow_node)
+  # Without this id, debhelper creates no package of debug symbols. Debian's g++ adds it by default, but not every g++.
+  target_link_options(${name} PRIVATE LINKER:--build-id)
   # A queue is many small allocations that one thread makes and another frees. Sanitizers bring an allocator of their own.
   if(NOT BURROW_SANITIZE)
     target_link_libraries(${name} PRIVATE jemalloc::jemalloc)
