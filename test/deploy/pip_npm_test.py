@@ -74,12 +74,12 @@ def packages():
 
 
 @contextlib.contextmanager
-def project(files):
+def project(files, path='/usr/bin'):
     """Yields its directory, and a function that runs a script there and returns its output."""
     with tempfile.TemporaryDirectory(prefix='a project ') as home:
         for name, text in files.items():
             Path(home, name).write_text(text)
-        env = {'HOME': home, 'PATH': f'/usr/bin:{Path(shutil.which("npm")).parent}', 'PACKAGES': str(packages())}
+        env = {'HOME': home, 'PATH': path, 'PACKAGES': str(packages())}
 
         def shell(script):
             done = run('bash', '-euc', script, cwd=home, env=env, timeout=300)
@@ -140,7 +140,8 @@ def celery(checks):
 
 
 def npm_project(checks):
-    with project({'package.json': '{}', 'job.mjs': JAVASCRIPT_JOB}) as (_, shell):
+    path = f'{Path(shutil.which("node")).parent}:/usr/bin'  # Debian's own Node.js is too old for the client
+    with project({'package.json': '{}', 'job.mjs': JAVASCRIPT_JOB}, path) as (_, shell):
         shell('npm install --offline --ignore-scripts --no-audit "$PACKAGES"/*.tgz')
         checks.equal('a job runs in a new npm project', shell('node job.mjs'), '42\n')
         checks.check('npx finds the command', shell('npx --offline burrow version').startswith('burrow '))
