@@ -5,11 +5,10 @@ import signal
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-from support.burrow_cluster import Cluster
 from support.burrow_node import Client, Node
 from support.busy_takers import BusyTakers
 from support.cases import run_cases
-from support.partitioned import stats_of
+from support.partitioned import EvenCluster, stats_of
 from support.ports import free_ports
 from support.waiting import wait
 
@@ -64,6 +63,7 @@ def stop_beside_silent_leader(checks, cluster, sqs_ports):
                 other.send(signal.SIGSTOP)
 
     cluster[0].client().call('PATCH', '/v1.0/default/idle/~settings', {'default_ttl': 600})
+    cluster.wait_until_even()  # otherwise the follower could become the leader
     member = follower_of(cluster)
     requests = [(member.client(), *request) for request in (CLAIM, DELETE, SETTLE, LIST)]
     requests.append((Client(sqs_ports[member]), *RECEIVE))
@@ -74,7 +74,7 @@ def stop_beside_silent_leader(checks, cluster, sqs_ports):
 
 
 def three_nodes(checks):
-    with Cluster(3, arguments=['--shards=3']) as cluster:
+    with EvenCluster(3, shards=3) as cluster:
         sqs_ports = dict(zip(cluster.members, free_ports(3)))
         for member, port in sqs_ports.items():
             member.arguments += ['--sqs', f'127.0.0.1:{port}']

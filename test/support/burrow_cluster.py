@@ -14,7 +14,7 @@ import tempfile
 from support.burrow_node import BINARY, FIXED_RESOURCES, Client, operator_token
 from support.node_logs import keep_log
 from support.ports import free_ports
-from support.waiting import eventually
+from support.waiting import eventually, freeze
 
 
 class Member:
@@ -86,7 +86,10 @@ class Member:
 
     def send(self, number):
         self.may_end = self.may_end or number in (signal.SIGKILL, signal.SIGTERM)
-        self.process.send_signal(number)
+        if number == signal.SIGSTOP:
+            freeze(self.process)
+        else:
+            self.process.send_signal(number)
 
     def kill(self, number=signal.SIGKILL, wait_seconds=40):
         if self.alive():
