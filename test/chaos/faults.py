@@ -37,7 +37,6 @@ def frozen(_, *members):
     for m in members:
         m.send(signal.SIGSTOP)
     for m in members:
-        eventually(lambda: state_of(m) == 'T', 2, interval=0.01)
         must(state_of(m) == 'T', f'{m.name} is not stopped')
     yield
     for m in members:
