@@ -512,6 +512,9 @@ TEST_CASE("lives that once went wrong go right") {
   }
   // The rate ends a take from fair groups.
   run_life(10'030, {version_groups, version_supported}, {.groups = true, .named_claims = true, .jobs = true});
+  // A take continues in the order of a cursor that has no priority.
+  run_life(2010, newest, {.cold = true, .groups = true});
+  run_life(4017, newest, {.groups = true, .sqs = true});
   constexpr life_features sqs_jobs{.cold = true, .groups = true, .sqs = true, .jobs = true};
   run_life(11'017, newest, sqs_jobs); // the deadline of an id outlives its queue's memory
   run_life(11'127, newest, sqs_jobs); // two queues dead-letter the same name in one sweep

@@ -85,7 +85,7 @@ std::vector<place> queue_model_state::order_for(const queue_ref& ref, const mess
   const auto rules = rules_of(ref);
   const bool claims = what.action == take_action::claim;
   if (rules_for(ref, what, lifo).by_place) {
-    for (const auto& m : in_order(list, lifo, by_priority(rules, list))) out.push_back(m.place);
+    for (const auto& m : in_order(list, lifo, takes_by_priority(ref, list, what.from))) out.push_back(m.place);
     return out;
   }
   if (rules.grouping() != group_mode::fair) return takeable(ref, list, claims);

@@ -47,6 +47,12 @@ errc refused(const queue_rules& rules, const queue::take& what, bool lifo, bool 
 
 } // namespace
 
+bool queue_model_state::takes_by_priority(const queue_ref& ref, const messages& list, const position& from) const {
+  const auto rules = rules_of(ref);
+  const bool follows_cursor = version >= 13 && from.after && from.lifo && rules.accepts_any_priority();
+  return follows_cursor ? from.priority.has_value() : by_priority(rules, list);
+}
+
 std::function<bool(const message&)> queue_model::range_of(turn& t, const queue::take& what, bool lifo,
                                                           bool priorities) {
   std::optional<place> start = what.from.after;
@@ -124,8 +130,7 @@ take_reply queue_model::take(turn& t, const queue::take& what, const take_reply&
   out.now = t.now();
   const auto rules = rules_of(t.ref);
   out.lifo = what.order == take_order::lifo || (what.order == take_order::queue_default && rules.lifo == true);
-  const bool follows_cursor = version >= 13 && what.from.after && what.from.lifo && rules.accepts_any_priority();
-  const bool priorities = follows_cursor ? what.from.priority.has_value() : by_priority(rules, t.list);
+  const bool priorities = takes_by_priority(t.ref, t.list, what.from);
   out.queue_exists = !t.list.empty();
   out.problem = refused(rules, what, out.lifo, priorities);
   if (out.problem != errc::ok) return out;
