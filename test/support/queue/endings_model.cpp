@@ -39,7 +39,6 @@ void endings_model::correct(const queue::message& job, queue::job_state state) {
   const auto stored = endings_.find(job.shown_id());
   if (stored == endings_.end() || stored->second.id != job.id) return;
   stored->second = model_status(job, state, stored->second.ended);
-  stored->second.progress.clear();
 }
 
 std::string endings_model::name_after_redrive(const queue::message& letter, instant now) const {

@@ -228,7 +228,11 @@ reply queue_model::left(const queue::left& what, const apply_meta& meta) {
     out.changed = true;
     const bool refused = at->second.original && std::ranges::count(what.refused, number) > 0;
     if (refused && !at->second.purged) sqs_rules{*this}.put_back(at->second, meta.now);
-    if (refused && at->second.purged) endings[at->second.from].correct(at->second.original->m, job_state::deleted);
+    if (refused && at->second.purged) {
+      message& job = at->second.original->m;
+      if (version >= 13) job.notes.progress.clear();
+      endings[at->second.from].correct(job, job_state::deleted);
+    }
     for (auto& t : tasks[at->second.from]) {
       if (t.view.id.value != at->second.task) continue;
       --t.open;

@@ -125,8 +125,8 @@ void queue_model::sqs_rules::put_back(const leaving_one& refused, instant now) c
   if (rules.default_ttl_s && (m.ttl_from == ttl_source::queue || m.ttl_from == ttl_source::presumed))
     follow(m, model_retention(rules, {}));
   m.expires = later_expiry(before, m.expires);
-  if (refused.task == 0 && m.is_gone(now)) return model.endings[refused.from].correct(m, job_state::expired);
   m.notes.progress.clear();
+  if (refused.task == 0 && m.is_gone(now)) return model.endings[refused.from].correct(m, job_state::expired);
   m.expires = later_expiry(m.expires, now + duration{1});
   const auto real = model.learn(refused.from, m.body);
   if (!real) {

@@ -36,6 +36,7 @@ void take_back(work& txn, queue_state& source, const leaving_message& refused) {
     item.place = {txn.number()};
   if (item.place < source.record.incarnation.purged) {
     if (is_copy) note_copy_without_subscription(txn, source);
+    if (txn.version() >= version_0_10) item.notes.progress.clear();
     correct_ending(txn, source, item, job_state::deleted);
     return txn.body_gone(item.body);
   }
