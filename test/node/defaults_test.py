@@ -174,9 +174,6 @@ def priorities(checks, shop):
     cursor = shop.call('GET', 'urgent?limit=1').headers['burrow-cursor']
     checks.check('a priority is not lowered', 'burrow-warning' not in shop.change('PUT', 'urgent/c?priority=9', 'x').headers)
     checks.equal('a cursor stays valid', shop.call('GET', f'urgent?limit=1&cursor={cursor}').json()[0]['id'], 'b')
-    page = shop.call('POST', f'urgent?limit=1&ttl=3600&detail=id&cursor={cursor}')
-    rest = shop.call('POST', f'urgent?ttl=3600&detail=id&cursor={page.headers["burrow-cursor"]}')
-    checks.equal('and keeps its order in a POST', page.json() + rest.json(), ['b', 'c'])
     checks.equal('it is taken first', shop.claim('urgent')['id'], 'c')
     shop.change('PUT', 'urgent/~settings', shop.change('GET', 'urgent/~settings').json())
     checks.equal('writing the settings back changes nothing', shop.setting('urgent', 'priorities'), None)

@@ -25,6 +25,7 @@ queue::take_reply nothing_taken(const queue::messages_answer& found) {
 struct search_end {
   place last{};
   std::uint8_t last_priority = 0;
+  bool by_priority = false;
   bool more = false;
   std::optional<partition_cursor> cursor_before{}, cursor{};
   /// How many messages were found, if a take keeps them from being found again; otherwise 0.
@@ -39,6 +40,7 @@ struct search_end {
     } else {
       reply->last = last;
       reply->last_priority = last_priority;
+      reply->by_priority = by_priority;
       reply->more = more;
       taken.cursor_before = cursor_before;
       taken.cursor = cursor;
@@ -56,15 +58,15 @@ step take_listed(const operation& original, const queue::messages_answer& found,
   if (found.remembered) take.only.emplace_back();
   if (listed.shard_of(0).value != 0)
     for (std::size_t i = 0; i < take.only.size(); ++i) op->only_shards.push_back(listed.shard_of(i));
-  take.from = {};
+  take.from.marker.clear(); // a cursor stays, because its order is remembered with the idempotency key
   op->cursor.reset();
   op->wait = duration{0};
   op->in_steps = false;
   if (found.remembered) return {std::move(op), search_end{}};
   const bool consumes =
       take.action == queue::take_action::remove || (take.action == queue::take_action::claim && !take.match_hidden);
-  return {std::move(op), search_end{found.last, found.last_priority, found.more, listed.cursor_before, listed.cursor,
-                                    consumes ? found.items.size() : 0}};
+  return {std::move(op), search_end{found.last, found.last_priority, found.by_priority, found.more,
+                                    listed.cursor_before, listed.cursor, consumes ? found.items.size() : 0}};
 }
 
 } // namespace

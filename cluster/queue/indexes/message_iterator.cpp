@@ -142,6 +142,12 @@ message_iterator::stream* message_iterator::ahead() {
   return best;
 }
 
+bool message_iterator::comes_again(place at) const {
+  return std::ranges::any_of(others_, [at](const stream& other) {
+    return other.at < other.page.items.size() && key::last_number(other.page.items[other.at].first) == at.value;
+  });
+}
+
 std::optional<held> message_iterator::load(const segment& s, draft::pair& pair) {
   const bool is_record = s.what == kind::records, is_turn = !is_record && !pair.second.empty();
   const place at = is_turn ? next_of_group(w_, q_, pair.second) : place{key::last_number(pair.first)};
@@ -162,9 +168,10 @@ std::optional<held> message_iterator::next() {
     }
     const segment& s = from->segments[from->current];
     draft::pair& pair = from->page.items[from->at++];
-    last_ = {key::last_number(pair.first)};
+    const place at{key::last_number(pair.first)};
+    if (!comes_again(at)) last_ = at;
     last_priority_ = s.what == kind::raised ? key::priority_of(pair.first) : s.priority == any ? 0 : s.priority;
-    if (last_priority_ == 0) last_lowest_ = last_;
+    if (last_priority_ == 0) last_lowest_ = at;
     auto h = load(s, pair);
     if (!w_.ok()) return std::nullopt;
     if (!h) continue;

@@ -79,6 +79,8 @@ class message_iterator {
   bool fill(stream& s);
   /// The stream whose pair comes next; null at the end.
   stream* ahead();
+  /// A walk by place passes the record of a raised message before it reaches its ready key, and can stop in between.
+  [[nodiscard]] bool comes_again(place at) const;
   /// Nothing if it is no message of this walk.
   std::optional<held> load(const segment& s, draft::pair& pair);
 

@@ -515,6 +515,10 @@ TEST_CASE("lives that once went wrong go right") {
   // A take continues in the order of a cursor that has no priority.
   run_life(2010, newest, {.cold = true, .groups = true});
   run_life(4017, newest, {.groups = true, .sqs = true});
+  // A search takes a later message of a fair group that has a rate.
+  run_life(14'221, newest, {.groups = true, .group_limits = true});
+  // A job with progress is purged during a move, which is then refused.
+  run_life(15'056, newest, {.groups = true, .sqs = true, .jobs = true, .endings = true});
   constexpr life_features sqs_jobs{.cold = true, .groups = true, .sqs = true, .jobs = true};
   run_life(11'017, newest, sqs_jobs); // the deadline of an id outlives its queue's memory
   run_life(11'127, newest, sqs_jobs); // two queues dead-letter the same name in one sweep

@@ -126,7 +126,7 @@ struct queue_model_state {
   /// Checks a change of groups, and may carry it out.
   errc regroup(const queue_ref& ref, const queue::queue_rules& was, const queue::queue_rules& next, bool carry_out);
   void end_regrouping();
-  [[nodiscard]] bool takes_by_priority(const queue_ref& ref, const messages& list, const queue::position& from) const;
+  [[nodiscard]] bool takes_by_priority(const queue_ref& ref, const messages& list, const queue::take& what) const;
   /// What a take may get, in order. Of `fair` that is the machine's choice, which is looked at.
   [[nodiscard]] std::vector<place> order_for(const queue_ref& ref, const messages& list, const queue::take& what,
                                              const queue::take_reply& real, bool lifo, std::string& wrong) const;

@@ -56,7 +56,10 @@ bool queue_model::can_take(instant now, const queue_ref& ref) const {
 
 /// By its place alone: in `fifo` only the next one of its group.
 bool queue_model_state::may_take(const queue_ref& ref, const messages& list, const message& m) const {
-  const auto may = takeable(ref, list, true);
+  // A group's rate limits how many of its messages are taken, and not which.
+  messages candidates = list;
+  std::erase_if(candidates, [&](const entry& e) { return e.m.hidden_until == no_instant && e.m.place != m.place; });
+  const auto may = takeable(ref, candidates, true);
   const bool first = std::none_of(list.begin(), list.end(), [&](const entry& e) {
     return e.m.place < m.place && e.m.attributes.group == m.attributes.group;
   });
@@ -85,7 +88,7 @@ std::vector<place> queue_model_state::order_for(const queue_ref& ref, const mess
   const auto rules = rules_of(ref);
   const bool claims = what.action == take_action::claim;
   if (rules_for(ref, what, lifo).by_place) {
-    for (const auto& m : in_order(list, lifo, takes_by_priority(ref, list, what.from))) out.push_back(m.place);
+    for (const auto& m : in_order(list, lifo, takes_by_priority(ref, list, what))) out.push_back(m.place);
     return out;
   }
   if (rules.grouping() != group_mode::fair) return takeable(ref, list, claims);

@@ -47,10 +47,12 @@ errc refused(const queue_rules& rules, const queue::take& what, bool lifo, bool 
 
 } // namespace
 
-bool queue_model_state::takes_by_priority(const queue_ref& ref, const messages& list, const position& from) const {
+bool queue_model_state::takes_by_priority(const queue_ref& ref, const messages& list, const queue::take& what) const {
   const auto rules = rules_of(ref);
-  const bool follows_cursor = version >= 13 && from.after && from.lifo && rules.accepts_any_priority();
-  return follows_cursor ? from.priority.has_value() : by_priority(rules, list);
+  const position& from = what.from;
+  // A client's cursor has a direction. A later step of a call has a bound instead.
+  const bool keeps_order = from.after && (from.lifo ? rules.accepts_any_priority() : what.below.has_value());
+  return version >= 13 && keeps_order ? from.priority.has_value() : by_priority(rules, list);
 }
 
 std::function<bool(const message&)> queue_model::range_of(turn& t, const queue::take& what, bool lifo,
@@ -130,7 +132,7 @@ take_reply queue_model::take(turn& t, const queue::take& what, const take_reply&
   out.now = t.now();
   const auto rules = rules_of(t.ref);
   out.lifo = what.order == take_order::lifo || (what.order == take_order::queue_default && rules.lifo == true);
-  const bool priorities = takes_by_priority(t.ref, t.list, what.from);
+  const bool priorities = takes_by_priority(t.ref, t.list, what);
   out.queue_exists = !t.list.empty();
   out.problem = refused(rules, what, out.lifo, priorities);
   if (out.problem != errc::ok) return out;

@@ -165,7 +165,8 @@ place_range range_of(work& w, queue_state& q, const position& at, bool lifo) {
 taking_order order_of(work& w, const queue_record& q, take_action what, take_order asked, const position& from) {
   taking_order out;
   out.lifo = asked == take_order::queue_default ? q.rules.lifo.value_or(false) : asked == take_order::lifo;
-  out.by_priority = q.by_priority();
+  // A cursor has only a place for each partition, also for one that holds a raised message.
+  out.by_priority = q.by_priority() && !(q.rules.partitions && w.version() >= version_0_10);
   // Such a queue goes by priority only while it holds a raised one, so a reader continues in the order of its cursor.
   if (from.after && from.lifo && q.rules.accepts_any_priority() && w.version() >= version_0_10)
     out.by_priority = from.priority.has_value();
@@ -221,6 +222,11 @@ bool has_due_returns(const queue_state& queue, instant now) {
   return queue.exists() && due != no_instant && due <= now;
 }
 
+/// It keeps the order of the step before. In another order, its position would skip messages.
+bool is_later_step(work& txn, const take& what) {
+  return what.from.after && what.below && !what.from.lifo && txn.version() >= version_0_10;
+}
+
 take_reply take_now(work& w, queue_state& q, const take& what) {
   take_reply out;
   out.now = w.now();
@@ -228,7 +234,7 @@ take_reply take_now(work& w, queue_state& q, const take& what) {
   out.queue_exists = q.exists();
   const taking_order order = order_of(w, q.record, what.action, what.order, what.from);
   out.lifo = order.lifo;
-  out.by_priority = order.by_priority;
+  out.by_priority = is_later_step(w, what) ? what.from.priority.has_value() : order.by_priority;
   out.problem = order.problem;
   if (out.problem == errc::ok && what.ttl && q.record.rules.too_long(*what.ttl)) out.problem = errc::ttl_too_long;
   if (out.problem == errc::ok && breaks_group_order(q.record, what, out.lifo)) out.problem = errc::invalid_parameter;
