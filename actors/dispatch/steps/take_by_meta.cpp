@@ -21,8 +21,9 @@ queue::take_reply nothing_taken(const queue::messages_answer& found) {
   return reply;
 }
 
-/// The cursor of the result stands where the search stopped.
+/// The cursor of the result stands where the search stopped, unless the take has stopped before that.
 struct search_end {
+  place last_match{};
   place last{};
   std::uint8_t last_priority = 0;
   bool by_priority = false;
@@ -33,11 +34,14 @@ struct search_end {
 
   step operator()(operation_result& taken) const {
     auto* const reply = std::get_if<queue::take_reply>(&taken.what);
-    if (reply == nullptr || reply->replayed) return std::move(taken);
-    if (cursor_before && reply->more && reply->count > 0 && reply->count < to_consume) {
-      // The take has not reached every partition, so the next page searches the same messages again.
+    if (reply == nullptr) return std::move(taken);
+    if (reply->replayed) {
+      reply->more = true; // the key does not remember whether the search had more
+    } else if (cursor_before && reply->count > 0 && reply->count < to_consume) {
+      // The take has left matches in some partition, so the next page searches the same messages again.
       taken.cursor = taken.cursor_before = cursor_before;
-    } else {
+      reply->more = reply->more || more;
+    } else if (cursor_before || reply->last == last_match) {
       reply->last = last;
       reply->last_priority = last_priority;
       reply->by_priority = by_priority;
@@ -65,8 +69,9 @@ step take_listed(const operation& original, const queue::messages_answer& found,
   if (found.remembered) return {std::move(op), search_end{}};
   const bool consumes =
       take.action == queue::take_action::remove || (take.action == queue::take_action::claim && !take.match_hidden);
-  return {std::move(op), search_end{found.last, found.last_priority, found.by_priority, found.more,
-                                    listed.cursor_before, listed.cursor, consumes ? found.items.size() : 0}};
+  return {std::move(op),
+          search_end{found.items.back().place, found.last, found.last_priority, found.by_priority, found.more,
+                     listed.cursor_before, listed.cursor, consumes ? found.items.size() : 0}};
 }
 
 } // namespace

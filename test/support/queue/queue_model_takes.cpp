@@ -51,7 +51,7 @@ bool queue_model_state::takes_by_priority(const queue_ref& ref, const messages& 
   const auto rules = rules_of(ref);
   const position& from = what.from;
   // A client's cursor has a direction. A later step of a call has a bound instead.
-  const bool keeps_order = from.after && (from.lifo ? rules.accepts_any_priority() : what.below.has_value());
+  const bool keeps_order = from.after && (from.lifo ? rules.priority_max() == 0 : what.below.has_value());
   return version >= 13 && keeps_order ? from.priority.has_value() : by_priority(rules, list);
 }
 

@@ -98,6 +98,7 @@ void take_only(taking& t, const walk_request& range) {
       t.out.more = true;
       return;
     }
+    if (!range.match_hidden && !t.has_room(nullptr) && t.w.version() >= version_0_10) return;
     auto h = t.q.exists() ? read(t.w, t.q, at) : std::nullopt;
     if (!t.w.ok()) return;
     bool matches = h && covers(range, h->item()) && !h->item().is_gone(t.w.now()) &&
@@ -115,6 +116,15 @@ void take_only(taking& t, const walk_request& range) {
     t.act(*h);
     if (!t.w.ok()) return;
   }
+}
+
+bool goes_by_priority(work& txn, const queue_record& queue, const position& from) {
+  if (txn.version() < version_0_10) return queue.by_priority();
+  // A cursor has only a place for each partition, also for one that holds a raised message.
+  if (queue.rules.partitions) return false;
+  // Such a queue goes by priority only while it holds a raised one, so a reader continues in the order of its cursor.
+  if (from.after && from.lifo && queue.rules.priority_max() == 0) return from.priority.has_value();
+  return queue.by_priority();
 }
 
 } // namespace
@@ -165,11 +175,7 @@ place_range range_of(work& w, queue_state& q, const position& at, bool lifo) {
 taking_order order_of(work& w, const queue_record& q, take_action what, take_order asked, const position& from) {
   taking_order out;
   out.lifo = asked == take_order::queue_default ? q.rules.lifo.value_or(false) : asked == take_order::lifo;
-  // A cursor has only a place for each partition, also for one that holds a raised message.
-  out.by_priority = q.by_priority() && !(q.rules.partitions && w.version() >= version_0_10);
-  // Such a queue goes by priority only while it holds a raised one, so a reader continues in the order of its cursor.
-  if (from.after && from.lifo && q.rules.accepts_any_priority() && w.version() >= version_0_10)
-    out.by_priority = from.priority.has_value();
+  out.by_priority = goes_by_priority(w, q, from);
   // A change of attributes is no taking, so a pause lets it pass.
   if (what != take_action::change && q.rules.pause_take.value_or(false)) out.problem = errc::queue_paused;
   else if (what != take_action::change && q.rules.is_topic())

@@ -1,7 +1,7 @@
 #!/usr/bin/env test/python
-"""A request that needs several steps or pages skips nothing in a queue that holds messages with a priority.
+"""A request that needs several steps or pages skips no message, in particular in a queue with priorities.
 
-usage: priority_pages_test.py [CASE...]
+usage: take_pages_test.py [CASE...]
 """
 import sys
 
@@ -104,6 +104,43 @@ def repeated_search(checks, node):
                  (['b'], (['urgent', 'c'], 404)))
 
 
+def repeated_link(checks, node):
+    queue = Queue(node, 'linked')
+    queue.send('abcd')
+    path = queue.path + '?limit=2&hide=600&detail=id&match_meta=kind:mail'
+    pages = [queue.client.call('POST', path, None, {'Idempotency-Key': 'page'}) for _ in range(2)]
+    checks.equal('a repeated search still has a next page', [(one.json(), 'link' in one.headers) for one in pages], [(['a', 'b'], True)] * 2)
+
+
+def search_without_room(checks, node):
+    query = '?limit=5&hide=600&detail=id&match_meta=kind:mail'
+    for name, settings in ('narrow', {}), ('narrow-split', {'partitions': 2}):
+        queue = Queue(node, name)
+        queue.send('abcdefgh')
+        queue.change('PATCH', '/~settings', {'max_claimed': 2, **settings})
+        taken, cursor = [], ''
+        for _ in range(8):
+            page = queue.call('POST', query + cursor)
+            if page.status != 200:
+                break
+            cursor = '&cursor=' + page.headers['burrow-cursor']
+            if not settings:
+                cursor = '&cursor=' + queue.cursor('POST', query + cursor)  # 404, because there is no room
+            taken += page.json()
+            for one in page.json():
+                queue.change('DELETE', '/' + one, None)
+        checks.equal(f'{name}: a cursor passes no match for which there was no room', taken, list('abcdefgh'))
+
+
+def one_level_pages(checks, node):
+    queue = Queue(node, 'lowered')
+    queue.send(['a', 'b', 'urgent', 'c'])
+    queue.change('PATCH', '/~settings', {'priorities': 1})
+    checks.equal("one level: a take accepts a list's cursor", queue.follow('POST', '?limit=1&ttl=3600&detail=id', queue.cursor('GET', '?limit=1')),
+                 (['b', 'urgent', 'c'], 404))
+    checks.equal('and its own', queue.follow('DELETE', '?limit=1&detail=id'), (['urgent', 'a', 'b', 'c'], 404))
+
+
 def partition_pages(checks, node):
     takes = ('DELETE', ''), ('POST', '&hide=600'), ('POST', '&ttl=3600'), ('DELETE', '&match_meta=kind:mail')
     for number, (method, query) in enumerate(takes):
@@ -115,7 +152,7 @@ def partition_pages(checks, node):
 
 
 CASES = (last_raised_message_ends_a_step, steps_from_a_list, pages_from_a_list, search_ends_at_raised_message, repeated_search,
-         partition_pages)
+         repeated_link, search_without_room, one_level_pages, partition_pages)
 
 
 def run_all(checks, node):
