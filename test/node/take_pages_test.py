@@ -3,6 +3,7 @@
 
 usage: take_pages_test.py [CASE...]
 """
+import itertools
 import sys
 
 from support.burrow_cluster import Cluster
@@ -113,23 +114,32 @@ def repeated_link(checks, node):
 
 
 def search_without_room(checks, node):
-    query = '?limit=5&hide=600&detail=id&match_meta=kind:mail'
-    for name, settings in ('narrow', {}), ('narrow-split', {'partitions': 2}):
-        queue = Queue(node, name)
+    for number, (partitions, hidden, ending) in enumerate(itertools.product((1, 2), ('false', 'true'), ('DELETE', 'POST'))):
+        queue = Queue(node, f'narrow{number}')
         queue.send('abcdefgh')
-        queue.change('PATCH', '/~settings', {'max_claimed': 2, **settings})
+        queue.change('PATCH', '/~settings', {'max_claimed': 2, 'partitions': partitions})
+        query = f'?limit=5&hide=600&detail=id&match_meta=kind:mail&match_hidden={hidden}'
         taken, cursor = [], ''
-        for _ in range(8):
+        for _ in range(PAGES_MAX):
             page = queue.call('POST', query + cursor)
-            if page.status != 200:
+            if 'link' in page.headers and partitions == 1:
+                blocked = queue.call('POST', f'{query}&cursor={page.headers["burrow-cursor"]}')
+                checks.equal('without room the cursor stays', (blocked.status, blocked.headers['burrow-cursor']), (404, page.headers['burrow-cursor']))
+            for one in page.json() if page.status == 200 else ():
+                taken.append(one)
+                queue.change(ending, f'/{one}' + ('?hide=0' if ending == 'POST' else ''), None)
+            if 'link' not in page.headers:
                 break
             cursor = '&cursor=' + page.headers['burrow-cursor']
-            if not settings:
-                cursor = '&cursor=' + queue.cursor('POST', query + cursor)  # 404, because there is no room
-            taken += page.json()
-            for one in page.json():
-                queue.change('DELETE', '/' + one, None)
-        checks.equal(f'{name}: a cursor passes no match for which there was no room', taken, list('abcdefgh'))
+        checks.equal(f'{partitions} partitions, match_hidden={hidden}, {ending}: the links lead to each match once', taken, list('abcdefgh'))
+
+
+def reset_priorities(checks, node):
+    queue = Queue(node, 'regrouped')
+    queue.send(['a', 'urgent1', 'urgent2', 'b'])
+    cursor = queue.cursor('POST', '?limit=1&ttl=3600&detail=id')
+    queue.change('PATCH', '/~settings', {'groups': 'fair'})
+    checks.equal('groups end the order of a cursor by priority', queue.follow('POST', '?ttl=3600&detail=id', cursor), ([], 400))
 
 
 def one_level_pages(checks, node):
@@ -152,7 +162,7 @@ def partition_pages(checks, node):
 
 
 CASES = (last_raised_message_ends_a_step, steps_from_a_list, pages_from_a_list, search_ends_at_raised_message, repeated_search,
-         repeated_link, search_without_room, one_level_pages, partition_pages)
+         repeated_link, search_without_room, reset_priorities, one_level_pages, partition_pages)
 
 
 def run_all(checks, node):

@@ -21,27 +21,40 @@ queue::take_reply nothing_taken(const queue::messages_answer& found) {
   return reply;
 }
 
+/// `start`, with the place of each partition that a take has reached.
+partition_cursor advanced(partition_cursor start, const partition_cursor& reached) {
+  for (const auto& one : reached.places) {
+    if (one.after == place{}) continue;
+    if (const auto known = std::ranges::find(start.places, one.shard, &partition_place::shard);
+        known != start.places.end())
+      *known = one;
+    else
+      start.places.push_back(one);
+  }
+  start.first = reached.first;
+  return start;
+}
+
 /// The cursor of the result stands where the search stopped, unless the take has stopped before that.
 struct search_end {
+  std::size_t matches = 0;
   place last_match{};
   place last{};
   std::uint8_t last_priority = 0;
   bool by_priority = false;
   bool more = false;
   std::optional<partition_cursor> cursor_before{}, cursor{};
-  /// How many messages were found, if a take keeps them from being found again; otherwise 0.
-  std::size_t to_consume = 0;
 
   step operator()(operation_result& taken) const {
     auto* const reply = std::get_if<queue::take_reply>(&taken.what);
     if (reply == nullptr) return std::move(taken);
     if (reply->replayed) {
       reply->more = true; // the key does not remember whether the search had more
-    } else if (cursor_before && reply->count > 0 && reply->count < to_consume) {
-      // The take has left matches in some partition, so the next page searches the same messages again.
-      taken.cursor = taken.cursor_before = cursor_before;
-      reply->more = reply->more || more;
-    } else if (cursor_before || reply->last == last_match) {
+    } else if (has_stopped_early(*reply)) {
+      reply->more = reply->more || reply->count > 0;
+      if (cursor_before && taken.cursor) taken.cursor = advanced(*cursor_before, *taken.cursor);
+      taken.cursor_before = cursor_before;
+    } else {
       reply->last = last;
       reply->last_priority = last_priority;
       reply->by_priority = by_priority;
@@ -50,6 +63,11 @@ struct search_end {
       taken.cursor = cursor;
     }
     return std::move(taken);
+  }
+
+  /// A take from partitions that gets nothing may not have visited those that have the matches, so it passes them.
+  [[nodiscard]] bool has_stopped_early(const queue::take_reply& reply) const {
+    return cursor_before ? reply.count > 0 && reply.count < matches : reply.last != last_match;
   }
 };
 
@@ -67,11 +85,14 @@ step take_listed(const operation& original, const queue::messages_answer& found,
   op->wait = duration{0};
   op->in_steps = false;
   if (found.remembered) return {std::move(op), search_end{}};
-  const bool consumes =
-      take.action == queue::take_action::remove || (take.action == queue::take_action::claim && !take.match_hidden);
-  return {std::move(op),
-          search_end{found.items.back().place, found.last, found.last_priority, found.by_priority, found.more,
-                     listed.cursor_before, listed.cursor, consumes ? found.items.size() : 0}};
+  return {std::move(op), search_end{.matches = found.items.size(),
+                                    .last_match = found.items.back().place,
+                                    .last = found.last,
+                                    .last_priority = found.last_priority,
+                                    .by_priority = found.by_priority,
+                                    .more = found.more,
+                                    .cursor_before = listed.cursor_before,
+                                    .cursor = listed.cursor}};
 }
 
 } // namespace

@@ -51,7 +51,8 @@ bool queue_model_state::takes_by_priority(const queue_ref& ref, const messages& 
   const auto rules = rules_of(ref);
   const position& from = what.from;
   // A client's cursor has a direction. A later step of a call has a bound instead.
-  const bool keeps_order = from.after && (from.lifo ? rules.priority_max() == 0 : what.below.has_value());
+  const bool follows_cursors = rules.priority_max() == 0 && rules.grouping() == group_mode::none;
+  const bool keeps_order = from.after && (from.lifo ? follows_cursors : what.below.has_value());
   return version >= 13 && keeps_order ? from.priority.has_value() : by_priority(rules, list);
 }
 
@@ -99,6 +100,7 @@ void queue_model::take_matches(turn& t, const queue::take& what, const take_repl
       beyond = beyond || live || !what.only.empty();
       continue;
     }
+    if (version >= 13 && !what.only.empty() && !room(at == t.list.end() ? nullptr : &at->m)) break;
     if (!live || waits) continue;
     if (from_line && !what.only.empty() && !may_take(t.ref, t.list, at->m)) continue;
     if (what.batching == group_batching::one_per_group && claims && rules.grouping() == group_mode::fifo &&

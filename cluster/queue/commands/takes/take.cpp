@@ -98,10 +98,11 @@ void take_only(taking& t, const walk_request& range) {
       t.out.more = true;
       return;
     }
-    if (!range.match_hidden && !t.has_room(nullptr) && t.w.version() >= version_0_10) return;
     auto h = t.q.exists() ? read(t.w, t.q, at) : std::nullopt;
     if (!t.w.ok()) return;
-    bool matches = h && covers(range, h->item()) && !h->item().is_gone(t.w.now()) &&
+    const message* const live = h && !h->item().is_gone(t.w.now()) ? &h->item() : nullptr;
+    if (!t.has_room(live) && t.w.version() >= version_0_10) return; // the cursor must not pass it
+    bool matches = live != nullptr && covers(range, h->item()) &&
                    (t.what.match_hidden || shows(t.q.record, h->item(), t.w.now())) && t.has_room(&h->item()) &&
                    (!t.is_from_line() || may_be_taken(t.w, t.q, h->item())) && !t.must_wait(h->item().attributes.group);
     if (matches && t.discard(*h)) matches = false;
@@ -123,8 +124,8 @@ bool goes_by_priority(work& txn, const queue_record& queue, const position& from
   // A cursor has only a place for each partition, also for one that holds a raised message.
   if (queue.rules.partitions) return false;
   // Such a queue goes by priority only while it holds a raised one, so a reader continues in the order of its cursor.
-  if (from.after && from.lifo && queue.rules.priority_max() == 0) return from.priority.has_value();
-  return queue.by_priority();
+  const bool has_changing_order = queue.rules.priority_max() == 0 && queue.rules.grouping() == group_mode::none;
+  return from.after && from.lifo && has_changing_order ? from.priority.has_value() : queue.by_priority();
 }
 
 } // namespace
