@@ -114,11 +114,11 @@ def repeated_link(checks, node):
 
 
 def search_without_room(checks, node):
-    for number, (partitions, hidden, ending) in enumerate(itertools.product((1, 2), ('false', 'true'), ('DELETE', 'POST'))):
+    for number, (partitions, ending) in enumerate(itertools.product((1, 2), ('DELETE', 'POST'))):
         queue = Queue(node, f'narrow{number}')
         queue.send('abcdefgh')
         queue.change('PATCH', '/~settings', {'max_claimed': 2, 'partitions': partitions})
-        query = f'?limit=5&hide=600&detail=id&match_meta=kind:mail&match_hidden={hidden}'
+        query = '?limit=5&hide=600&detail=id&match_meta=kind:mail'
         taken, cursor = [], ''
         for _ in range(PAGES_MAX):
             page = queue.call('POST', query + cursor)
@@ -131,7 +131,16 @@ def search_without_room(checks, node):
             if 'link' not in page.headers:
                 break
             cursor = '&cursor=' + page.headers['burrow-cursor']
-        checks.equal(f'{partitions} partitions, match_hidden={hidden}, {ending}: the links lead to each match once', taken, list('abcdefgh'))
+        checks.equal(f'{partitions} partitions, {ending}: the links lead to each match once', taken, list('abcdefgh'))
+
+
+def takeover_without_room(checks, node):
+    queue = Queue(node, 'full')
+    queue.send('abcd')
+    queue.change('POST', '?marker=b&hide=600', None)
+    queue.change('PATCH', '/~settings', {'max_claimed': 2})
+    checks.equal('a search takes over the claims behind messages that have no room',
+                 queue.follow('POST', '?hide=600&detail=id&match_hidden=true&match_meta=kind:mail'), (['c', 'd'], 404))
 
 
 def reset_priorities(checks, node):
@@ -162,7 +171,7 @@ def partition_pages(checks, node):
 
 
 CASES = (last_raised_message_ends_a_step, steps_from_a_list, pages_from_a_list, search_ends_at_raised_message, repeated_search,
-         repeated_link, search_without_room, reset_priorities, one_level_pages, partition_pages)
+         repeated_link, search_without_room, takeover_without_room, reset_priorities, one_level_pages, partition_pages)
 
 
 def run_all(checks, node):

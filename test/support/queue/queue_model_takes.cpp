@@ -100,7 +100,6 @@ void queue_model::take_matches(turn& t, const queue::take& what, const take_repl
       beyond = beyond || live || !what.only.empty();
       continue;
     }
-    if (version >= 13 && !what.only.empty() && !room(at == t.list.end() ? nullptr : &at->m)) break;
     if (!live || waits) continue;
     if (from_line && !what.only.empty() && !may_take(t.ref, t.list, at->m)) continue;
     if (what.batching == group_batching::one_per_group && claims && rules.grouping() == group_mode::fifo &&

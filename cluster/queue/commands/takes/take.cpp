@@ -98,11 +98,11 @@ void take_only(taking& t, const walk_request& range) {
       t.out.more = true;
       return;
     }
+    // The cursor must not pass the rest. With match_hidden, a later message may be claimed, and need no room.
+    if (!range.match_hidden && !t.has_room(nullptr) && t.w.version() >= version_0_10) return;
     auto h = t.q.exists() ? read(t.w, t.q, at) : std::nullopt;
     if (!t.w.ok()) return;
-    const message* const live = h && !h->item().is_gone(t.w.now()) ? &h->item() : nullptr;
-    if (!t.has_room(live) && t.w.version() >= version_0_10) return; // the cursor must not pass it
-    bool matches = live != nullptr && covers(range, h->item()) &&
+    bool matches = h && covers(range, h->item()) && !h->item().is_gone(t.w.now()) &&
                    (t.what.match_hidden || shows(t.q.record, h->item(), t.w.now())) && t.has_room(&h->item()) &&
                    (!t.is_from_line() || may_be_taken(t.w, t.q, h->item())) && !t.must_wait(h->item().attributes.group);
     if (matches && t.discard(*h)) matches = false;
