@@ -520,6 +520,7 @@ TEST_CASE("lives that once went wrong go right") {
   // A job with progress is purged during a move, which is then refused.
   run_life(15'056, newest, {.groups = true, .sqs = true, .jobs = true, .endings = true});
   constexpr life_features sqs_jobs{.cold = true, .groups = true, .sqs = true, .jobs = true};
-  run_life(11'017, newest, sqs_jobs); // the deadline of an id outlives its queue's memory
-  run_life(11'127, newest, sqs_jobs); // two queues dead-letter the same name in one sweep
+  run_life(11'087, {version_0_5, version_0_5}, sqs_jobs); // an import meets default_hide
+  run_life(11'017, newest, sqs_jobs);                     // the deadline of an id outlives its queue's memory
+  run_life(11'127, newest, sqs_jobs);                     // two queues dead-letter the same name in one sweep
 }

@@ -107,8 +107,10 @@ void fill(message& m, const insert_item& item, const defaults& d, const queue_ru
     m.hidden_until = m.ttl_restarted = *item.due > meta.now ? *item.due : no_instant;
     m.expires = until(m.ttl_start(), ttl);
   }
+  // The ttl began in the original, on which this queue's default_hide had no effect.
+  const instant latest_start = item.hide || item.due ? std::max(meta.now, m.hidden_until) : meta.now;
   if (item.ttl && item.default_ttl && m.expires != no_instant)
-    m.ttl_restarted = std::min(m.expires - *item.default_ttl, std::max(meta.now, m.hidden_until));
+    m.ttl_restarted = std::min(m.expires - *item.default_ttl, latest_start);
 }
 
 void keep_claim(message& replaced, const message& before, instant now) {
