@@ -100,7 +100,7 @@ bool replica_world::reaches_one_state(std::size_t shard) {
   auto copied = steps_of_installs();
   const auto* op = ask_leader(shard, purge);
   // The quorum may need a follower that is still copying the state, or that waits for the copy of another shard.
-  for (int i = 0; i < tries_max && op == nullptr && keeps && leading(shard) == before && !found_.any(); ++i) {
+  for (int i = 0; i < tries_max && op == nullptr && leading(shard) == before && !found_.any(); ++i) {
     if (copied == steps_of_installs()) break;
     copied = steps_of_installs();
     op = ask_leader(shard, purge);
